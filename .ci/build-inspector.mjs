@@ -1,4 +1,4 @@
-// Bundles the inspector to build/inspector, and only when something of it changed.
+// Bundles the inspector into build/inspector if any of its inputs changed.
 import { createHash } from 'node:crypto'
 import {
   copyFileSync,
@@ -15,7 +15,7 @@ import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 const SOURCE = 'runtime/inspector'
 const TARGET = 'build/inspector'
 const STAMP = join(TARGET, '.stamp')
-/** Smaller ones gain nothing by it. */
+/** Smaller files do not benefit from compression. */
 const COMPRESSED_MIN_BYTES = 1_000
 
 export async function buildInspector() {
@@ -41,13 +41,13 @@ export async function buildInspector() {
     legalComments: 'linked',
     logLevel: 'warning',
   })
-  // The layout of charts is most of the code by far, and only some pages draw any: a worker fetches it then.
+  // The statechart layout engine is by far the largest code and few pages need it, so a worker loads it on demand.
   copyFileSync('node_modules/elkjs/lib/elk-worker.min.js', join(TARGET, 'assets/elk-worker.js'))
   copyFileSync('node_modules/elkjs/LICENSE.md', join(TARGET, 'assets/elk-worker.js.LEGAL.txt'))
   const made = Object.keys(metafile.outputs).map(path => path.split('/').at(-1))
   const main = extension => made.find(name => name.startsWith('main-') && name.endsWith(extension))
   const page = readFileSync(join(SOURCE, 'index.html'), 'utf8')
-  // What the first page shares with later ones is a file of its own: it is asked for at once, not a round trip later.
+  // Preload the shared chunks, to save the first page a round trip.
   const shared = metafile.outputs[`${TARGET}/assets/${main('.js')}`].imports
     .filter(({ kind }) => kind === 'import-statement')
     .map(({ path }) => `  <link rel="modulepreload" href="/assets/${path.split('/').at(-1)}" />\n  `)
@@ -57,7 +57,7 @@ export async function buildInspector() {
     .replace('MAIN.js', `/assets/${main('.js')}`)
   writeFileSync(join(TARGET, 'index.html'), named)
   compress(join(TARGET, 'assets'))
-  // It takes in files of other folders, too.
+  // The bundle also includes files from other folders.
   const inputs = Object.keys(metafile.inputs).filter(path => !path.includes('node_modules/'))
   writeFileSync(STAMP, [stampOf(inputs), ...inputs].join('\n'))
 }

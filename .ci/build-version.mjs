@@ -1,10 +1,12 @@
-// Says in build/version.json what was built: `0.2.0` at the tag `v0.2.0`, otherwise `0.2.0+COMMIT`. The programs read that
-// file when they start, so a new commit compiles and bundles nothing.
+// Writes the build's version to build/version.json: `0.2.0` at the tag `v0.2.0`, otherwise `0.2.0+COMMIT`. Programs
+// read the file at startup, so a new commit requires no compiling or bundling.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 
 const COMMIT_DIGITS = 10
-/** Git fills these in when it makes an archive (.gitattributes). npm takes one from GitHub and GitLab in place of a clone. */
+/**
+ * `git archive` fills these in (see .gitattributes). npm fetches an archive from GitHub and GitLab instead of cloning.
+ */
 const ARCHIVED = { commit: '$Format:%H$', refs: '$Format:%D$' }
 
 export function writeBuildVersion() {
@@ -21,10 +23,10 @@ function versionOf(release, source) {
 }
 
 function ofClone() {
-  // Without this Git would answer for any repository that the folder lies in.
+  // Otherwise Git would use any enclosing repository.
   if (!existsSync('.git')) return undefined
   const head = git('-c', 'log.showSignature=false', 'log', '-1', '--format=%H%n%D')
-  // npm writes its lock file anew, as its own version and registry have it.
+  // Ignore the lock file, which npm rewrites for its own version and registry.
   const changes = git('status', '--porcelain', '--untracked-files=no', '--', '.', ':!package-lock.json')
   if (head === undefined || changes === undefined) return undefined
   const [commit, refs = ''] = head.split('\n')
@@ -35,7 +37,7 @@ function ofArchive() {
   return /^[0-9a-f]+$/.test(ARCHIVED.commit) ? { ...ARCHIVED, isChanged: false } : undefined
 }
 
-/** Undefined where there is no Git, or where it refuses the folder. */
+/** Returns undefined if Git is missing or rejects the folder. */
 function git(...args) {
   const { status, stdout } = spawnSync('git', ['--no-optional-locks', ...args], { encoding: 'utf8' })
   return status === 0 ? stdout.trim() : undefined

@@ -1,6 +1,6 @@
-// Bundles `konor` and `konta` to build/bundle. Loading a thousand small modules took most of the processor time of a start.
-// A bundle is one script and no module, since every Node can keep the compiled code of a script (runtime/cli/run-bundle.ts).
-// The modules stay beside it, for tests, workers and the SDK.
+// Bundles `konor` and `konta` into build/bundle, because loading a thousand small modules dominates startup CPU time.
+// Each bundle is a script instead of a module, because every Node version can cache a script's compiled code
+// (runtime/cli/run-bundle.ts). The unbundled modules remain for tests, workers and the SDK.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -10,8 +10,8 @@ const STAMP = join(TARGET, '.stamp')
 const SOURCES = ['actors', 'agent', 'policies', 'runtime', 'simulations']
 
 /**
- * Packages that many starts need, and all that come only as modules: Node before 22.12 cannot `require` those. The others
- * are loaded from where npm put them.
+ * Packages that most starts need, and all ESM-only packages, which Node before 22.12 cannot `require`. The others load
+ * from node_modules.
  */
 const BUNDLED = [
   '@fastify/swagger',
@@ -30,14 +30,14 @@ const BUNDLED = [
   'yaml',
 ]
 
-/** Each byte of a bundle is read at each start, so that of the agent holds only the packages that every agent needs. */
+/** Every start reads its whole bundle, so the agent's bundle has only the packages that every agent needs. */
 const BUNDLES = {
   konor: { main: 'runtime/cli/main.ts', packages: BUNDLED },
   agent: { main: 'runtime/cli/agent-main.ts', packages: ['commander', 'pino'] },
   konta: { main: 'runtime/cli/konta/main.ts', packages: BUNDLED },
 }
 
-/** What people and scripts start. It takes the place of what the compiler wrote there. */
+/** The entry points. They replace the compiler's output at these paths. */
 const PROGRAMS = {
   'build/runtime/cli/main.js': `#!/usr/bin/env node
 import { runBundle } from './run-bundle.js'
@@ -61,7 +61,7 @@ export async function bundlePrograms() {
     await Promise.all(Object.entries(BUNDLES).map(([name, parts]) => bundle(name, parts)))
     writeFileSync(STAMP, stamp)
   }
-  // The compiler writes them anew when their source changes.
+  // The compiler overwrites these files when their source changes.
   for (const [file, text] of Object.entries(PROGRAMS))
     if (readFileSync(file, 'utf8') !== text) writeFileSync(file, text)
 }
@@ -72,14 +72,14 @@ async function bundle(name, { main, packages }) {
   )
   const all = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
   const external = all.filter(one => !packages.includes(one))
-  await bundleScript(main, join(TARGET, `${name}.js`), { external, plugins: [placesOfModules] })
+  await bundleScript(main, join(TARGET, `${name}.js`), { external, plugins: [moduleLocations] })
 }
 
-/** Writes a script whose value is the program, as a function of `require` and the address of the script. */
+/** Writes a script that evaluates to a function of `require` and the script's URL, which runs the program. */
 export async function bundleScript(main, outfile, options) {
   const { build } = await import('esbuild')
   await build({
-    // A script cannot wait at its top level: it hands out what the program waits for.
+    // A script has no top-level await, so export the awaited promise instead.
     stdin: {
       contents: readFileSync(main, 'utf8')
         .replace(/^#!.*/, '')
@@ -92,9 +92,9 @@ export async function bundleScript(main, outfile, options) {
     format: 'cjs',
     platform: 'node',
     target: 'node20',
-    // A script has no `import()`. What is imported so is still set up only when it is asked for.
+    // A script has no `import()`. Dynamically imported modules are still initialized lazily.
     supported: { 'dynamic-import': false },
-    // No `keepNames`: it names every closure anew each time that one is made, a twentieth of the time of a write.
+    // Do not set `keepNames`. It names every closure at each creation, which costs 5% of a write's time.
     legalComments: 'linked',
     banner: { js: "(function (require, bundleUrl) { 'use strict'; const module = {};" },
     footer: { js: 'return module.exports.ended })' },
@@ -105,8 +105,8 @@ export async function bundleScript(main, outfile, options) {
 }
 
 /**
- * One character beyond ASCII would double the memory that V8 keeps the source in. esbuild escapes them in strings, but
- * not in comments, regular expressions and raw templates; only in the last would an escape mean something else.
+ * Escapes non-ASCII characters, because even one doubles V8's memory for the source. esbuild escapes them in strings,
+ * but not in comments, regular expressions or raw templates. An escape changes the meaning only in raw templates.
  */
 function asAscii(text) {
   const [raw] = /String\.raw`[^`]*[\u0080-\uffff]/.exec(text) ?? []
@@ -114,8 +114,8 @@ function asAscii(text) {
   return text.replaceAll(/[\u0080-\uffff]/g, one => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-/** Files beside a module, such as a worker, are found from where the compiler put that module. */
-const placesOfModules = {
+/** Resolves `import.meta.url` to the module's compiled location, so that it finds adjacent files such as workers. */
+const moduleLocations = {
   name: 'places-of-modules',
   setup({ onLoad }) {
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
@@ -126,7 +126,7 @@ const placesOfModules = {
       const contents = text.replaceAll('import.meta.url', `new URL(${place}, bundleUrl).href`)
       return { contents, loader: 'ts' }
     })
-    // The client of SQLite finds its binary from where npm put the package.
+    // The SQLite client locates its binary relative to the installed package.
     onLoad({ filter: /[\\/]sqlite3[\\/]lib[\\/][\w-]+\.js$/ }, ({ path }) => {
       const main = "require('node:module').createRequire(bundleUrl).resolve('sqlite3')"
       const place = `require('node:url').pathToFileURL(${main}).href`

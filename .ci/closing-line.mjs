@@ -1,10 +1,10 @@
-// Turns the log of a verification into one closing line, `N passed, N failed[, N skipped]`, and an exit code.
+// Turns a verification log into a summary line, `N passed, N failed[, N skipped]`, and an exit code.
 //
 //   node .ci/closing-line.mjs LOG STATUS
 //
-// Plain JavaScript: it has to speak also when nothing compiles. AVA prints how many tests passed only when none failed,
-// so with failures the ticks are counted instead. A log without a summary of AVA (formatting, lint or types failed
-// before it) counts as one failure, and so does a run that ended badly although every test passed.
+// This is plain JavaScript so that it works when compilation fails. AVA prints the number of passed tests only if none
+// failed, so otherwise this script counts the check marks. A log without an AVA summary (formatting, lint or types
+// failed first) counts as one failure. So does a nonzero exit after all tests passed.
 import { readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 
@@ -12,12 +12,12 @@ const [logFile, statusText] = process.argv.slice(2)
 const status = Number(statusText)
 const lines = stripVTControlCharacters(readFileSync(logFile, 'utf8')).split('\n')
 
-/** Sums the counts of all summary lines that match: `12 tests passed`, `1 uncaught exception`. */
+/** Sums the counts of all matching summary lines, such as `12 tests passed` or `1 uncaught exception`. */
 function count(pattern) {
   return lines.reduce((sum, line) => sum + Number(pattern.exec(line)?.[1] ?? 0), 0)
 }
 
-// A test file that ends before its tests do leaves them "remaining": AVA's summary does not count those at all.
+// A test file that exits early leaves tests "remaining", which AVA's summary does not count.
 const abandoned = count(/^\s*✘ (\d+) tests? remaining in /)
 const failed =
   abandoned +
@@ -30,7 +30,7 @@ const skipped = count(/^\s*(\d+) tests? (?:skipped|todo)\b/)
 
 const endedBadly = status !== 0 || passed === 0
 const failures = failed === 0 && endedBadly ? 1 : failed
-// Where the machine can have every program that the suite needs, a skipped test is one that nobody ran.
+// CI can install every required program, so a skipped test there is a failure.
 const skipForbidden = skipped > 0 && process.env.CI === 'true'
 if (skipForbidden) console.log('Tests were skipped although CI=true: install what the log names as missing.')
 console.log(`${passed} passed, ${failures} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)

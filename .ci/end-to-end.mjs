@@ -1,4 +1,4 @@
-// The second tier of CI: at least one test of each feature against the real program. `npm run test:full` runs the rest.
+// The second tier of CI: at least one test per feature against the real program. `npm run test:full` runs the rest.
 //
 //   source .ci/tools.sh && npm run build && node .ci/end-to-end.mjs [FEATURE…]
 import { spawn } from 'node:child_process'
@@ -22,23 +22,34 @@ const TESTS = [
   [
     'helm',
     'agent/engines/kubernetes/engines',
-    'helm: makes*',
-    'kubernetes: makes, *',
-    'crossplane: makes*',
+    'helm: creates*',
+    'kubernetes: creates, *',
+    'crossplane: creates*',
     'an order gets*',
   ],
   ['browser', 'simulations/browser/pages'],
   ['single-file', 'runtime/cli/install/single-file'],
   ['chart', 'simulations/end-to-end/helm-chart'],
   ['provider', 'runtime/go/terraform', 'all four are made*'],
-  ['konta', 'runtime/konta/containers', 'only what changed*', 'what does not become healthy*'],
-  ['ansible', 'agent/engines/ansible/ansible', 'ansible: makes*', 'a removal is a loss*'],
+  [
+    'konta',
+    'runtime/konta/containers',
+    'touches only what changed*',
+    'an unhealthy release is rolled back once*',
+  ],
+  ['ansible', 'agent/engines/ansible/ansible', 'ansible: creates*', 'a removal is a loss*'],
   ['terraform', 'agent/engines/terraform/terraform'],
   ['terraform', 'simulations/end-to-end/adoption'],
-  ...['overview', 'begin', 'changes', 'rollout', 'on-call', 'deployments', 'platform', 'charts'].map(page => [
-    'browser',
-    `simulations/browser/${page}`,
-  ]),
+  ...[
+    'overview',
+    'onboarding',
+    'changes',
+    'rollout',
+    'on-call',
+    'deployments',
+    'platform',
+    'statecharts',
+  ].map(page => ['browser', `simulations/browser/${page}`]),
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],
   ['gossip', 'simulations/end-to-end/peer-last-good'],
@@ -46,18 +57,18 @@ const TESTS = [
   ['drift', 'simulations/end-to-end/drift'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['install', 'runtime/cli/install/install-agent'],
-  ['openapi', 'runtime/cli/documented-answers'],
+  ['openapi', 'runtime/cli/documented-responses'],
 ]
 
-const asked = process.argv.slice(2)
-const unknown = asked.find(name => !TESTS.some(([feature]) => feature === name))
+const requested = process.argv.slice(2)
+const unknown = requested.find(name => !TESTS.some(([feature]) => feature === name))
 if (unknown !== undefined) {
   console.error(
     `Unknown feature ${unknown}. Choose from: ${[...new Set(TESTS.map(([one]) => one))].join(' ')}`,
   )
   process.exit(2)
 }
-const queue = TESTS.filter(([feature]) => asked.length === 0 || asked.includes(feature))
+const queue = TESTS.filter(([feature]) => requested.length === 0 || requested.includes(feature))
 const logs = mkdtempSync(join(tmpdir(), 'konor-end-to-end-'))
 
 async function runNext() {
@@ -71,7 +82,7 @@ async function runNext() {
       ...titles.map(one => `--match=${one}`),
     ]
     const [program, ...args] = file.startsWith('runtime/konta/') ? ['.ci/with-docker', ...ava] : ava
-    // A file and not a pipe, because a process that a broken test leaves behind would keep a pipe open.
+    // Use a file, because a process leaked by a broken test would hold a pipe open.
     const log = join(logs, file.replaceAll('/', '-'))
     const [output, begunMs] = [openSync(log, 'w'), performance.now()]
     const [code] = await once(spawn(program, args, { stdio: ['ignore', output, output] }), 'exit')

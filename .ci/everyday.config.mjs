@@ -1,43 +1,43 @@
-// AVA's configuration for `npm test`. A process of AVA takes longer to start than most test files take to run, so files
-// share processes: the more a file waits, the fewer it shares with. `npx ava FILE` and `npm run test:full` share none.
-// How much a file waits is guessed from the words in it, as the two lists below say.
+// AVA's configuration for `npm test`. An AVA process takes longer to start than most test files take to run, so files
+// share processes. Files that wait more share with fewer others, as estimated by the two pattern lists below. `npx ava
+// FILE` and `npm run test:full` do not share processes.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
-/** A file with one of these has a process of its own. */
-const SIGNS_OF_ALONE = [
-  // Hooks, turns and timeouts would count for all tests of the process.
+/** A file that matches one of these gets its own process. */
+const ISOLATED_PATTERNS = [
+  // Hooks, serial tests and timeouts would affect all tests in the process.
   /\btest\.(before|after|serial)/,
   /\bt\.timeout/,
-  // The suite of a port brings the same titles to each adapter, and AVA refuses a title twice.
+  // A conformance suite uses the same titles for each adapter, and AVA rejects duplicate titles.
   /[Cc]onformance/,
-  // It starts programs or polls, and would keep the other files waiting.
+  // The file starts programs or polls, which would delay the other files.
   /spawnKonor|runKonor|konorWithServer|ChildProgram|child_process|cluster\.test\.kit|testWith|pollUntil/,
-  // The environment is one for the whole process.
+  // The environment is shared by the whole process.
   /process\.env\[(?!'KONOR_TEST)/,
 ]
 
-/** A file with one of these waits a little, and shares with few. */
-const SIGNS_OF_WAITING = [
+/** A file that matches one of these waits a little, and shares a process with few others. */
+const WAITING_PATTERNS = [
   // Real time.
   /nodeClock|\bsetTimeout/,
-  // Servers, the disk, and the kit for tests with either.
+  // Servers, the disk, and test kits that use either.
   /createTcp|start-test-api|(central|two-teams)\.test\.kit|serve-groups|temporaryDirectory|\/kit\//,
-  // Node's modules, but for those that only compute.
+  // Node's modules, except the purely computational ones.
   /from 'node:(?!path|util|url|crypto|buffer|events)/,
   /\bprocess\.(?!env\['KONOR_TEST'\])/,
   /\bawait import\(/,
 ]
 
-/** So many files share a process. They are neighbours in their folder, and so load much the same. */
-const FILES_A_PROCESS = { computing: 12, waiting: 4 }
+/** Number of files per process. Adjacent files are grouped because they load similar modules. */
+const FILES_PER_PROCESS = { computing: 12, waiting: 4 }
 
-/** Files with these in their paths start first, in this order: they take longest, and the others fill the gaps. */
+/** Files with these path parts start first, in this order, because they take longest. */
 const FIRST = ['crash-matrix', 'together', 'end-to-end']
 
 /**
- * A process of tests ends before optimised code has paid for itself, and all cores are busy with others. These save
- * about a quarter of its processor time. They were measured on Node 20, and later ones do not know all of them.
+ * V8 flags for short-lived processes on busy cores, where optimized code does not pay off. They save about a quarter
+ * of the CPU time. They were measured on Node 20, and later versions reject some of them.
  */
 const SHORT_LIVED = process.versions.node.startsWith('20.')
   ? [
@@ -58,7 +58,7 @@ export default function everyday({ projectDir }) {
 
   const files = { alone: [], waiting: [], computing: [] }
   for (const file of everydayFiles(build)) files[kindOf(readFileSync(file, 'utf8'))].push(file)
-  const groups = Object.entries(FILES_A_PROCESS).flatMap(([kind, size]) => inGroups(files[kind], size))
+  const groups = Object.entries(FILES_PER_PROCESS).flatMap(([kind, size]) => inGroups(files[kind], size))
   for (const [index, group] of groups.entries())
     writeImporter(join(together, `${index + 1}.test.js`), group, projectDir)
 
@@ -66,7 +66,7 @@ export default function everyday({ projectDir }) {
     concurrency: 4,
     files: ['build/together/*.test.js', ...files.alone.map(file => slashed(relative(projectDir, file)))],
     sortTestFiles: (one, other) => rankOf(one) - rankOf(other) || (one < other ? -1 : 1),
-    // Node reads these certificates at every start, which takes longer than the start itself. Tests stay on loopback.
+    // Skip the extra CA certificates, which more than double Node's startup time. Tests use only loopback.
     environmentVariables: { NODE_EXTRA_CA_CERTS: '' },
     nodeArguments: SHORT_LIVED,
     require: ['./.ci/no-source-maps.mjs'],
@@ -75,7 +75,7 @@ export default function everyday({ projectDir }) {
   }
 }
 
-/** `X.long.test.ts` is for `npm run test:full`. */
+/** Excludes `X.long.test.ts`, which only `npm run test:full` runs. */
 function everydayFiles(build) {
   return readdirSync(build, { recursive: true })
     .filter(name => name.endsWith('.test.js') && !name.endsWith('.long.test.js'))
@@ -84,14 +84,14 @@ function everydayFiles(build) {
 }
 
 function kindOf(text) {
-  if (SIGNS_OF_ALONE.some(sign => sign.test(text))) return 'alone'
-  return SIGNS_OF_WAITING.some(sign => sign.test(text)) ? 'waiting' : 'computing'
+  if (ISOLATED_PATTERNS.some(sign => sign.test(text))) return 'alone'
+  return WAITING_PATTERNS.some(sign => sign.test(text)) ? 'waiting' : 'computing'
 }
 
-/** Writes a test file that only imports those of the group; before them a fixed seed, where they draw at random. */
+/** Writes a test file that only imports the group's files. If any uses fast-check, it imports a fixed seed first. */
 function writeImporter(path, group, projectDir) {
-  const isDrawing = group.some(file => readFileSync(file, 'utf8').includes("'fast-check'"))
-  const modules = isDrawing ? [join(projectDir, '.ci', 'seed-properties.mjs'), ...group] : group
+  const usesFastCheck = group.some(file => readFileSync(file, 'utf8').includes("'fast-check'"))
+  const modules = usesFastCheck ? [join(projectDir, '.ci', 'seed-properties.mjs'), ...group] : group
   const lines = modules.map(file => `import ${JSON.stringify(slashed(relative(join(path, '..'), file)))}\n`)
   writeFileSync(path, lines.join(''))
 }

@@ -1,5 +1,5 @@
-// Gathers in agent/sdk/dist what the SDK loads, out of build/: `npm pack ./agent/sdk` then makes a package that needs no
-// other, no server and no compiler.
+// Copies the SDK's modules from build/ into agent/sdk/dist. `npm pack ./agent/sdk` then creates a package that needs
+// no dependencies, server or compiler.
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -15,12 +15,12 @@ if (!entries.every(entry => existsSync(join('build', entry)))) {
 
 const typesOf = file => file.replace(/\.js$/, '.d.ts')
 const found = new Set(entries.flatMap(entry => [entry, typesOf(entry)]))
-// A set that grows is gone through to its end.
+// Iterating a Set also visits entries added during the loop.
 for (const file of found) {
   const text = readFileSync(join('build', file), 'utf8')
   for (const [, path] of text.matchAll(/(?:from|import)\s*\(?["'](\.[^"']+)["']/g)) {
     const module = join(dirname(file), path.replace(/\.ts$/, '.js'))
-    // Types lead to types alone, code to both.
+    // A declaration file needs only declarations. Code needs both.
     if (file.endsWith('.js')) found.add(module)
     found.add(typesOf(module))
   }

@@ -1,5 +1,5 @@
-// Plays the demo as somebody who installs the product today: from the packed file, outside the checkout, with the newest
-// Node and npm and their own settings. Then kills it, and looks whether anything is left.
+// Runs the demo as a new user would: from the packed tarball, outside the checkout, with the latest Node and npm and
+// their default settings. Then kills it and checks for leftovers.
 //
 //   node .ci/newest-node.mjs PACKED
 import { execFileSync, spawn } from 'node:child_process'
@@ -44,17 +44,17 @@ async function playDemo(env) {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
   })
-  let said = ''
-  for (const stream of [demo.stdout, demo.stderr]) stream.on('data', data => (said += data))
+  let output = ''
+  for (const stream of [demo.stdout, demo.stderr]) stream.on('data', data => (output += data))
   const exited = once(demo, 'exit')
-  const isTold = await until(
-    () => said.includes('The demo goes on running') || demo.exitCode !== null,
+  const isRunning = await until(
+    () => output.includes('The demo goes on running') || demo.exitCode !== null,
     DEMO_LIMIT_MS,
   )
   demo.kill('SIGKILL')
   await exited
-  if (!isTold || !said.includes('succeeded')) throw new Error(`the demo did not finish:\n${said}`)
-  // Its data goes when the last of its programs has ended.
+  if (!isRunning || !output.includes('succeeded')) throw new Error(`the demo did not finish:\n${output}`)
+  // The demo's data is removed after its last process exits.
   const left = () => readdirSync(temporary).filter(name => name.startsWith('konor-'))
   if (!(await until(() => left().length === 0, CLEAN_UP_LIMIT_MS)))
     throw new Error(`the demo left something behind: ${left().join(', ')}`)

@@ -1,3 +1,3 @@
-// Reading source maps is a quarter of the time that a process of `npm test` takes to load, and AVA has no option against
-// it. So a failure names lines in build/; `npx ava FILE` names those of the source.
+// Source maps take a quarter of a test process's load time, and AVA has no option to disable them. Failures in `npm
+// test` therefore cite lines in build/. `npx ava FILE` cites source lines.
 process.setSourceMapsEnabled(false)

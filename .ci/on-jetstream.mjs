@@ -1,6 +1,6 @@
-// Plays what users do from end to end once more, with the journals of all centrals on a server of NATS JetStream:
+// Reruns the end-to-end tests with every central's journal on a NATS JetStream server:
 //
-//   npm run build && node .ci/on-jetstream.mjs [FILE | FLAG OF AVA]…
+//   npm run build && node .ci/on-jetstream.mjs [FILE | AVA FLAG]…
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
@@ -9,14 +9,12 @@ import { startNats } from '../build/simulations/kit/nats-servers.js'
 
 const FOLDER = 'build/simulations/end-to-end'
 const LEFT_OUT = new Set([
-  // It has servers of its own.
+  // Starts its own NATS servers.
   'several-centrals.test.js',
-  // The chart says where its journals are.
+  // The Helm chart configures its own journals.
   'helm-chart.long.test.js',
-  // It fills the disk of a data directory, where no journal is then.
+  // Fills a data directory's disk, which would hold no journal.
   'full-disk.test.js',
-  // No central takes part in it.
-  'linearizable.test.js',
 ])
 
 function allFiles() {
@@ -29,8 +27,8 @@ if (path === undefined) {
   console.error(missing)
   process.exit(process.env.CI === 'true' ? 1 : 0)
 }
-const ends = []
-const { url } = await startNats({ teardown: end => void ends.push(end) }, path, 1)
+const teardowns = []
+const { url } = await startNats({ teardown: end => void teardowns.push(end) }, path, 1)
 const given = process.argv.slice(2)
 const args = given.some(arg => arg.includes('.test.js')) ? given : [...allFiles(), ...given]
 const ava = spawn('npx', ['ava', '--concurrency=3', '--timeout=5m', ...args], {
@@ -38,5 +36,5 @@ const ava = spawn('npx', ['ava', '--concurrency=3', '--timeout=5m', ...args], {
   stdio: 'inherit',
 })
 const [code] = await once(ava, 'exit')
-for (const end of ends.toReversed()) await end()
+for (const end of teardowns.toReversed()) await end()
 process.exitCode = code ?? 1

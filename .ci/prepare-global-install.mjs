@@ -1,16 +1,16 @@
-// For `npm install --global` of a git address. Until npm 12, npm prepares its clone with an `npm install` that takes over
-// `--global`: it brings nothing to build with, and puts a link to the clone where the package shall go. The package would
-// be unpacked into that clone, and be gone with it.
+// Supports `npm install --global` from a Git URL. Until npm 12, npm prepares its clone with an `npm install` that
+// inherits `--global`. That installs no build tools and symlinks the package's target folder to the clone. The package
+// would be unpacked into the clone and deleted with it.
 //
-// `bundleDependencies` in package.json belongs to this: npm unpacks a package that bundles something before all that it
-// depends on, which would otherwise go through the link as well.
+// `bundleDependencies` in package.json is part of this workaround. npm unpacks a package with bundled dependencies
+// before its other dependencies, which would otherwise also go through the symlink.
 import { execFileSync } from 'node:child_process'
 import { lstatSync, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
-/** Brings what the build needs into the current folder, and clears the place of the package. */
+/** Installs the build tools into the current folder, and replaces the symlink at the package's target folder. */
 export function prepareGlobalInstall() {
-  // npm's own variables would make this call a global one too.
+  // npm's own variables would make this call global too.
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^npm_config_(global|location)$/i.test(name)),
   )
@@ -19,7 +19,7 @@ export function prepareGlobalInstall() {
   npm('install', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund')
 
   const clone = realpathSync('.')
-  // `npm install --global .` wants the link.
+  // `npm install --global .` needs the symlink.
   if (!basename(clone).startsWith('git-clone')) return
   const place = join(npm('root', '--global'), 'konorkestra')
   if (lstatSync(place, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return

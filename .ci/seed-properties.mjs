@@ -1,5 +1,5 @@
-// What `npm test` draws at random is the same each time, so that a rare case does not fail a change that has no part
-// in it. `npm run test:full` looks for those.
+// Fixes the fast-check seed for `npm test`, so that a rare case cannot fail an unrelated change. `npm run test:full`
+// searches for those cases.
 import fc from 'fast-check'
 
 fc.configureGlobal({ seed: 1 })

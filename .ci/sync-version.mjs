@@ -7,7 +7,10 @@ const NUMBER = String.raw`\d+\.\d+\.\d+`
 /** Matches each version that directly follows `prefix`. */
 const after = prefix => new RegExp(`(?<=${prefix.source})${NUMBER}`, 'gm')
 
-/** A file name, image tag or install path. A bare version in prose names a specific release and stays. */
+/**
+ * Matches a version in a file name, image tag or install path. A bare version in prose refers to a specific release
+ * and is not updated.
+ */
 const ARTIFACT = after(/konorkestra[a-z-]*[-_:/]/)
 const MAVEN = after(/<artifactId>konorkestra[a-z-]*<\/artifactId>\s*<version>/)
 

@@ -10,17 +10,17 @@ import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type RunningAgent, startAgent } from './agent.ts'
 import type { GroupEvent, Registration } from './groups/group-service.ts'
-import { type Death, DyingDisk } from './dying-disk.test.kit.ts'
+import { type CrashTiming, DyingDisk } from './dying-disk.test.kit.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
-/** A process that prepares and applies whatever it hears, and remembers which activation named what. */
+/** A process that prepares and applies every event, and records what each activation referred to. */
 class Witness {
   readonly named = new Map<number, string>()
   highest = 0
 
   join(agent: RunningAgent, instance: string): void {
     const registration: Registration = { group: 'web', process: 'p', instance, pid: 1, prepare: true }
-    agent.groups.register(registration, undefined, event => this.#hear(agent, registration, event))
+    agent.groups.register(registration, undefined, event => this.#onEvent(agent, registration, event))
   }
 
   see(agent: RunningAgent): void {
@@ -28,7 +28,7 @@ class Witness {
     if (served !== undefined) this.#note(served.activation, `${served.revision} ${served.digest}`)
   }
 
-  #hear(agent: RunningAgent, registration: Registration, event: GroupEvent): void {
+  #onEvent(agent: RunningAgent, registration: Registration, event: GroupEvent): void {
     if (event.event !== 'prepare' && event.event !== 'change') return
     const { activation, revision, digest } = event.state
     this.#note(activation, `${revision} ${digest}`)
@@ -38,17 +38,17 @@ class Witness {
     agent.groups.acknowledge(registration, { activation, phase, outcome: 'ok' })
   }
 
-  #note(activation: number, said: string): void {
-    const before = this.named.get(activation) ?? said
-    if (before !== said) throw new Error(`activation ${activation} named ${before} and ${said}`)
-    this.named.set(activation, said)
+  #note(activation: number, description: string): void {
+    const before = this.named.get(activation) ?? description
+    if (before !== description) throw new Error(`activation ${activation} named ${before} and ${description}`)
+    this.named.set(activation, description)
   }
 }
 
-/** Changes of the disk on the whole way, so that the sweep dies at each. */
+/** Upper bound on the disk writes in the scenario. The sweep crashes at each one. */
 const CHANGES_MAX = 24
 
-async function dieAt(t: ExecutionContext, change: number, death: Death): Promise<boolean> {
+async function dieAt(t: ExecutionContext, change: number, death: CrashTiming): Promise<boolean> {
   const directory = tempDir(t)
   const transport = createMemoryTransport()
   const central = new TestCentral()
@@ -96,7 +96,7 @@ async function dieAt(t: ExecutionContext, change: number, death: Death): Promise
 }
 
 for (const death of ['before', 'torn', 'after'] as const)
-  test(`a machine that dies at any write (${death}) comes back to one truth and goes on`, async t => {
+  test(`a machine that crashes at any write (${death}) recovers a consistent state and continues`, async t => {
     const died = await Promise.all(
       Array.from({ length: CHANGES_MAX }, (_, change) => dieAt(t, change + 1, death)),
     )

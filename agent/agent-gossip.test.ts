@@ -15,12 +15,12 @@ import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { groupTagsOf } from './membership/seen-members.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
-/** Tests take turns at the usual port of gossip. With a key in common, their clusters would merge there. */
+/** Tests share the default gossip port, so each needs its own key or their clusters would merge. */
 const keyOf = (t: ExecutionContext, name: string): Uint8Array =>
   new SeededRandom(`${process.pid} ${t.title} ${name}`).bytes(32)
 const invitation = (...keys: Uint8Array[]): GossipInvitation => ({ preset: 'fast', keys, seeds: [] })
 
-/** A node of the test; it may be started again. */
+/** A restartable test node. */
 class TestNode {
   readonly #t: ExecutionContext
   readonly #central: TestCentral
@@ -75,7 +75,7 @@ class TestNode {
     return agent
   }
 
-  /** What it believes of the others, by their addresses. */
+  /** Returns this node's view of the status of the member at an address. */
   sees(other: string): string | undefined {
     return this.agent.members.find(({ address }) => address === other)?.status
   }
@@ -93,11 +93,11 @@ async function clusterOf(t: ExecutionContext, names: readonly string[]) {
     nodes.push(node)
     await node.start()
     await pollUntil(`${name} takes part`, () => node.agent.gossipAddress !== undefined)
-    // As central does: the next one is told of the members that are there.
+    // Like central, seed the next node with an existing member.
     central.gossip = { ...central.gossip, seeds: [nodes[0]?.address ?? ''] }
   }
   await allAlive(nodes)
-  // A first message to a member waits for a handshake, and an agent that stops at once may be gone before that ends.
+  // The first message to a member waits for a handshake. An agent that stops immediately may exit before it completes.
   await pollUntil('all have spoken with each other', () =>
     nodes.every(({ host }) => host.rotation(Infinity).peers === nodes.length - 1),
   )
@@ -111,7 +111,7 @@ const allAlive = (nodes: readonly TestNode[]): Promise<unknown> =>
     { onTimeout: () => JSON.stringify(nodes.map(({ agent }) => agent.members)) },
   )
 
-test('agents with a token alone know each other; one that leaves left, one that crashes is dead', async t => {
+test('agents discover each other with only a token, and detect graceful leaves and crashes', async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2', 'n3', 'n4'])
   const [n1, n2, n3, n4] = nodes
   if (!n1 || !n2 || !n3 || !n4) return t.fail()
@@ -126,7 +126,7 @@ test('agents with a token alone know each other; one that leaves left, one that 
   t.is(n1.agent.link, 'up')
 })
 
-test('agents that start again while central is away find each other', async t => {
+test('agents that restart while central is unreachable find each other', async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2', 'n3'])
   await Promise.all(nodes.map(({ agent }) => agent.stop()))
   await central.close()
@@ -136,12 +136,12 @@ test('agents that start again while central is away find each other', async t =>
   t.true(nodes.every(({ agent }) => agent.link !== 'up'))
 })
 
-test('keys move on while agents run, and one that was away gets in again with its welcome', async t => {
+test('keys rotate while agents run, and an offline agent rejoins with the keys in its welcome', async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2', 'n3'])
-  const [n1, n2, away] = nodes
-  if (!n1 || !n2 || !away) return t.fail()
-  const former = away.address
-  await away.agent.stop()
+  const [n1, n2, offline] = nodes
+  if (!n1 || !n2 || !offline) return t.fail()
+  const former = offline.address
+  await offline.agent.stop()
   await pollUntil('both know that it left', () => [n1, n2].every(node => node.sees(former) === 'left'))
   const [first, second] = [keyOf(t, 'first'), keyOf(t, 'second')]
   const { seeds } = central.gossip ?? { seeds: [] }
@@ -153,13 +153,13 @@ test('keys move on while agents run, and one that was away gets in again with it
   }
   t.is(n1.sees(n2.address), 'alive')
   t.is(n2.sees(former), 'left')
-  await away.start({ tokens: [] })
-  await pollUntil('it takes part', () => away.agent.gossipAddress !== undefined)
+  await offline.start({ tokens: [] })
+  await pollUntil('it takes part', () => offline.agent.gossipAddress !== undefined)
   await allAlive(nodes)
-  t.deepEqual(away.host.keyring.state, n1.host.keyring.state)
+  t.deepEqual(offline.host.keyring.state, n1.host.keyring.state)
 })
 
-test('keys that nobody else has harm nothing but gossip, and right ones mend it', async t => {
+test('wrong gossip keys affect only gossip, and the correct keys restore it', async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2'])
   const right = central.gossip ?? invitation(keyOf(t, 'first'))
   central.gossip = { ...right, keys: [keyOf(t, 'wrong')] }
@@ -174,7 +174,7 @@ test('keys that nobody else has harm nothing but gossip, and right ones mend it'
   await allAlive([...nodes, stranger])
 })
 
-test('the tags of a member tell its groups to those who have their keys', async t => {
+test("a member's tags reveal its groups to members that have the group keys", async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2'])
   const [n1, n2] = nodes
   if (!n1 || !n2) return t.fail()
@@ -194,7 +194,7 @@ test('the tags of a member tell its groups to those who have their keys', async 
   t.is(n2.sees(n1.address), 'alive')
 })
 
-test('a node that central knows no more leaves the gossip, and stays out after a restart', async t => {
+test('a node that central no longer knows leaves gossip, and stays out after a restart', async t => {
   const { central, nodes } = await clusterOf(t, ['n1', 'n2'])
   const [n1, n2] = nodes
   if (!n1 || !n2) return t.fail()
@@ -211,11 +211,11 @@ test('a node that central knows no more leaves the gossip, and stays out after a
   await allAlive(nodes)
 })
 
-test('statistics go out with pings on the link and with gossip packets', async t => {
+test('statistics are sent with link pings and gossip packets', async t => {
   const { central, nodes } = await clusterOf(t, ['n1'])
   central.heartbeatMs = 20
   const heartbeat = Uint8Array.of(1, 2, 3)
-  const heard: number[][] = []
+  const received: number[][] = []
   const node = new TestNode(t, central, 'n2')
   await node.start({ heartbeat: () => heartbeat })
   await pollUntil('a ping has them', () =>
@@ -229,18 +229,18 @@ test('statistics go out with pings on the link and with gossip packets', async t
         UdpHost.start({
           ...plan,
           onEvent: event => {
-            if (event.type === 'HEARTBEAT_RECEIVED') heard.push([...event.heartbeat])
+            if (event.type === 'HEARTBEAT_RECEIVED') received.push([...event.heartbeat])
             plan.onEvent(event)
           },
         }),
     },
   })
-  // The first node tells what it measured of itself: nothing was given to it instead.
-  await pollUntil('a member heard them', () => heard.some(bytes => bytes.join() === '1,2,3'))
+  // The first node has no custom heartbeat, so it sends its own measurements.
+  await pollUntil('a member heard them', () => received.some(bytes => bytes.join() === '1,2,3'))
   t.is(nodes.length, 1)
 })
 
-test('on a wildcard the others are told the address that leads to central, with the port that was bound', async t => {
+test('a wildcard bind advertises the address that reaches central, with the bound port', async t => {
   const { central, nodes } = await clusterOf(t, ['n1'])
   const wild = new TestNode(t, central, 'n2')
   await wild.start({ gossip: '0.0.0.0:0' })
@@ -249,7 +249,7 @@ test('on a wildcard the others are told the address that leads to central, with 
   await allAlive([...nodes, wild])
 })
 
-test('a gossip address that is none is told at the start', async t => {
+test('an invalid gossip address is rejected at startup', async t => {
   const central = new TestCentral()
   await central.listen(createTcpTransport())
   t.teardown(() => central.close())

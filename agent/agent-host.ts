@@ -8,19 +8,22 @@ import { platformFacts } from '../runtime/lib/ports/node/platform-facts.ts'
 import type { StartGossipHost } from './membership/gossip-host.ts'
 import type { Gauge } from './vitals/vitals.ts'
 
-/** What an agent needs of its machine beside clock, disk and network. */
+/** The machine facilities that an agent needs in addition to clock, disk and network. */
 export interface AgentHost {
-  /** The machine's name, as its owner chose it. */
+  /** Returns the host name. */
   name(): string
-  /** What kind of machine it is: short texts for people, and for labels that choose nodes. */
+  /** Describes the machine with short strings, for display and for labels that select nodes. */
   platform(): Readonly<Record<string, string>>
-  /** Makes the directory when missing and claims it for this process alone; undefined when another one has it. */
+  /**
+   * Creates the directory if missing and locks it for this process. Returns `undefined` if another process holds the
+   * lock.
+   */
   claim(directory: string): Promise<ReleaseDirectory | undefined>
-  /** How local processes reach the agent; left out: on a Unix socket. */
+  /** Listens for local processes. Defaults to a Unix socket. */
   readonly listen?: ListenLocal
-  /** How the agent takes part in gossip; left out: on UDP and TCP sockets. */
+  /** Starts the gossip transport. Defaults to UDP and TCP sockets. */
   readonly startGossip?: StartGossipHost
-  /** Begins to measure process and machine; left out: nothing is measured. */
+  /** Starts to measure the process and the machine. If omitted, nothing is measured. */
   startGauge?(): Gauge
 }
 
@@ -35,17 +38,16 @@ export const nodeAgentHost: AgentHost = {
   },
 }
 
-/** Twenty looks a second: what is shorter delays nobody, and many agents on one machine can afford it. */
+/** Twenty samples per second. Shorter delays are harmless, and the cost stays low with many agents on one machine. */
 const RESOLUTION_MS = 50
 
-/** Measures this process. */
 export function createNodeGauge(): Gauge {
   const lag = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
   lag.enable()
   return {
     takeLoopLag() {
       const [p99Ms, maxMs] = [lagOf(lag.percentile(99)), lagOf(lag.max)]
-      // Nothing was counted before the first turn; the histogram then says what it likes.
+      // An empty histogram returns meaningless values.
       const measured = lag.count === 0 ? { p99Ms: 0, maxMs: 0 } : { p99Ms, maxMs }
       lag.reset()
       return measured
@@ -60,7 +62,7 @@ export function createNodeGauge(): Gauge {
   }
 }
 
-/** The histogram holds what lay between two looks: lag is what goes beyond the time that was meant. */
+/** The histogram holds the intervals between samples. Lag is the excess over the intended interval. */
 function lagOf(nanoseconds: number): number {
   return Number.isFinite(nanoseconds) ? Math.max(0, nanoseconds / 1e6 - RESOLUTION_MS) : 0
 }

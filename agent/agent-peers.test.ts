@@ -17,7 +17,7 @@ import { TestCentral } from './test-central.test.kit.ts'
 
 const keyOf = (name: string): Uint8Array => new SeededRandom(name).bytes(32)
 
-/** Agents with a central that a test takes away; they ask peers soon. */
+/** Agents with a central that a test can stop. They query peers after a short delay. */
 class World {
   readonly central = new TestCentral()
   readonly hosts = new Map<string, GossipHost>()
@@ -71,7 +71,7 @@ class World {
     return agent
   }
 
-  /** Agents that are linked, and see one another alive. */
+  /** Starts agents that are connected to central and see each other as alive. */
   async cluster(...names: readonly string[]): Promise<RunningAgent[]> {
     const agents: RunningAgent[] = []
     for (const name of names) {
@@ -97,7 +97,7 @@ const serves = (agent: RunningAgent, revision: number): Promise<unknown> =>
     onTimeout: () => JSON.stringify([agent.groups.state('web'), agent.peers, agent.members, agent.link]),
   })
 
-test('a node that was away during a commit gets it from a peer while central is gone, and says so when central is back', async t => {
+test('a node that missed a commit gets it from a peer without central, and reports it on reconnect', async t => {
   const world = await World.start(t)
   const { central } = world
   const one = central.generation(1, { 'rate-limit': 100 })

@@ -13,7 +13,7 @@ import { connectClient } from './sdk/connect.ts'
 import { dialUnixSocket } from './socket/unix-socket.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
-test('a program without a listener that hangs keeps a candidate from being staged', async t => {
+test('a hanging process without a listener prevents a candidate from being staged', async t => {
   const dataDir = tempDir(t)
   const transport = createMemoryTransport()
   const central = new TestCentral()
@@ -25,7 +25,7 @@ test('a program without a listener that hangs keeps a candidate from being stage
   const agent = await startAgent({ dataDir, socketPath, ...named, ...ports })
   t.teardown(() => agent.stop())
   await pollUntil('central welcomed it', () => agent.link === 'up')
-  // A program that hangs sends nothing, and keeps its connection.
+  // A hanging process sends nothing but keeps its connection open.
   let isHung = false
   const dial: DialLocal = path => {
     const socket = dialUnixSocket(path)

@@ -59,7 +59,7 @@ async function world(t: ExecutionContext, transport = createMemoryTransport()): 
 const phase = (central: TestCentral, group = 'web'): string | undefined =>
   central.reports.get(group)?.progress?.phase
 
-test('from a token to a process that has applied, over a real link and a real socket', async t => {
+test('an agent joins with a token and a process applies a revision, over a real link and socket', async t => {
   const { central, start, directory } = await world(t, createTcpTransport())
   const agent = await start({ tokens: [central.token('web')] })
   await pollUntil('central welcomed it', () => agent.link === 'up')
@@ -90,19 +90,19 @@ test('from a token to a process that has applied, over a real link and a real so
     t.false(readFileSync(join(directory, 'agent', 'generations', file)).includes('rate-limit'))
 })
 
-test('a large bundle arrives whole', async t => {
+test('a large bundle arrives intact', async t => {
   const { central, start } = await world(t, createTcpTransport())
   const agent = await start({ tokens: [central.token('web')] })
   const entries = Object.fromEntries(
     Array.from({ length: 10_000 }, (_, n) => [`key-${n}`, 'x'.repeat(1_500)]),
   )
   central.desire('web', { committed: central.generation(1, entries) })
-  // Central and agent encode and hash 15 MB in this one process, beside the other tests of the file.
+  // Central and the agent encode and hash 15 MB in this process, concurrently with the other tests.
   await pollUntil('it is applied', () => phase(central) === 'applied', { timeoutMs: 120_000 })
   t.is(agent.groups.values('web')?.size, 10_000)
 })
 
-test('a redemption whose answer was lost is repeated with the same key', async t => {
+test('a redemption whose response was lost is retried with the same key', async t => {
   const { central, start } = await world(t)
   central.answersRedeem = false
   const token = central.token('web')
@@ -119,7 +119,7 @@ test('a redemption whose answer was lost is repeated with the same key', async t
   t.is(new Set(central.redeemed.map(one => one.key)).size, 1)
 })
 
-test('a later token adds its group; one of another cluster is refused', async t => {
+test('a later token adds its group, and a token of another cluster is rejected', async t => {
   const { central, start } = await world(t)
   const first = await start({ tokens: [central.token('web')] })
   await pollUntil('central welcomed it', () => first.link === 'up')
@@ -132,7 +132,7 @@ test('a later token adds its group; one of another cluster is refused', async t 
   t.true(second.groups.belongs('web'))
 })
 
-test('central down at the start: what was applied is served, stale, then fresh', async t => {
+test('without central, the agent serves its last revision as stale until it reconnects', async t => {
   const { central, start, transport } = await world(t)
   const agent = await start({ tokens: [central.token('web')] })
   central.desire('web', { committed: central.generation(1, { a: 1 }) })
@@ -151,7 +151,7 @@ test('central down at the start: what was applied is served, stale, then fresh',
   )
 })
 
-test('a damaged generation falls back, is told, and heals from central', async t => {
+test('a corrupt generation causes a reported fallback and is repaired from central', async t => {
   const { central, start, directory, transport } = await world(t)
   const agent = await start({ tokens: [central.token('web')] })
   central.desire('web', { committed: central.generation(1, { a: 1 }) })
@@ -170,13 +170,13 @@ test('a damaged generation falls back, is told, and heals from central', async t
   t.like(damaged.groups.state('web'), { revision: 1, activation: 3, stale: true })
   t.is(damaged.groups.values('web')?.get('a'), 1)
   await damaged.stop()
-  // The log of each life says why it is behind, also when the one that went back could not say it any more.
-  const told: object[] = []
-  const info = (fields: object): void => void told.push(fields)
+  // Every start logs why the node is behind, even if the run that fell back could not log it.
+  const recorded: object[] = []
+  const info = (fields: object): void => void recorded.push(fields)
   const logger: Logger = { ...silentLogger, info, child: () => logger }
   await start({ logger })
   const fallback = { from: 2, reason: 'corrupt-generation' }
-  t.deepEqual(told[0], { group: 'web', revision: 1, activation: 3, fallback })
+  t.deepEqual(recorded[0], { group: 'web', revision: 1, activation: 3, fallback })
   await central.listen(transport, central.address)
   const healed = await pollUntil('it is healed', () => {
     const report = central.reports.get('web')
@@ -185,7 +185,7 @@ test('a damaged generation falls back, is told, and heals from central', async t
   t.like(healed, { active: 2, fallback: null })
 })
 
-test('what is no bundle, or another one than was named, is refused with its reason', async t => {
+test('an invalid or mismatched bundle is rejected with a reason', async t => {
   const { central, start } = await world(t)
   const agent = await start({ tokens: [central.token('web')] })
   const list = central.generation(1, ['no', 'map'])
@@ -201,13 +201,13 @@ test('what is no bundle, or another one than was named, is refused with its reas
   t.is(agent.groups.state('web'), undefined)
 })
 
-test('a central that falls silent is left, and found again', async t => {
+test('the agent drops the link to a silent central and reconnects', async t => {
   const { central, start } = await world(t)
   const clock = new VirtualClock()
   const agent = await start({ tokens: [central.token('web')], clock })
   central.desire('web', { committed: central.generation(1, { a: 1 }) })
   await pollUntil('it is applied', () => {
-    // Reports wait a moment for each other.
+    // Reports are coalesced after a short delay.
     clock.advanceBy(5)
     return phase(central) === 'applied'
   })
@@ -224,7 +224,7 @@ test('a central that falls silent is left, and found again', async t => {
   t.is(agent.link, 'up')
 })
 
-test('with a disk that takes no write, what was applied is served all the same', async t => {
+test('the applied revision is served even if the disk rejects all writes', async t => {
   const { central, start } = await world(t)
   const agent = await start({ tokens: [central.token('web'), central.token('db')] })
   for (const group of ['web', 'db']) central.desire(group, { committed: central.generation(1, { a: 1 }) })
@@ -242,7 +242,7 @@ test('with a disk that takes no write, what was applied is served all the same',
   t.is(started.link, 'down')
 })
 
-test('a node that is removed from a group serves it no more and deletes its generations', async t => {
+test('a node that is removed from a group stops serving it and deletes its generations', async t => {
   const { central, start, directory } = await world(t)
   const agent = await start({ tokens: [central.token('web'), central.token('db')] })
   for (const group of ['web', 'db']) central.desire(group, { committed: central.generation(1, { group }) })
@@ -259,7 +259,7 @@ test('a node that is removed from a group serves it no more and deletes its gene
   )
 })
 
-test('a central of an older epoch commands nothing, also after a restart', async t => {
+test('a central with an older epoch is fenced, also after a restart', async t => {
   const { central, start } = await world(t)
   const agent = await start({ tokens: [central.token('web')] })
   central.epoch = 5
@@ -273,7 +273,7 @@ test('a central of an older epoch commands nothing, also after a restart', async
   const hellos = (): number => central.received.filter(message => message.t === 'hello').length
   const before = hellos()
   const isAt = (revision: number): boolean => again.groups.state('web')?.revision === revision
-  // Were it obeyed, there would be one hello only.
+  // An agent that accepted this central would send only one hello.
   await pollUntil('it was tried twice', () => hellos() > before + 1 || !isAt(1))
   t.like(again.groups.state('web'), { revision: 1, stale: true })
   t.like(
@@ -286,7 +286,7 @@ test('a central of an older epoch commands nothing, also after a restart', async
   await pollUntil('the new leader is obeyed', () => isAt(2))
 })
 
-test('reports are said again until they are recorded', async t => {
+test('reports are resent until central records them', async t => {
   const { central, start } = await world(t)
   central.records = false
   await start({ tokens: [central.token('web')] })
@@ -299,7 +299,7 @@ test('reports are said again until they are recorded', async t => {
   t.is(new Set(central.seqs).size, central.seqs.length)
 })
 
-test('an agent whose directory was put back to an earlier day speaks above what it said since', async t => {
+test('an agent restored from an old data directory continues above its highest report sequence', async t => {
   const { central, start } = await world(t)
   const forgotten = 40 * SEQS_PER_BOOT + 7
   central.reportSeq = forgotten
@@ -313,7 +313,7 @@ test('an agent whose directory was put back to an earlier day speaks above what 
   t.true(Math.min(...central.seqs) > forgotten, 'it knows so at its next start, too')
 })
 
-test('refused tokens end an agent that has no other; a node with groups goes on', async t => {
+test('a rejected token stops an agent that has no other, but a node with groups keeps running', async t => {
   const { central, start } = await world(t)
   central.refuse = 'KONOR_AGENT_BAD_TOKEN'
   const agent = await start({ tokens: [central.token('web')] })
@@ -331,7 +331,7 @@ test('refused tokens end an agent that has no other; a node with groups goes on'
   t.false(other.groups.belongs('db'))
 })
 
-test('mistakes at the start are told at once and leave nothing running', async t => {
+test('startup errors are thrown immediately and leave nothing running', async t => {
   const { central, start } = await world(t)
   await t.throwsAsync(start(), { code: 'KONOR_AGENT_NOT_JOINED' })
   await t.throwsAsync(start({ tokens: ['konor1.abc'] }), { code: 'KONOR_AGENT_BAD_TOKEN' })
@@ -340,7 +340,7 @@ test('mistakes at the start are told at once and leave nothing running', async t
   await t.throwsAsync(start(), { code: 'KONOR_AGENT_LOCKED' })
 })
 
-test('every fault point of the agent is passed on the way of a revision', async t => {
+test('applying a revision hits every fault point of the agent', async t => {
   const { central, start } = await world(t)
   const hit = new Set<FaultPoint>()
   await start({ tokens: [central.token('web')], faults: { hit: point => void hit.add(point) } })
@@ -356,7 +356,7 @@ test('every fault point of the agent is passed on the way of a revision', async 
     t.true(hit.has(point), point)
 })
 
-test('a fault that throws once anywhere delays a revision and does not lose it', async t => {
+test('a single error at any fault point delays a revision but does not lose it', async t => {
   const points = [
     'agent.before-store',
     'agent.after-store',
@@ -378,10 +378,10 @@ test('a fault that throws once anywhere delays a revision and does not lose it',
   }
 })
 
-test('labels outlive a restart that names none, and go with an empty word', async t => {
+test('labels survive a restart that specifies none, and an empty set clears them', async t => {
   const { central, directory, transport } = await world(t)
   const options = { dataDir: directory, tokens: [central.token('web')], name: 'n1', transport }
-  for (const [given, told] of [
+  for (const [given, recorded] of [
     [{ labels: { zone: 'b' } }, { zone: 'b' }],
     [{}, { zone: 'b' }],
     [{ labels: {} }, {}],
@@ -393,7 +393,7 @@ test('labels outlive a restart that names none, and go with an empty word', asyn
       socketPath: join(directory, 'konor.sock'),
     })
     await pollUntil('central welcomed it', () => agent.link === 'up')
-    t.deepEqual(central.labels, told)
+    t.deepEqual(central.labels, recorded)
     await agent.stop()
   }
 })

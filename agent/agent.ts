@@ -15,16 +15,16 @@ import type { Random } from '../runtime/lib/ports/random.ts'
 import { type AgentHost, nodeAgentHost } from './agent-host.ts'
 import type { AppsHost, LinkedRunner } from './central-link/central-link-options.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
-import { mustHaveToken, tellRefusedName, withTokens } from './central-link/joining.ts'
-import type { News } from './groups/group-views.ts'
+import { mustHaveToken, logIgnoredName, withTokens } from './central-link/joining.ts'
+import type { UpdateKind } from './groups/group-views.ts'
 import { createBundleSource, openBundles } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
 import type { GroupService } from './groups/group-service.ts'
 import { Measurements } from './measurements/measurements.ts'
 import { Membership } from './membership/membership.ts'
 import { MissedKeys } from './membership/missed-keys.ts'
-import { type PlaceInGroup, placeInGroup, type SeenMember, seenMembers } from './membership/seen-members.ts'
-import { createMembershipNetwork } from './peers/ask-peer.ts'
+import { type RankInGroup, rankInGroup, type SeenMember, seenMembers } from './membership/seen-members.ts'
+import { createMembershipNetwork } from './peers/peer-client.ts'
 import { PeerLastGood, type PeerStats } from './peers/peer-last-good.ts'
 import { PEER_REQUEST } from './peers/peer-messages.ts'
 import { type GroupSocket, startNodeSockets } from './socket/node-sockets.ts'
@@ -33,40 +33,43 @@ import type { CommittedProof } from './store/group-record.ts'
 import type { NodeState } from './store/node-state.ts'
 import { createVitals, type Vitals } from './vitals/vitals.ts'
 
-/** Between two tries to write the first state of a start. */
+/** Interval between attempts to write the initial state at startup. */
 const START_RETRY_MS = 1_000
 
 export interface AgentOptions {
-  /** `DIR`: the agent keeps its things under `DIR/agent`. One agent at a time uses it. */
+  /** The agent stores its data under `DIR/agent`. Only one agent may use it at a time. */
   readonly dataDir: string
-  /** Tokens as text; each is needed once. Tokens that were redeemed before may be given again. */
+  /** Join tokens as text. Each is needed only once, but may be passed again after it was redeemed. */
   readonly tokens: readonly string[]
   /**
-   * The name that the node wishes for; default: its host name. A node that has joined keeps its name until it was
-   * removed and joins again, and another one is refused: the agent says so, to central too, and serves on.
+   * The requested node name. Defaults to the host name. A node keeps its name until it is removed and joins again. If
+   * a different name is requested, the agent logs the mismatch, reports it to central and keeps serving.
    */
   readonly name?: string
-  /** Default: those of the last start. */
+  /** Defaults to the labels of the previous start. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Where local processes find the agent. */
+  /** The socket that local processes connect to. */
   readonly socketPath: string
-  /** Groups that are served on their own sockets, and not at `socketPath`. */
+  /** Groups that are served on their own sockets instead of `socketPath`. */
   readonly groupSockets?: readonly GroupSocket[]
-  /** The operator's own key for what is at rest (`KONOR_SEAL_KEY_FILE`). */
+  /** The operator's key for encryption at rest (`KONOR_SEAL_KEY_FILE`). */
   readonly sealKeyFile?: string
-  /** Where gossip is bound, `IP:PORT`; default: the address that leads to central, port 7602 or a free one. */
+  /**
+   * The gossip bind address as `IP:PORT`. Defaults to the local address that reaches central, with port 7602 or a free
+   * one.
+   */
   readonly gossip?: string
-  /** Statistics of the node, at most 192 bytes, asked every 5 s; default: what it measures of itself. */
+  /** Returns node statistics of at most 192 bytes. Called every 5 s. Defaults to the agent's own measurements. */
   readonly heartbeat?: () => Uint8Array | undefined
-  /** When peers are asked instead of a central that is away; default `ASK_AFTER_MS`, `ASK_EVERY_MS`. */
+  /** When to query peers while central is unreachable. Defaults to the constants of `PeerLastGood`. */
   readonly peers?: { readonly askAfterMs?: number; readonly askEveryMs?: number }
-  /** Applications that this node keeps as a repository says. */
+  /** Applications that this node syncs from a repository. */
   readonly apps?: AppsHost
   /** Plans and applies deployments. */
   readonly runner?: LinkedRunner
-  /** Facts of the platform beside those that the machine shows by itself. */
+  /** Platform facts in addition to the detected ones. */
   readonly platform?: Readonly<Record<string, string>>
-  /** The program's version, told to central. */
+  /** The agent version, reported to central. */
   readonly version: string
   readonly transport: LinkTransport
   readonly clock: Clock
@@ -74,36 +77,37 @@ export interface AgentOptions {
   readonly logger: Logger
   readonly faults: Faults
   readonly disk?: Disk
-  /** Default: the machine that this process runs on. */
+  /** Defaults to the machine that this process runs on. */
   readonly host?: AgentHost
   readonly backoff?: Backoff
 }
 
 export interface RunningAgent {
-  /** The node's name. */
   readonly node: string
   readonly socketPath: string
-  /** What local processes see, for embedding; and how each group stands, for metrics. */
+  /** The view that local processes get, for embedded use, and each group's status, for metrics. */
   readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs'>
   readonly link: CentralLinkStatus
   /** Central has rejected the node's identity, so no change reaches the node until it joins again. */
   readonly isUnknownToCentral: boolean
-  /** Where other members reach this node's gossip, `IP:PORT`; undefined while it takes no part. */
+  /** The advertised gossip address as `IP:PORT`. Undefined while the node does not take part in gossip. */
   readonly gossipAddress: string | undefined
-  /** What this node believes of the other members of its cluster. */
+  /** This node's view of the other cluster members. */
   readonly members: readonly SeenMember[]
-  /** What was asked of peers, given to them and taken of them while central was away. */
+  /** Counts of the requests and revisions exchanged with peers while central was unreachable. */
   readonly peers: PeerStats
-  /** Resolves when the agent is over: undefined after `stop`, an error when central will never take it. */
+  /**
+   * Resolves when the agent exits: with `undefined` after `stop`, or with an error if central permanently rejects it.
+   */
   readonly ended: Promise<Error | undefined>
-  /** Tells processes and central that the agent goes, in good order. Calling it again is fine. */
+  /** Shuts down gracefully, and notifies processes and central. Idempotent. */
   stop(): Promise<void>
 }
 
 /**
- * Starts an agent: first what was applied here last is served to local processes, then central is looked for. Throws
- * `KONOR_AGENT_LOCKED`, `…_BAD_TOKEN`, `…_OTHER_CLUSTER`, `…_NOT_JOINED`, `…_BAD_NAME`, `KONOR_GOSSIP_ADDRESS`, the
- * store's and the socket's errors; nothing is left running then.
+ * Starts an agent. It first serves the last applied revisions to local processes, and then connects to central. Throws
+ * `KONOR_AGENT_LOCKED`, `…_BAD_TOKEN`, `…_OTHER_CLUSTER`, `…_NOT_JOINED`, `…_BAD_NAME`, `KONOR_GOSSIP_ADDRESS`, or a
+ * store or socket error. Nothing keeps running after an error.
  */
 export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
   const { host = nodeAgentHost } = options
@@ -124,8 +128,8 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const seal = sealKeyFile === undefined ? {} : { sealKeyFile }
     const store = await openAgentStore({ disk, dataDir, random, ...seal })
     const startOf = (state: NodeState): NodeState =>
-      begun(withTokens(state, tokens), name, options.name !== undefined, options.labels)
-    // Looked at before anything is served, so that a mistake of the person who starts it is told at once.
+      withStartRecorded(withTokens(state, tokens), name, options.name !== undefined, options.labels)
+    // Validate before serving anything, so that a usage error is reported immediately.
     mustHaveToken(startOf(store.state))
     const rejoinWith = tokens.filter(({ ephemeral }) => ephemeral)
     const agent = new Agent({ ...options, host, rejoinWith }, name, store, release)
@@ -177,9 +181,9 @@ class Agent implements RunningAgent {
     const bundles = openBundles(stored, {
       store,
       logger,
-      askValueKeys: (group, ids) => this.#central.askValueKeys(group, ids),
+      requestValueKeys: (group, ids) => this.#central.requestValueKeys(group, ids),
     })
-    const onReport = (group: string, news: News): void => this.#central.changed(group, news)
+    const onReport = (group: string, news: UpdateKind): void => this.#central.changed(group, news)
     this.groups = new GroupHost({ store, bundles, name, onReport, clock, logger, faults })
     const backoff = options.backoff === undefined ? {} : { backoff: options.backoff }
     const { startGossip } = options.host
@@ -221,7 +225,7 @@ class Agent implements RunningAgent {
       ...(options.runner === undefined ? {} : { runner: options.runner }),
       rejoinWith: options.rejoinWith,
       chosenName: options.name,
-      onHopeless: error => this.#end(error),
+      onFatal: error => this.#end(error),
       onUp: () => this.#linkUp(),
       onDown: () => this.#linkDown(),
     })
@@ -269,7 +273,7 @@ class Agent implements RunningAgent {
     }
     try {
       await this.groups.start()
-      const onMeasured = this.#measurements.take.bind(this.#measurements)
+      const onMeasured = this.#measurements.record.bind(this.#measurements)
       const placeOf = this.#placeOf.bind(this)
       const whyUnserved = (group: string) => this.#central.whyUnserved(group)
       const mayWithdraw = this.#mayWithdraw.bind(this)
@@ -279,10 +283,10 @@ class Agent implements RunningAgent {
       await this.groups.stop()
       throw error
     }
-    this.#linking = this.#beginToLink(startOf)
+    this.#linking = this.#startLink(startOf)
   }
 
-  /** A failed start on a candidate, or of a program that has run here before, has to count as a crash. */
+  /** A failed start must count as a crash if it is on a candidate, or if the process has run here before. */
   #mayWithdraw(group: string, process: string): boolean {
     const committed = this.groups.proofOf(group)?.revision
     if (committed === undefined || committed !== this.groups.state(group)?.revision) return false
@@ -304,19 +308,19 @@ class Agent implements RunningAgent {
     this.#missedKeys.linkDown()
   }
 
-  #placeOf(group: string): PlaceInGroup {
+  #placeOf(group: string): RankInGroup {
     const key = this.#store.state.bundleKeys.find(one => one.group === group)?.key
-    return placeInGroup(this.#membership.host?.member.self.id, this.members, key)
+    return rankInGroup(this.#membership.host?.member.self.id, this.members, key)
   }
 
-  /** Counts the start and keeps the tokens, durably; only then may central hear of this agent. */
-  async #beginToLink(startOf: (state: NodeState) => NodeState): Promise<void> {
+  /** Durably records the start and the tokens before the agent contacts central. */
+  async #startLink(startOf: (state: NodeState) => NodeState): Promise<void> {
     const { clock, logger } = this.#options
     while (this.#stopping === undefined) {
       try {
         await this.#store.update(startOf)
         if (this.#stopping !== undefined) return
-        tellRefusedName(logger, this.#options.name, this.node)
+        logIgnoredName(logger, this.#options.name, this.node)
         this.#membership.start()
         this.#linkDown()
         return this.#central.start()
@@ -359,13 +363,18 @@ async function claim(host: AgentHost, dataDir: string): Promise<ReleaseDirectory
 }
 
 /**
- * A start is counted; the wish for a name holds until central has said what the name is. Where a token is still to be
- * redeemed, a name that somebody chose is a wish again: the node may have been removed since.
+ * Increments the boot counter. The requested name applies until central confirms one. With a pending token, an
+ * explicit name is requested again, because the node may have been removed since.
  */
-function begun(state: NodeState, name: string, isChosen: boolean, labels = state.labels): NodeState {
+function withStartRecorded(
+  state: NodeState,
+  name: string,
+  isChosen: boolean,
+  labels = state.labels,
+): NodeState {
   const { tokens } = state
-  const isWish = isChosen && tokens.some(token => token.state === 'pending')
-  const hasName = state.name !== null && !isWish && tokens.some(token => token.state === 'redeemed')
+  const isNameRequested = isChosen && tokens.some(token => token.state === 'pending')
+  const hasName = state.name !== null && !isNameRequested && tokens.some(token => token.state === 'redeemed')
   return { ...state, boot: state.boot + 1, name: hasName ? state.name : name, labels }
 }
 

@@ -1,17 +1,17 @@
 import type { Disk } from '../runtime/lib/ports/disk.ts'
 import { nodeDisk } from '../runtime/lib/ports/node/node-disk.ts'
 
-/** How the last write before a machine dies ends. */
-export type Death = 'before' | 'torn' | 'after'
+/** When the crash occurs relative to the last write. */
+export type CrashTiming = 'before' | 'torn' | 'after'
 
-/** A disk that dies at its nth change and takes none from then on. What was durable before is what a restart finds. */
+/** A disk that fails at its nth write and rejects all later ones. A restart finds what was durable before. */
 export class DyingDisk implements Disk {
-  /** Changes that were asked for so far. */
+  /** The number of writes requested so far. */
   changes = 0
   readonly #diesAt: number
-  readonly #death: Death
+  readonly #death: CrashTiming
 
-  constructor(diesAt: number, death: Death) {
+  constructor(diesAt: number, death: CrashTiming) {
     this.#diesAt = diesAt
     this.#death = death
   }
@@ -42,7 +42,7 @@ export class DyingDisk implements Disk {
 
   overwriteFile(path: string, bytes: Uint8Array, mode: number): Promise<void> {
     const torn = async (): Promise<void> => {
-      // Only what is written over can be torn; of the block no more than its beginning reached the disk.
+      // Only an overwrite can be torn. Only the start of the block reaches the disk.
       if ((await nodeDisk.mode(path)) === undefined) return
       await nodeDisk.overwriteFile(path, bytes.subarray(0, 60), mode)
     }

@@ -5,7 +5,7 @@ import { type ArgoRule, parseArgoRule } from './engines/deliver/argo-allow.ts'
 import { delivering } from './engines/deliver/delivering.ts'
 import { renderChart, renderFolder } from './engines/deliver/render.ts'
 import { findOnPath } from './engines/engine-process.ts'
-import type { Engine, EngineMaker, Machine } from './engines/engine.ts'
+import type { Engine, EngineFactory, Machine } from './engines/engine.ts'
 import { hasApplyProgram } from './engines/kubernetes/cluster-engine.ts'
 import { helmEngine } from './engines/kubernetes/helm.ts'
 import { crossplaneEngine, kubernetesEngine } from './engines/kubernetes/kubernetes.ts'
@@ -13,7 +13,7 @@ import { pulumiOn } from './engines/pulumi/pulumi.ts'
 import { scriptEngine } from './engines/script.ts'
 import { findTerraform, terraformEngine } from './engines/terraform/terraform.ts'
 
-const makersWith = (rules: readonly ArgoRule[]): Readonly<Record<EngineName, EngineMaker>> => ({
+const makersWith = (rules: readonly ArgoRule[]): Readonly<Record<EngineName, EngineFactory>> => ({
   terraform: ({ refuse }) =>
     terraformEngine(findTerraform() ?? refuse('neither tofu nor terraform is on the PATH')),
   script: () => scriptEngine,
@@ -28,7 +28,7 @@ const makersWith = (rules: readonly ArgoRule[]): Readonly<Record<EngineName, Eng
   ansible: ansibleOn,
 })
 
-/** The engines of these names. Throws `KONOR_CLI_USAGE` for one that is unknown, or not installed. */
+/** Creates the engines with these names. Throws `KONOR_CLI_USAGE` if one is unknown or not installed. */
 export function enginesNamed(
   names: readonly string[],
   argoRules: readonly string[] = [],
@@ -54,8 +54,8 @@ function machineFor(name: EngineName): Machine {
   return { refuse, need: program => findOnPath(program) ?? refuse(`${program} is not on the PATH`) }
 }
 
-/** For the engines whose apply is a script of this package. */
-function inPackage(make: EngineMaker): EngineMaker {
+/** Wraps engines whose apply step is a script in this package. */
+function inPackage(make: EngineFactory): EngineFactory {
   return machine =>
     hasApplyProgram()
       ? make(machine)

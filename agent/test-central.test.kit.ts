@@ -1,7 +1,7 @@
 import { encodeCanonical } from '../actors/vocabulary/canonical/encode-canonical.ts'
 import type { CborValue } from '../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, digestOfBytes } from '../actors/vocabulary/canonical/digest.ts'
-import type { Candidate, Desire } from '../actors/vocabulary/desire.ts'
+import type { Candidate, DesiredState } from '../actors/vocabulary/desired-state.ts'
 import type { GroupReport } from '../actors/vocabulary/report.ts'
 import type { Generation } from '../actors/vocabulary/revision.ts'
 import { encodeToken } from '../actors/vocabulary/token.ts'
@@ -12,7 +12,7 @@ import type { Link, LinkServer, LinkTransport } from '../runtime/network/links/l
 import type { AgentMessage, CentralMessage, GossipInvitation } from '../runtime/network/links/protocol.ts'
 import { keyPairOfSeed } from './store/node-keys.ts'
 
-/** The other end of an agent's link, without any of a central's own decisions: it wants what the test says. */
+/** A fake central for an agent's link. It makes no decisions and sends the desired state that the test sets. */
 export class TestCentral {
   readonly #keyPair = keyPairOfSeed(new Uint8Array(32).fill(3))
   readonly #sign = createCommittedSigner(this.#keyPair.secretKey)
@@ -22,33 +22,33 @@ export class TestCentral {
     onError: () => {},
   })
   readonly #links = new Set<Link>()
-  readonly #desires = new Map<string, Desire>()
+  readonly #desires = new Map<string, DesiredState>()
   #server: LinkServer | undefined
   address = ''
   timeline = 1
   epoch = 1
-  /** Redeemed tokens, with the key and the name that did it. */
+  /** Redeemed tokens, with the redeeming key and node name. */
   readonly redeemed: { token: string; key: string; name: string }[] = []
   readonly received: AgentMessage[] = []
   readonly reports = new Map<string, GroupReport>()
   readonly seqs: number[] = []
   groups: string[] = []
-  /** When set, agents are invited so; `invite` tells it to those that are linked. */
+  /** If set, welcomes include this invitation. `invite` also sends it to connected agents. */
   gossip: GossipInvitation | undefined
   bundleKeys: { group: string; key: Uint8Array }[] | undefined
-  /** As the last `hello` had them. */
+  /** The labels of the last `hello`. */
   labels: Readonly<Record<string, string>> = {}
-  /** When set, a `hello` is refused for good with this code. */
+  /** If set, `hello` is permanently rejected with this code. */
   expels: string | undefined
-  /** When set, tokens are refused with this code. */
+  /** If set, tokens are rejected with this code. */
   refuse: string | undefined
-  /** While false, nothing is answered to `redeem`: as if the answer was lost. */
+  /** While false, `redeem` gets no response, as if the response were lost. */
   answersRedeem = true
   records = true
-  /** While true, pings stay without answer. */
+  /** While true, pings get no response. */
   isSilent = false
   heartbeatMs = 1_000
-  /** The highest report that it remembers, as agents are told with their welcome. */
+  /** The highest report sequence number, which is sent in the welcome. */
   reportSeq: number | undefined
 
   async listen(transport: LinkTransport, address = '127.0.0.1:0'): Promise<void> {
@@ -60,13 +60,13 @@ export class TestCentral {
       onLink: link => {
         this.#links.add(link)
         void link.closed.then(() => this.#links.delete(link))
-        return { onMessage: bytes => this.#take(link, bytes) }
+        return { onMessage: bytes => this.#onMessage(link, bytes) }
       },
     })
     this.address = this.#server.address
   }
 
-  /** Links of agents that are open now. */
+  /** The number of open agent links. */
   get links(): number {
     return this.#links.size
   }
@@ -76,7 +76,7 @@ export class TestCentral {
     return encodeToken({ address: this.address, cluster, key, group, id, secret: `secret of ${id}` })
   }
 
-  /** Stores a bundle (or what is none) and names it a revision. */
+  /** Stores a bundle, which may be invalid, and returns it as a revision. */
   generation(revision: number, entries: CborValue): Generation {
     const bytes = encodeCanonical(entries)
     const digest = digestOfBytes(bytes)
@@ -88,21 +88,21 @@ export class TestCentral {
     return { ...of, activate, prepareTimeoutMs: 20_000, applyTimeoutMs: 20_000 }
   }
 
-  desire(group: string, fields: Partial<Desire>): void {
+  desire(group: string, fields: Partial<DesiredState>): void {
     const order = { timeline: this.timeline, epoch: this.epoch }
     const nothing = { committed: null, candidate: null, retry: 0, removed: false }
     const desire = { group, ...order, ...nothing, ...fields }
     this.#desires.set(group, desire)
-    for (const link of this.#links) this.#tell(link, desire)
+    for (const link of this.#links) this.#sendDesiredState(link, desire)
   }
 
-  /** The invitation moves on: those that are linked hear of it, others with their next welcome. */
+  /** Updates the invitation. Connected agents receive it now, and others with their next welcome. */
   invite(gossip: GossipInvitation): void {
     this.gossip = gossip
     for (const link of this.#links) this.#send(link, { t: 'gossip', gossip })
   }
 
-  tellCentrals(...addresses: readonly string[]): void {
+  sendCentrals(...addresses: readonly string[]): void {
     for (const link of this.#links) this.#send(link, { t: 'centrals', addresses })
   }
 
@@ -114,7 +114,7 @@ export class TestCentral {
     await this.#server?.close()
   }
 
-  async #take(link: Link, bytes: Uint8Array): Promise<void> {
+  async #onMessage(link: Link, bytes: Uint8Array): Promise<void> {
     const message = decodeAgentMessage(bytes)
     if (message === undefined) return
     this.received.push(message)
@@ -151,7 +151,7 @@ export class TestCentral {
           ...(bundleKeys === undefined ? {} : { bundleKeys }),
         })
         for (const desire of this.#desires.values())
-          if (groups.includes(desire.group)) this.#tell(link, desire)
+          if (groups.includes(desire.group)) this.#sendDesiredState(link, desire)
         return
       }
       case 'report':
@@ -167,7 +167,7 @@ export class TestCentral {
     }
   }
 
-  #tell(link: Link, desire: Desire): void {
+  #sendDesiredState(link: Link, desire: DesiredState): void {
     const { group, timeline, epoch, committed } = desire
     if (committed === null) return this.#send(link, { t: 'desire', desire })
     const { revision, digest, sizeBytes } = committed

@@ -5,7 +5,7 @@ import { gradual } from './gradual.ts'
 import { strong } from './strong.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
-/** The policies that come with the product, by name: what `spec.uses` may say. */
+/** The built-in policies by name. These are the valid values of `spec.uses`. */
 export const builtInPolicies: ReadonlyMap<string, PolicyDefinition> = new Map(
   [strong, eventual, gradual, canary, constrained].map(policy => [policy.name, policy]),
 )

@@ -15,19 +15,19 @@ import {
 import {
   ABORT,
   checkFailed,
-  goesBackInconclusive,
+  rollBackIfInconclusive,
   PAUSE,
   progressTimeout,
   rebaking,
   rejectedAfterTimeout,
   tooManyFailed,
   verdict,
-} from './kit/usual-moves.ts'
+} from './kit/shared-transitions.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /**
- * Goes to a few nodes and watches them: what they and their processes measure must stay within limits, or no worse than
- * on nodes that keep what they have. Then another policy decides the rest.
+ * Rolls out to a few canary nodes and checks their metrics, against fixed limits or against control nodes. Another
+ * policy then handles the remaining nodes.
  */
 export const canary: PolicyDefinition = {
   name: 'canary',
@@ -128,7 +128,7 @@ export const canary: PolicyDefinition = {
       },
       undecided: {
         description: 'the checks are inconclusive: run `konor rollout promote` or `konor rollout abort`',
-        always: [tooManyFailed, goesBackInconclusive],
+        always: [tooManyFailed, rollBackIfInconclusive],
         on: { FACTS: { actions: 'observe' }, PROMOTE: 'passed', PAUSE, ABORT },
       },
       paused: {

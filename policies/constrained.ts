@@ -1,11 +1,9 @@
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { duration, then } from './kit/option-schemas.ts'
-import { ABORT, PAUSE } from './kit/usual-moves.ts'
+import { ABORT, PAUSE } from './kit/shared-transitions.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
-/**
- * Lets a rollout begin only when the calendar does. Then another policy decides. Going back is never held up.
- */
+/** Starts a rollout only when the calendar allows it, then hands over to another policy. It never delays a rollback. */
 export const constrained: PolicyDefinition = {
   name: 'constrained',
   version: 1,

@@ -2,7 +2,7 @@ import test from 'ava'
 import { digestOf } from '../actors/vocabulary/canonical/digest.ts'
 import { earlierPolicies } from './earlier-versions.ts'
 
-/** Earlier versions are derived from the present ones, so a change there could alter how old journals fold. */
+/** Earlier versions derive from the current ones, so editing a current version could change how old journals fold. */
 const RELEASED = {
   'canary@1': '9e41926ceae535b0',
   'canary@2': 'dcc7db2c231ced7c',
@@ -14,7 +14,7 @@ const RELEASED = {
   'gradual@3': '6ac2b510e72e8127',
 }
 
-test('no released machine has changed, apart from its descriptions', t => {
+test('released statecharts are unchanged, apart from their descriptions', t => {
   const digests = earlierPolicies.map(({ name, version, machine }) => {
     const text = JSON.stringify(machine, (key, value: unknown) => (key === 'description' ? undefined : value))
     return [`${name}@${version}`, digestOf(text).slice(0, 16)]

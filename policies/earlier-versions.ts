@@ -1,4 +1,4 @@
-import type { StateConfig } from '../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../actors/vocabulary/statechart.ts'
 import { canary } from './canary.ts'
 import { eventual } from './eventual.ts'
 import { gradual } from './gradual.ts'
@@ -6,18 +6,18 @@ import {
   ABORT,
   checkFailed,
   earlierProgressTimeout,
-  goesBackInconclusive,
+  rollBackIfInconclusive,
   PAUSE,
   type progressTimeout,
   timeoutWithoutHangs,
   tooManyFailed,
   verdict,
-} from './kit/usual-moves.ts'
+} from './kit/shared-transitions.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 type States = Readonly<Record<string, StateConfig>>
 
-/** A version with other states. `changed` replaces fields of a state, and null removes the state. */
+/** Derives a version with different states. `changed` replaces fields of a state, and null removes the state. */
 function withStates(
   policy: PolicyDefinition,
   version: number,
@@ -30,7 +30,7 @@ function withStates(
   return { ...policy, version, machine: { ...policy.machine, states } }
 }
 
-/** A version in which every timeout has these transitions, and a paused rollout ignores rejections. */
+/** Derives a version in which every timeout has these transitions and a paused rollout ignores rejections. */
 function withTimeout(
   policy: PolicyDefinition,
   version: number,
@@ -53,7 +53,7 @@ const undecided = [
   { guard: verdict('unknown'), target: 'undecided' },
 ]
 
-/** The bake ended by time, whatever the processes did. */
+/** In this version, the bake ends on a timer, regardless of process health. */
 const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
   baking: { after: { bake: 'judging' } },
   rebaking: null,
@@ -62,7 +62,7 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
   },
 })
 
-/** The bake ended by time, and the wave only had to be up at that moment. */
+/** In this version, the bake ends on a timer, and the wave must be up only at that moment. */
 const gradual3 = withStates(withTimeout(gradual, 3, timeoutWithoutHangs), 3, {
   listening: {
     entry: 'listen',
@@ -83,12 +83,12 @@ const gradual3 = withStates(withTimeout(gradual, 3, timeoutWithoutHangs), 3, {
 
 const canary2 = withTimeout(canary3, 2, earlierProgressTimeout)
 /**
- * Nobody counted failures any more once the checks could not tell. All else it shares with the version after it:
- * before you change that, write out here what this one had.
+ * This version stops counting failures once the checks are inconclusive. It inherits everything else from version 2.
+ * Before you change an inherited part, copy it here.
  */
-const canary1 = withStates(canary2, 1, { undecided: { always: goesBackInconclusive } })
+const canary1 = withStates(canary2, 1, { undecided: { always: rollBackIfInconclusive } })
 
-/** Waves without checks and without a calendar. */
+/** Waves without checks or a calendar. */
 const gradual2: PolicyDefinition = {
   ...gradual,
   version: 2,
@@ -146,7 +146,7 @@ const gradual2: PolicyDefinition = {
   },
 }
 
-/** No rollout begins with these any more; those that did end on them. */
+/** New rollouts never use these versions. A rollout that started with one finishes with it. */
 export const earlierPolicies: readonly PolicyDefinition[] = [
   canary1,
   canary2,

@@ -1,10 +1,10 @@
 import { ON_TIMEOUT, onTimeout, processTimeouts, timeout } from './kit/option-schemas.ts'
-import { progressTimeout, rejectedAfterTimeout } from './kit/usual-moves.ts'
+import { progressTimeout, rejectedAfterTimeout } from './kit/shared-transitions.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /**
- * Goes to every node at once and commits when a quorum of the nodes that are not offline has applied it, and at least
- * a floor of all subscribed ones. Suspect counts as live; only a journaled offline shrinks the quorum.
+ * Rolls out to all nodes at once. Commits when a quorum of the nodes that are not offline, and at least `floor` nodes,
+ * have applied the candidate. Suspect nodes count as live. Only a journaled `offline` status shrinks the quorum.
  */
 export const eventual: PolicyDefinition = {
   name: 'eventual',

@@ -17,31 +17,31 @@ import {
 import {
   ABORT,
   checkFailed,
-  goesBackInconclusive,
+  rollBackIfInconclusive,
   PAUSE,
   progressTimeout,
   rebaking,
   rejectedAfterTimeout,
   tooManyFailed,
   verdict,
-} from './kit/usual-moves.ts'
+} from './kit/shared-transitions.ts'
 import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
 const given = (name: string) => ({ type: 'option-given', params: { name } })
 const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } })
-/** As `silenceTimeout`: nobody listens for silence, and `progressTimeout` holds. */
+/** The `silenceTimeout` value that disables it, so that `progressTimeout` applies. */
 const NO_SILENCE = '0s'
-/** Of the options that came with version 3 or later. */
+/** Defaults of the options added in version 3 or later. */
 const LATER_DEFAULTS = { ...CHECK_DEFAULTS, silenceTimeout: NO_SILENCE, maxRestarts: MAX_RESTARTS_DEFAULT }
 const observes = { actions: 'observe' } as const
-const usual = { FACTS: observes, PAUSE, ABORT }
+const commonTransitions = { FACTS: observes, PAUSE, ABORT }
 
-/** A person ends every wait of a wave but one: nothing is committed before the last wave has applied it. */
+/** Promotion skips every wait except one: the last wave must apply the candidate before the commit. */
 const PROMOTE = [{ guard: lastWave, target: 'recovering' }, { target: 'offering' }]
 
-/** The last wave leaves no node without the candidate, so there would be nobody to compare with. */
-function comparisons(checks: CborValue): readonly OptionProblem[] {
+/** Rejects comparisons with control nodes, because the last wave leaves none. */
+function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] {
   const message =
     'waves have no control nodes to compare with: use `max` or `min`, or a `canary` policy with this policy as its `then`'
   return (checks as readonly CborValue[]).flatMap((check, index) =>
@@ -52,8 +52,8 @@ function comparisons(checks: CborValue): readonly OptionProblem[] {
 }
 
 /**
- * Goes to more and more nodes, one wave after the other: each wave must apply the candidate and stay up for the bake
- * before the next begins. More failures than the budget allows, or a failed check, roll the candidate back everywhere.
+ * Rolls out in waves. Each wave must apply the candidate and stay up for the bake before the next one starts. An
+ * exceeded failure budget or a failed check rolls the candidate back everywhere.
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
@@ -98,7 +98,7 @@ export const gradual: PolicyDefinition = {
   },
   check: options => [
     ...shrinkingWaves((options['waves'] ?? []) as unknown as readonly Reach[]),
-    ...comparisons(options['checks'] ?? []),
+    ...controlComparisonProblems(options['checks'] ?? []),
     ...calendarProblems(options),
   ],
   defaults: {
@@ -121,7 +121,7 @@ export const gradual: PolicyDefinition = {
         entry: [{ type: 'offer', params: { to: { nextOf: 'waves' } } }, 'activate'],
         always: { target: 'offered' },
       },
-      // What was found of the wave before, or before a pause, explains no wait of this one.
+      // Clear check results from the previous wave or from before a pause, which do not apply to this wave.
       offered: {
         entry: 'forget',
         always: [
@@ -132,7 +132,7 @@ export const gradual: PolicyDefinition = {
       applying: {
         description: 'this wave is applying the candidate',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'applied' }],
-        on: usual,
+        on: commonTransitions,
         after: { progressTimeout },
       },
       listening: {
@@ -143,7 +143,7 @@ export const gradual: PolicyDefinition = {
           { guard: 'offered-applied', target: 'applied' },
           { guard: 'made-progress', target: 'listening', reenter: true },
         ],
-        on: usual,
+        on: commonTransitions,
         after: { silenceTimeout: progressTimeout },
       },
       applied: {
@@ -153,14 +153,14 @@ export const gradual: PolicyDefinition = {
       baking: {
         description: 'this wave is baking',
         always: tooManyFailed,
-        on: { ...usual, PROMOTE },
+        on: { ...commonTransitions, PROMOTE },
         after: { bake: 'rebaking' },
       },
       watching: {
         description: 'this wave is baking, and its checks are running',
         initial: 'resting',
         always: [tooManyFailed, checkFailed],
-        on: { ...usual, CHECKED: { target: '.resting', ...observes }, PROMOTE },
+        on: { ...commonTransitions, CHECKED: { target: '.resting', ...observes }, PROMOTE },
         after: { bake: 'rebaking' },
         states: {
           resting: { after: { checkEvery: 'checking' } },
@@ -179,11 +179,11 @@ export const gradual: PolicyDefinition = {
           { guard: verdict('inconclusive'), target: 'doubtful' },
           { guard: verdict('unknown'), target: 'doubtful' },
         ],
-        on: { ...usual, CHECKED: observes, PROMOTE },
+        on: { ...commonTransitions, CHECKED: observes, PROMOTE },
       },
-      // After the last wave no node gets anything new and nobody is called: the commit waits for no calendar.
+      // The commit ignores the calendar, because after the last wave it changes no node and needs no promotion.
       passed: { always: [{ guard: lastWave, target: 'due' }, { target: 'scheduling' }] },
-      doubtful: { always: [goesBackInconclusive, { target: 'scheduling' }] },
+      doubtful: { always: [rollBackIfInconclusive, { target: 'scheduling' }] },
       scheduling: {
         always: [
           { guard: given('windows'), target: 'asking' },
@@ -199,13 +199,13 @@ export const gradual: PolicyDefinition = {
           { guard: 'calendar-open', target: 'due' },
           { guard: 'calendar-closed', target: 'closed' },
         ],
-        on: { ...usual, CALENDAR: observes, PROMOTE },
+        on: { ...commonTransitions, CALENDAR: observes, PROMOTE },
       },
       closed: {
         description: 'waiting for the calendar, or for `konor rollout promote`',
         always: tooManyFailed,
-        on: { ...usual, PROMOTE },
-        // The checks go on through the night, so the verdict is fresh when the calendar opens.
+        on: { ...commonTransitions, PROMOTE },
+        // Checks continue while the calendar is closed, so the verdict is fresh when it opens.
         after: { calendar: [{ guard: given('checks'), target: 'judging' }, { target: 'asking' }] },
       },
       due: {
@@ -220,12 +220,12 @@ export const gradual: PolicyDefinition = {
       undecided: {
         description: 'the checks are inconclusive: run `konor rollout promote` or `konor rollout abort`',
         always: tooManyFailed,
-        on: { ...usual, PROMOTE },
+        on: { ...commonTransitions, PROMOTE },
       },
       recovering: {
         description: 'the last wave was promoted, and commits when its nodes have applied the candidate',
         always: [tooManyFailed, { guard: 'offered-applied', target: 'promoting' }],
-        on: usual,
+        on: commonTransitions,
         after: { progressTimeout },
       },
       promoting: {
@@ -240,7 +240,7 @@ export const gradual: PolicyDefinition = {
       waiting: {
         description: 'to start the next wave, run `konor rollout promote`',
         always: tooManyFailed,
-        on: { ...usual, PROMOTE: 'offering' },
+        on: { ...commonTransitions, PROMOTE: 'offering' },
       },
       paused: {
         entry: 'forget',
@@ -254,28 +254,31 @@ export const gradual: PolicyDefinition = {
 }
 
 /**
- * Waves that reach fewer nodes than one before them, however many nodes there are. Of a count and a share nobody knows
- * before they meet a group, nor of labels, unless everybody has it already.
+ * Finds waves that are smaller than an earlier wave for any group size. A count, a percentage and a label selector
+ * cannot be compared without a group, unless the earlier wave is `100%`.
  */
 function shrinkingWaves(waves: readonly Reach[]): readonly OptionProblem[] {
   return waves.flatMap((wave, index) => {
-    const before = waves.slice(0, index).findIndex(one => isSurelyLess(wave, one))
+    const before = waves.slice(0, index).findIndex(one => isAlwaysSmaller(wave, one))
     if (before === -1) return []
-    const [fewer, more] = [`wave ${index + 1} (${said(wave)})`, `wave ${before + 1} (${said(waves[before])})`]
+    const [fewer, more] = [
+      `wave ${index + 1} (${describeWave(wave)})`,
+      `wave ${before + 1} (${describeWave(waves[before])})`,
+    ]
     const message = `${fewer} reaches fewer nodes than ${more}, so it would add no node: put the smaller wave first`
     return [{ at: ['waves', index], message }]
   })
 }
 
-function isSurelyLess(wave: Reach, before: Reach): boolean {
+function isAlwaysSmaller(wave: Reach, before: Reach): boolean {
   if (before === '100%') return wave !== '100%'
   if (typeof wave === 'object' && typeof before === 'object' && 'perLabel' in wave && 'perLabel' in before)
-    return wave.perLabel === before.perLabel && isSurelyLess(wave.count, before.count)
+    return wave.perLabel === before.perLabel && isAlwaysSmaller(wave.count, before.count)
   if (typeof wave === 'number' && typeof before === 'number') return wave < before
   const areShares = typeof wave === 'string' && typeof before === 'string'
   return areShares && Number.parseInt(wave, 10) < Number.parseInt(before, 10)
 }
 
-function said(wave: Reach | undefined): string {
+function describeWave(wave: Reach | undefined): string {
   return typeof wave === 'object' ? 'by labels' : String(wave)
 }

@@ -2,8 +2,8 @@ import { processTimeouts, timeout } from './kit/option-schemas.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /**
- * Two-phase: commits only when every subscribed node, offline ones included, has staged the candidate. Until then no
- * process runs it. Simultaneous activation on all nodes is not promised.
+ * Two-phase commit. Commits only when every subscribed node, including offline nodes, has staged the candidate. No
+ * process runs it before that. Activation is not guaranteed to be simultaneous.
  */
 export const strong: PolicyDefinition = {
   name: 'strong',

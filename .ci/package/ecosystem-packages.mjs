@@ -3,7 +3,7 @@ import { cpSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { ARCH, copy, run } from './tools.mjs'
 
-/** Returns the path of the tarball. The caller has compiled the project already. */
+/** Returns the path of the tarball. The project must already be compiled. */
 export function packNpm(destination) {
   const output = run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', destination])
   return join(destination, output.trim().split('\n').at(-1))
@@ -22,7 +22,7 @@ export function writePython({ work, out }) {
   run(join(venv, 'bin/pyproject-build'), ['--outdir', out, cleanCopy('agent/python', work)])
 }
 
-/** Writes the POMs too, because a Maven repository needs them beside the jars. */
+/** Also writes the POMs, because a Maven repository needs them with the jars. */
 export function writeJava({ work, out, release }) {
   const source = cleanCopy('agent/java', work)
   run('mvn', ['--batch-mode', '--quiet', '-Dmaven.test.skip=true', 'package'], source)

@@ -1,11 +1,11 @@
-// The two images, as archives in OCI's image layout that `docker load` takes too. They have no base image: below the
-// product lie only the libraries that Node needs, from the packages of this machine's distribution.
+// Builds the two images as OCI layout archives that `docker load` also accepts. They have no base image, only the
+// libraries that Node needs, from this machine's distribution packages.
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { ARCH, copy, link, put, run, runBeside } from './tools.mjs'
+import { ARCH, copy, link, put, run, runAsync } from './tools.mjs'
 
 const LIBRARIES = ['libc6', 'libgcc-s1', 'libstdc++6']
 const USER = 1000
@@ -24,13 +24,13 @@ function systemTree({ work }) {
   run('apt-get', ['download', ...LIBRARIES], downloads)
   for (const file of readdirSync(downloads)) {
     run('dpkg-deb', ['--extract', file, root], downloads)
-    // Scanners find there what the image has, and in which version.
+    // Vulnerability scanners read the image's packages and versions from here.
     put(
       join(root, 'var/lib/dpkg/status.d', file.split('_')[0]),
       run('dpkg-deb', ['--field', file], downloads),
     )
   }
-  // Newer distributions have all in /usr, and leave these links to another package.
+  // Newer distributions have a merged /usr and ship these symlinks in another package.
   for (const name of ['lib', 'lib64'])
     if (!existsSync(join(root, name)) && existsSync(join(root, 'usr', name)))
       link(`usr/${name}`, join(root, name))
@@ -44,7 +44,7 @@ function systemTree({ work }) {
   return { root, entries: readdirSync(root) }
 }
 
-/** A new volume takes its owner from these. */
+/** A new volume inherits its owner from these directories. */
 function writableTree({ work }) {
   const [root, entries] = [join(work, 'writable'), ['data', 'run/konor']]
   for (const entry of entries) mkdirSync(join(root, entry), { recursive: true })
@@ -54,14 +54,14 @@ function writableTree({ work }) {
 function productLayer({ work }, { name, root: from, home }) {
   const root = join(work, `${name}.layer`)
   run('cp', ['-a', from, root])
-  // For health checks, and for programs in images that are built on this one.
+  // For health checks, and for programs in derived images.
   if (home !== undefined) link(`${home}/node`, join(root, 'usr/bin/node'))
   return layerOf({ root, entries: ['usr'] }, 0)
 }
 
 async function layerOf({ root, entries }, owner) {
   const same = ['--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`]
-  await runBeside('tar', ['-cf', `${root}.tar`, ...same, '-C', root, ...entries])
+  await runAsync('tar', ['-cf', `${root}.tar`, ...same, '-C', root, ...entries])
   const plain = readFileSync(`${root}.tar`)
   return { plainDigest: digestOf(plain), packed: await promisify(gzip)(plain) }
 }
@@ -110,7 +110,7 @@ async function writeImage({ work, out, release, version }, { name, summary, verb
     join(root, 'manifest.json'),
     JSON.stringify([{ Config: pathOf(config), RepoTags: [tag], Layers: stored.map(pathOf) }]),
   )
-  await runBeside('tar', [
+  await runAsync('tar', [
     '-cf',
     join(out, `${name}-${release}-${ARCH}.image.tar`),
     '-C',

@@ -1,13 +1,16 @@
-// Debian and RPM packages of a tree. They make the users and start only what ran before: an agent needs a token.
+// Builds the Debian and RPM packages. They create the users, but start only services that were already running,
+// because an agent needs a token.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageVersions } from './package-versions.mjs'
-import { ARCH, put, run, runBeside } from './tools.mjs'
+import { ARCH, put, run, runAsync } from './tools.mjs'
 
-/** What the official Node is built against. */
+/** The glibc version that the official Node binary requires. */
 const GLIBC = '2.28'
 
-/** The shell code that both kinds of package run: the functions of `maintainer-scripts.sh`, then calls of some. */
+/**
+ * Returns a maintainer script for both package formats: the functions in `maintainer-scripts.sh`, followed by `calls`.
+ */
 function scriptOf({ services, home = '' }, ...calls) {
   const functions = readFileSync(new URL('maintainer-scripts.sh', import.meta.url), 'utf8')
   return [`root='' services='${services.join(' ')}' home='${home}'`, functions, ...calls].join('\n')
@@ -43,13 +46,13 @@ export async function writeDeb(build, tree) {
   script('prerm', 'remove', scriptOf(tree, 'before_removal'))
   script('postrm', 'remove', scriptOf(tree, 'after_removal'))
   const file = join(build.out, `${name}_${build.release}_${ARCH}.deb`)
-  await runBeside('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', root, file])
+  await runAsync('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', root, file])
 }
 
 export async function writeRpm(build, tree) {
   const { name, summary, replaces, root, home, services } = tree
   const top = join(build.work, `${name}.rpm`)
-  // RPM removes a replaced package after `%post` of the new one, and before `%posttrans`.
+  // RPM removes a replaced package after the new package's `%post` and before its `%posttrans`.
   const script = call => scriptOf(tree, call).replaceAll('%', '%%')
   const files = [
     ...readdirSync(join(root, 'usr/bin')).map(program => `/usr/bin/${program}`),
@@ -92,9 +95,9 @@ ${files.join('\n')}
     _binary_payload: 'w6.gzdio',
     _build_id_links: 'none',
     _buildhost: 'konorkestra',
-    // It would strip the single file, and break the script inside.
+    // The default would strip the single executable and break its embedded script.
     __os_install_post: '%{nil}',
   }
   const defines = Object.entries(macros).flatMap(([key, value]) => ['--define', `${key} ${value}`])
-  await runBeside('rpmbuild', ['-bb', '--quiet', ...defines, join(top, 'spec')])
+  await runAsync('rpmbuild', ['-bb', '--quiet', ...defines, join(top, 'spec')])
 }

@@ -1,5 +1,5 @@
-// Builds the release artifacts and their checksums into dist/, for the architecture of this machine.
-// It runs on Debian or Ubuntu, and needs neither root nor Docker. docs/guides/operate/install.md lists the kinds.
+// Builds the release artifacts and their checksums into dist/, for this machine's architecture. It runs on Debian or
+// Ubuntu and needs neither root nor Docker. docs/guides/operate/install.md lists the kinds.
 //
 //   npm run package [-- KIND...] [--out NEW_FOLDER]
 import { createHash } from 'node:crypto'
@@ -19,9 +19,9 @@ import { writeImages } from './images.mjs'
 import { writeDeb, writeRpm } from './linux-packages.mjs'
 import { agentTree, wholeTree } from './package-trees.mjs'
 import { buildSingleFile, fetchNode, writeDownload } from './single-file.mjs'
-import { mustHave } from './tools.mjs'
+import { requirePrograms } from './tools.mjs'
 
-/** The programs that each kind needs. A kind without `write` is built by `writeLinuxKinds`. */
+/** The programs that each kind needs. `writeLinuxKinds` builds the kinds without `write`. */
 const KINDS = {
   npm: { needs: [], write: ({ out }) => packNpm(out) },
   'node-sdk': { needs: [], write: writeNodeSdk },
@@ -52,19 +52,19 @@ async function writeLinuxKinds(build, kinds) {
 }
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { out: { type: 'string' } } })
-const asked = positionals.length > 0 ? [...new Set(positionals)] : Object.keys(KINDS)
-const unknown = asked.find(kind => !Object.hasOwn(KINDS, kind))
+const requested = positionals.length > 0 ? [...new Set(positionals)] : Object.keys(KINDS)
+const unknown = requested.find(kind => !Object.hasOwn(KINDS, kind))
 if (unknown !== undefined || process.platform !== 'linux') {
   console.error(`npm run package requires Linux and accepts any of: ${Object.keys(KINDS).join(' ')}`)
   process.exit(2)
 }
-mustHave(asked.flatMap(kind => KINDS[kind].needs))
+requirePrograms(requested.flatMap(kind => KINDS[kind].needs))
 
 if (values.out === undefined) rmSync('dist', { recursive: true, force: true })
 const out = resolve(values.out ?? 'dist')
 mkdirSync(out)
 
-// Packages have the modes of the files as they are made here.
+// Packages retain the modes of the files created here.
 process.umask(0o022)
 const build = {
   work: mkdtempSync(join(tmpdir(), 'konor-package-')),
@@ -73,8 +73,8 @@ const build = {
   version: JSON.parse(readFileSync('build/version.json', 'utf8')).version,
 }
 try {
-  for (const kind of asked) KINDS[kind].write?.(build)
-  const linuxKinds = asked.filter(kind => KINDS[kind].write === undefined)
+  for (const kind of requested) KINDS[kind].write?.(build)
+  const linuxKinds = requested.filter(kind => KINDS[kind].write === undefined)
   if (linuxKinds.length > 0) await writeLinuxKinds(build, linuxKinds)
 } finally {
   rmSync(build.work, { recursive: true, force: true })

@@ -1,4 +1,5 @@
-// The files of the two packages, each in a folder as they lie on a machine. Debian, RPM and images are made of these.
+// Builds the file trees of the two packages, laid out as installed. The Debian packages, RPM packages and images are
+// built from them.
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { packNpm } from './ecosystem-packages.mjs'
@@ -6,7 +7,7 @@ import { copy, link, put, run } from './tools.mjs'
 
 const HOME = '/usr/lib/konorkestra'
 
-/** `konorkestra-agent`: the single file. */
+/** `konorkestra-agent`: the single executable. */
 export function agentTree({ work }, { program, licenses }) {
   const summary = 'Konorkestra for nodes: the agent, konor run and konor read'
   const tree = treeOf(
@@ -18,7 +19,7 @@ export function agentTree({ work }, { program, licenses }) {
   return tree
 }
 
-/** `konorkestra`: the npm package with the dependencies of the lock file, and a Node of its own. */
+/** `konorkestra`: the npm package with its locked dependencies and a bundled Node. */
 export function wholeTree({ work }, node) {
   const summary = 'Configuration rollouts with automatic rollback: central, agent and the full CLI'
   const about = { name: 'konorkestra', summary, services: ['konor', 'konor-agent'], verb: 'up' }
@@ -43,7 +44,7 @@ function treeOf(work, about, licenses) {
   const root = join(work, about.name)
   put(join(root, 'usr/share/doc', about.name, 'copyright'), licenses)
   for (const service of about.services) {
-    // systemd would find a konor in /usr/local/bin first.
+    // Use the absolute path, because systemd would prefer a `konor` in /usr/local/bin.
     const unit = readFileSync(`docs/install/${service}.service`, 'utf8')
     put(
       join(root, `usr/lib/systemd/system/${service}.service`),
@@ -53,7 +54,7 @@ function treeOf(work, about, licenses) {
   return { ...about, root }
 }
 
-/** Native modules bring their binaries for a dozen systems. */
+/** Native modules include binaries for a dozen platforms. */
 function removeOtherPlatforms(modules) {
   for (const path of readdirSync(modules, { recursive: true }))
     if (basename(dirname(path)) === 'prebuilds' && basename(path) !== `linux-${process.arch}`)

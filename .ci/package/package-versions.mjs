@@ -1,10 +1,10 @@
-// The versions of the Debian and RPM packages. A build sorts after builds of earlier commits, and before its release.
+// Versions for the Debian and RPM packages. A build sorts after builds of earlier commits and before its release.
 import { existsSync } from 'node:fs'
 import { run } from './tools.mjs'
 
 /**
- * Earlier builds were called `RELEASE~COMMIT`, and these must sort after all of them. dpkg sorts letters after digits,
- * so its version begins with a letter beyond the hexadecimal ones. RPM sorts digits after letters.
+ * These versions must sort after the older format `RELEASE~COMMIT`. dpkg sorts letters after digits, so its suffix
+ * starts with a non-hexadecimal letter. RPM sorts digits after letters.
  */
 export function packageVersions(version) {
   const [release, commit] = version.split('+')
@@ -13,7 +13,10 @@ export function packageVersions(version) {
   return { deb: `${release}~git${build}`, rpm: `${release}~${build}` }
 }
 
-/** The commit time comes first, because a shallow clone cannot count commits. The count orders commits of one second. */
+/**
+ * The commit time comes first, because a shallow clone cannot count commits. The count orders commits within one
+ * second.
+ */
 function positionOf(commit) {
   if (commit === 'unknown' || !existsSync('.git')) return `${digitsOf(Date.now())}.0`
   const seconds = run('git', ['-c', 'log.showSignature=false', 'log', '-1', '--format=%ct'])

@@ -1,5 +1,6 @@
-// The single file: an official Node with the agent's script inside it, as Node's "single executable application"; and
-// that file compressed behind a few lines of shell, for the download (docs/adr/0029-a-single-file-for-nodes.md).
+// Builds the single executable: an official Node with the agent's script embedded, as a Node "single executable
+// application". The download is that file, compressed behind a short shell stub
+// (docs/adr/0029-a-single-file-for-nodes.md).
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -8,13 +9,13 @@ import { gzip } from 'node:zlib'
 import { bundleScript } from '../bundle-programs.mjs'
 import { copy, put, run } from './tools.mjs'
 
-/** From 25 on Node needs libatomic, which small installations lack. */
+/** Node 25 and later need libatomic, which minimal installations lack. */
 const NODE_VERSION = '24.24.0'
 const POSTJECT_VERSION = '1.0.0-alpha.6'
-/** Where Node looks whether it has a script inside; from its manual. */
+/** The sentinel from Node's documentation that marks an embedded script. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
 
-/** The Node that is shipped, without its symbols for debuggers, and the tool that puts a script into it. */
+/** Downloads the Node to ship and strips its debug symbols. Also installs postject, which embeds the script. */
 export function fetchNode({ work }) {
   const tools = join(work, 'tools')
   const packages = [`node@npm:node-linux-${process.arch}@${NODE_VERSION}`, `postject@${POSTJECT_VERSION}`]
@@ -25,19 +26,19 @@ export function fetchNode({ work }) {
   return { program, license, postject: join(tools, 'node_modules/postject/dist/cli.js') }
 }
 
-/** Answers the path of the program, and the licenses of all that is in it. */
+/** Returns the executable's path and the licenses of everything in it. */
 export async function buildSingleFile({ work, version }, node) {
   const [main, blob, config, program] = ['main.js', 'blob', 'sea.json', 'konor'].map(name => join(work, name))
   const packages = new Set()
   await bundleScript('runtime/cli/single-file-main.ts', main, {
-    // There is no folder beside the program: nothing can be found below a file.
+    // The executable has no package folder. Use a URL below the file itself, so that relative lookups fail.
     banner: {
       js: "'use strict'; const bundleUrl = require('node:url').pathToFileURL(process.execPath + '/-').href;",
     },
     footer: {},
     format: 'iife',
     define: { 'import.meta.url': 'bundleUrl' },
-    plugins: [allInside(version, packages)],
+    plugins: [inlineEverything(version, packages)],
   })
   const licenses = [
     readFileSync('LICENSE', 'utf8'),
@@ -61,14 +62,17 @@ export async function buildSingleFile({ work, version }, node) {
   run(node.program, ['--experimental-sea-config', config], work)
   copy(node.program, program)
   run(node.program, [node.postject, program, 'NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE])
-  const said = run(program, ['--version']).trim()
-  if (said !== version)
-    throw new Error(`the single-file binary reports version ${said} instead of ${version}`)
+  const reported = run(program, ['--version']).trim()
+  if (reported !== version)
+    throw new Error(`the single-file binary reports version ${reported} instead of ${version}`)
   return { program, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
 }
 
-/** Puts into the script what the installed package loads from its folder, and notes the folders of all `packages`. */
-function allInside(version, packages) {
+/**
+ * An esbuild plugin that inlines the files that the installed package loads at run time. It adds each bundled
+ * package's folder to `packages`.
+ */
+function inlineEverything(version, packages) {
   return {
     name: 'all-inside',
     setup({ onLoad }) {
@@ -105,7 +109,7 @@ function licenseOf(folder) {
   ].join('\n')
 }
 
-/** Writes `konor-linux-ARCH`, which runs as it is, and the licenses that go with it. */
+/** Writes the self-extracting `konor-linux-ARCH` and its licenses. */
 export async function writeDownload({ out }, { program, licenses }) {
   const bytes = readFileSync(program)
   const template = readFileSync('.ci/package/unpack.sh', 'utf8')

@@ -1,4 +1,4 @@
-// What every part of the packaging does: start programs and write files.
+// Shared packaging helpers that run programs and write files.
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -15,14 +15,14 @@ const SOURCES = {
   helm: 'Helm 3 or 4',
   go: 'Go 1.26',
 }
-/** Debian's python3 cannot create a virtual environment without a further package. */
+/** Debian's python3 needs an extra package to create a virtual environment. */
 const PROBES = { python3: ['-c', 'import ensurepip'], go: ['version'], helm: ['version'] }
 
-/** The architecture as Debian and images name it. */
+/** The architecture name that Debian and container images use. */
 export const ARCH = process.arch === 'x64' ? 'amd64' : process.arch
 
-/** Exits with a list of the programs that are missing, before the build starts. */
-export function mustHave(programs) {
+/** Exits with a list of missing programs before the build starts. */
+export function requirePrograms(programs) {
   const fails = name => spawnSync(name, PROBES[name] ?? ['--version']).status !== 0
   const missing = [...new Set(programs)].filter(fails)
   if (missing.length === 0) return
@@ -34,13 +34,13 @@ export function mustHave(programs) {
   process.exit(1)
 }
 
-/** Answers what the program printed; throws with what it said when it fails. */
+/** Returns the program's stdout. Throws with its output if it fails. */
 export function run(file, args, cwd) {
   return execFileSync(file, args, { cwd, encoding: 'utf8', stdio: 'pipe' })
 }
 
-/** As `run`, beside other work: compressing takes most of the time. */
-export const runBeside = promisify(execFile)
+/** An asynchronous `run`, because compression takes most of the build time. */
+export const runAsync = promisify(execFile)
 
 export function put(path, text, mode = 0o644) {
   writeFileSync(withFolder(path), text, { mode })

@@ -4,12 +4,14 @@ import type { Content, GroupPlan, GroupOutcome } from '../vocabulary/group-plan.
 import type { Revision } from '../vocabulary/revision.ts'
 
 /**
- * How long a node may be offline before its group does without it, unless the group says otherwise: longer than a
- * reboot or a deployment, shorter than anybody's patience.
+ * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
+ * rollouts for long.
  */
 export const ABSENT_AFTER_DEFAULT = '1h'
 
-/** How a revision came to be: a declared change, an older content put back, or what nodes ran at a take-over. */
+/**
+ * The origin of a revision: a declared change, restored earlier content, or content adopted from nodes in a takeover.
+ */
 export type RevisionKind = 'apply' | 'retry' | 'rollback' | 'restore' | 'adopted'
 
 export interface GroupRevision extends Content {
@@ -18,38 +20,38 @@ export interface GroupRevision extends Content {
   readonly job: string
   readonly atMs: number
   readonly outcome: GroupOutcome
-  /** The revision whose content it puts back. */
+  /** The revision whose content this one restores. */
   readonly restores?: Revision
-  /** The record in which its rollout began, or a person asked for it; left out before fold version 7. */
+  /** The record that started its rollout, or in which a user requested it. Absent before fold version 7. */
   readonly decidedSeq?: number
 }
 
-/** A revision of any history of the cluster. */
-export interface Shown {
+/** A revision in any of the cluster's journal timelines. */
+export interface ReportedRevision {
   readonly timeline: number
   readonly revision: Revision
 }
 
 /**
- * What a group knows. Between two records, until the group is deleted:
+ * The state of a group. These invariants hold between records until the group is deleted:
  *
- * - Revisions only rise: `previous` < `committed` < `candidate` <= `lastRevision`, as far as they are there.
- * - `tracked` is the revision of `committed`, and null with it. `superseded` is what `tracked` was before.
- * - `attempt` is pending exactly while there is a `candidate`.
+ * - `previous` < `committed` < `candidate` <= `lastRevision`, for those that are set.
+ * - `tracked` is the revision of `committed`, or null if there is none. `superseded` is the previous `tracked`.
+ * - `attempt` is pending if and only if there is a `candidate`.
  * - 0 <= `offline` <= `nodes`.
  *
- * And in each state:
+ * Per state:
  *
- * | state                    | `holder` | `candidate` | `reason`          | the rollout that the group waits for |
- * | ------------------------ | -------- | ----------- | ----------------- | ------------------------------------ |
- * | `steady`                 | null     | null        | null              | none                                 |
- * | `rolling`, before commit | its job  | set         | set while paused  | that of `candidate`                  |
- * | `rolling`, after commit  | its job  | null        | set while paused  | that of `tracked`                    |
- * | `restoring`              | null     | null        | null              | that of `tracked`                    |
- * | `degraded`               | null     | null        | set               | none                                 |
+ * | state                    | `holder` | `candidate` | `reason`         | awaited rollout |
+ * | ------------------------ | -------- | ----------- | ---------------- | --------------- |
+ * | `steady`                 | null     | null        | null             | none            |
+ * | `rolling`, before commit | its job  | set         | set while paused | `candidate`     |
+ * | `rolling`, after commit  | its job  | null        | set while paused | `tracked`       |
+ * | `restoring`              | null     | null        | null             | `tracked`       |
+ * | `degraded`               | null     | null        | set              | none            |
  *
- * `restoreTo` and `waiting` belong to the way back. A rollback, or the undo of a rollout, fills them; entering
- * `restoring` uses up `restoreTo`, and leaving it tells the jobs in `waiting` and empties the list.
+ * A manual or automatic rollback sets `restoreTo` and `waiting`. Entering `restoring` consumes `restoreTo`. Leaving it
+ * notifies the jobs in `waiting` and clears the list.
  */
 export interface GroupContext {
   readonly name: string
@@ -59,51 +61,56 @@ export interface GroupContext {
   /** Name of a declared or built-in policy. */
   readonly policy: string
   readonly labels: Readonly<Record<string, string>>
-  /** A duration; left out: `ABSENT_AFTER_DEFAULT`. */
+  /** A duration. Defaults to `ABSENT_AFTER_DEFAULT`. */
   readonly absentAfter?: string | undefined
-  /** Programs that each node should run, by the names that they register with. */
+  /** Registered names of the processes that each node should run. */
   readonly processes?: readonly string[] | undefined
-  /** Takes the nodes to which tokens bound these labels, beside those that have a token of the group. */
+  /** Selects nodes by token label, in addition to the nodes that joined with a token for this group. */
   readonly selector?: NodeLabels | undefined
-  /** How often a selector took the group from nodes. Its key for peers is another one each time; left out for never. */
+  /**
+   * How often a selector has removed nodes from the group. Each removal changes the group's peer key. Absent means 0.
+   */
   readonly rekeyed?: number
-  /** The record that created it. An earlier group with this name had another. Absent before fold version 12. */
+  /** The record that created the group. It distinguishes groups that reuse a name. Absent before fold version 12. */
   readonly createdSeq?: number
-  /** The last record in which a non-operator changed the group while anybody could join it. */
+  /** The last record in which a non-operator changed the group while any caller could join it. */
   readonly claimedSeq?: number
-  /** Highest revision ever used, or seen at an agent: the next one is above it. */
+  /** Highest revision ever used or reported by an agent. The next revision is higher. */
   readonly lastRevision: Revision
-  /** The newest revision that a node has shown as committed at a take-over: older ones are never adopted. */
-  readonly shown?: Shown
-  /** Counts `rollout retry`: agents then forget their quarantines. */
+  /** The newest revision that a node reported as committed in a takeover. Older ones are never adopted. */
+  readonly shown?: ReportedRevision
+  /** Number of `rollout retry` calls. Agents clear their quarantines when it increases. */
   readonly retry: number
-  /** What nodes are to run. */
+  /** The desired state. */
   readonly committed: GroupRevision | null
-  /** Where a rollback without a target goes. */
+  /** The default rollback target. */
   readonly previous: GroupRevision | null
-  /** The revision being rolled out, until it commits or is undone. */
+  /** The revision that is rolling out, until it commits or rolls back. */
   readonly candidate: GroupRevision | null
-  /** The revision whose rollout still counts the nodes that applied what is committed. */
+  /** The revision whose rollout still counts the nodes that applied the committed content. */
   readonly tracked: Revision | null
-  /** The one before `tracked`, to be told that its counting ended. */
+  /** The previous `tracked`. Its rollout receives `SUPERSEDED` and stops counting. */
   readonly superseded: Revision | null
   /** Newest first. */
   readonly revisions: readonly GroupRevision[]
   readonly nodes: number
   readonly offline: number
-  /** The same without nodes where no program reads the group, and where one is known; left out until an agent told. */
+  /**
+   * The same counts without nodes on which no process reads the group. `known` counts nodes with a known process.
+   * Absent until an agent reports processes.
+   */
   readonly programs?: { readonly nodes: number; readonly offline: number; readonly known: number }
-  /** The job whose rollout this is. */
+  /** The job that owns the current rollout. */
   readonly holder: string | null
-  /** The content that is to go out again as a new revision; null: what is committed. */
+  /** The content to reissue as a new revision. Null means the committed content. */
   readonly restoreTo: (Content & { readonly revision: Revision }) | null
-  /** Jobs to be told when the restored content has settled. */
+  /** Jobs to notify once the restored content has settled. */
   readonly waiting: readonly {
     readonly job: string
     readonly outcome: GroupOutcome
     readonly reason: string | null
   }[]
-  /** The last content that a rollout tried, and at which record: later jobs that would try the same share its end. */
+  /** The content and record of the last rollout attempt. Later jobs with the same content share its outcome. */
   readonly attempt: {
     readonly job: string
     readonly digest: string
@@ -114,13 +121,12 @@ export interface GroupContext {
   readonly reason: string | null
 }
 
-/** What the manifest of a group declares. */
 export type GroupSpec = Pick<
   GroupContext,
   'namespace' | 'sets' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector'
 >
 
-/** Names every field, so that one which a new manifest omits is cleared. */
+/** Lists every field, so that a field that a new manifest omits is cleared. */
 export function specOf({
   namespace,
   sets,
@@ -141,14 +147,14 @@ export type GroupEvent =
   | {
       readonly type: 'ROLLBACK'
       readonly job: string
-      /** Null: what was committed before. */
+      /** Null means the previously committed content. */
       readonly to: (Content & { readonly revision: Revision }) | null
-      /** What the job hears when it is done. */
+      /** The outcome that the job receives when the rollback completes. */
       readonly outcome: GroupOutcome
     }
   | { readonly type: 'UNDO'; readonly reason: string }
   | { readonly type: 'RETRY' }
-  | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: Shown }
+  | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }
   | { readonly type: 'DELETE' }
   | { readonly type: 'ROLLOUT_COMMITTED'; readonly revision: Revision }
   | { readonly type: 'ROLLOUT_SETTLED'; readonly revision: Revision; readonly rejected: number }
@@ -156,7 +162,7 @@ export type GroupEvent =
   | {
       readonly type: 'ROLLOUT_UNDONE'
       readonly revision: Revision
-      /** Whether any node may have activated it. */
+      /** Whether any node may have activated the revision. */
       readonly activated: boolean
       readonly committed: boolean
       readonly reason: string
@@ -170,13 +176,13 @@ export type GroupEvent =
       readonly after: CountedNode | null
     }
 
-type Side = CountedNode | null
+type NodeOrNull = CountedNode | null
 
-/** How many nodes there are, and how many of them are offline, after one node came, went or changed. */
+/** Returns the total and offline node counts after one node joined, left or changed. */
 export function recountNodes(
   { nodes, offline }: Pick<GroupContext, 'nodes' | 'offline'>,
-  before: Side,
-  after: Side,
+  before: NodeOrNull,
+  after: NodeOrNull,
 ) {
   return {
     nodes: nodes + Number(after !== null) - Number(before !== null),
@@ -185,13 +191,13 @@ export function recountNodes(
 }
 
 /**
- * The same without nodes where no program reads the group, and how many have one that does. It begins with the first
- * agent that tells of programs: until then each node may have some.
+ * Like `recountNodes`, but excludes nodes on which no process reads the group, and counts nodes with a known process.
+ * Counting starts when the first agent reports processes. Until then, any node may have some.
  */
-export function recountProgramNodes(
+export function recountProcessNodes(
   { nodes, offline, programs }: GroupContext,
-  before: Side,
-  after: Side,
+  before: NodeOrNull,
+  after: NodeOrNull,
 ): Pick<GroupContext, 'programs'> {
   if (programs === undefined && before?.programs === undefined && after?.programs === undefined) return {}
   const counted = programs ?? { nodes, offline, known: 0 }
@@ -204,6 +210,6 @@ export function recountProgramNodes(
   }
 }
 
-function isKnown(standing: Side): boolean {
-  return standing?.programs === 'running' || standing?.programs === 'missing'
+function isKnown(node: NodeOrNull): boolean {
+  return node?.programs === 'running' || node?.programs === 'missing'
 }

@@ -1,14 +1,14 @@
-import type { On } from '../vocabulary/chart.ts'
+import type { On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import type { Content, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
 
-/** Revisions that stay listed and can be rolled back to; older ones are in the journal. */
+/** Maximum number of revisions that stay listed as rollback targets. Older ones remain only in the journal. */
 export const REVISIONS_KEPT_MAX = 100
 
-/** A plan becomes the candidate, with the next number. */
-export function beginRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'>): Partial<GroupContext> {
+/** Makes the plan the candidate, under the next revision number. */
+export function startRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'>): Partial<GroupContext> {
   const { plan, kind, job } = event
   const revision = context.lastRevision + 1
   const candidate: GroupRevision = {
@@ -21,7 +21,7 @@ export function beginRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'
     pins: plan.pins,
     atMs: event.at.wallMs,
     outcome: 'pending',
-    ...decided(event.at, event.at.seq),
+    ...decidedSeqField(event.at, event.at.seq),
   }
   return {
     lastRevision: revision,
@@ -29,12 +29,11 @@ export function beginRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'
     holder: job,
     restoreTo: null,
     reason: null,
-    revisions: listed(context.revisions, candidate),
+    revisions: withRevision(context.revisions, candidate),
     attempt: { job, digest: plan.digest, seq: event.at.seq, outcome: 'pending' },
   }
 }
 
-/** The policy committed the candidate. */
 export function commitCandidate(
   context: GroupContext,
   event: On<GroupEvent, 'ROLLOUT_COMMITTED'>,
@@ -48,12 +47,12 @@ export function commitCandidate(
     candidate: null,
     superseded: context.tracked,
     tracked: committed.revision,
-    revisions: listed(context.revisions, committed),
+    revisions: withRevision(context.revisions, committed),
     attempt: context.attempt && { ...context.attempt, outcome: 'committed' },
   }
 }
 
-/** A rollout was undone: before it committed, or after (a `strong` one that failed to apply). */
+/** Handles a rollback before the commit, or after it (a `strong` rollout that failed to apply). */
 export function dropCandidate(
   context: GroupContext,
   event: On<GroupEvent, 'ROLLOUT_UNDONE'>,
@@ -64,9 +63,9 @@ export function dropCandidate(
   return {
     candidate: null,
     attempt: context.attempt && { ...context.attempt, outcome },
-    ...(undone === null ? {} : { revisions: listed(context.revisions, { ...undone, outcome }) }),
-    // What committed and was undone is not what to go back to: the one before it is. Unless it was only overtaken by
-    // an agent that knows a higher number: then it goes out again above that.
+    ...(undone === null ? {} : { revisions: withRevision(context.revisions, { ...undone, outcome }) }),
+    // If a committed revision is rolled back, restore its predecessor. If an agent only reported a higher number
+    // (`overtaken`), reissue the same content above that number.
     ...(event.committed &&
     event.reason !== 'overtaken' &&
     context.restoreTo === null &&
@@ -77,8 +76,10 @@ export function dropCandidate(
 }
 
 /**
- * An older content becomes a new, committed revision: the one that a rollback asked for, or what was committed when a
- * rollout was undone, or, after a take-over, what the nodes run or what is committed under a number above theirs.
+ * Commits earlier content as a new revision. The content is one of:
+ * - the target of a requested rollback
+ * - the committed content, after a failed rollout
+ * - after a takeover, the content that nodes run, or the committed content under a number above theirs
  */
 export function restoreContent(context: GroupContext, event: { readonly at: Stamp }): Partial<GroupContext> {
   const source: Source | null = context.restoreTo ?? context.committed
@@ -97,16 +98,16 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
     outcome: 'committed',
     ...(kind === 'adopted' ? {} : { restores: source.revision }),
     ...(source.adopted === undefined ? {} : { adopted: source.adopted }),
-    ...decided(event.at, kind === 'rollback' ? event.at.seq : source.decidedSeq),
+    ...decidedSeqField(event.at, kind === 'rollback' ? event.at.seq : source.decidedSeq),
   }
   return {
     lastRevision: revision,
     committed,
-    previous: beforeRestored(context, source),
+    previous: previousAfterRestore(context, source),
     restoreTo: null,
     superseded: context.tracked,
     tracked: revision,
-    revisions: listed(context.revisions, committed),
+    revisions: withRevision(context.revisions, committed),
   }
 }
 
@@ -115,16 +116,21 @@ type Source = Content & Pick<GroupRevision, 'revision' | 'decidedSeq'>
 function kindOfRestored({ waiting, revisions }: GroupContext, { adopted, digest }: Source): RevisionKind {
   const isListed = revisions.some(one => one.digest === digest && one.adopted?.revision === adopted?.revision)
   if (adopted !== undefined && !isListed) return 'adopted'
-  // A person asked for it, or it is the way back from a rollout that was undone.
+  // `rollback` if a user requested it, `restore` if it follows a failed rollout.
   return waiting.some(one => one.outcome === 'committed') ? 'rollback' : 'restore'
 }
 
-function decided({ fold = 0 }: Stamp, decidedSeq: number | undefined): Pick<GroupRevision, 'decidedSeq'> {
+function decidedSeqField(
+  { fold = 0 }: Stamp,
+  decidedSeq: number | undefined,
+): Pick<GroupRevision, 'decidedSeq'> {
   return fold < SINCE.takeOver || decidedSeq === undefined ? {} : { decidedSeq }
 }
 
-/** What an undo of the restored content would go back to: never what was itself undone, nor the same content again. */
-function beforeRestored(
+/**
+ * Returns the next rollback target after a restore. Skips rolled-back revisions and revisions with the same content.
+ */
+function previousAfterRestore(
   { committed, previous, revisions }: GroupContext,
   source: Content,
 ): GroupRevision | null {
@@ -136,7 +142,7 @@ function beforeRestored(
   return revisions.find(isGood) ?? null
 }
 
-function listed(revisions: readonly GroupRevision[], one: GroupRevision): readonly GroupRevision[] {
+function withRevision(revisions: readonly GroupRevision[], one: GroupRevision): readonly GroupRevision[] {
   return [one, ...revisions.filter(other => other.revision !== one.revision)]
     .sort((a, b) => b.revision - a.revision)
     .slice(0, REVISIONS_KEPT_MAX)

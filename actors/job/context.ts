@@ -4,16 +4,19 @@ import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 
-/** From so many groups on a plan is wide: its record holds it packed, and its ended job keeps only their names. */
+/**
+ * A plan with at least this many groups is wide. Its record stores it packed, and the finished job retains only the
+ * group names.
+ */
 export const WIDE_PLAN_GROUPS = 100
 
 export const JOB_KINDS = ['apply', 'rollback', 'retry', 'delete-group', 'deploy'] as const
 export type JobKind = (typeof JOB_KINDS)[number]
 
-/** What a compiler made of a job: one rollout per group. */
+/** The compiled form of a job: one rollout per group. */
 export interface JobPlan {
   readonly digest: Digest
-  /** Names the blob that holds the whole plan. */
+  /** The blob that stores the whole plan. */
   readonly blob: Digest
   readonly groups: readonly GroupPlan[]
 }
@@ -25,7 +28,7 @@ export interface JobOutcome {
   readonly reason: string | null
 }
 
-/** How the order of a job has ended at one deployment. `rollout` is the job that rolls its outputs out. */
+/** The result of a job's operation on one deployment. `rollout` is the job that rolls out its outputs. */
 export interface StackOutcome {
   readonly path: string
   readonly outcome: 'succeeded' | 'failed' | 'cancelled'
@@ -33,7 +36,7 @@ export interface StackOutcome {
   readonly rollout: string | null
 }
 
-/** The lines of one task of an engine; `digest` names their blob. */
+/** The log of one engine task. `digest` identifies the blob with its lines. */
 export interface LogPart {
   readonly id: string
   readonly path: string
@@ -43,8 +46,8 @@ export interface LogPart {
 }
 
 /**
- * What a job made of a plain document; the digest is null when it removed it. With the address of a group it stands for
- * a change of its selector, and has version 0.
+ * A job's change to a plain document. The digest is null for a deletion. An entry with a group address and version 0
+ * represents a selector change.
  */
 export interface JobDocument {
   readonly address: Address
@@ -52,82 +55,86 @@ export interface JobDocument {
   readonly digest: Digest | null
 }
 
-/** Keys of one path that a job names, as far as it is an edit and no whole document. */
+/** The keys that a job edits at one path, if it does not replace the whole document. */
 export interface KeyEdit {
   readonly path: string
   readonly set: readonly string[]
   readonly remove: readonly string[]
 }
 
-/** A version of a path that an undo brings back. */
-export interface BroughtBack {
+/** A ConfigSet version that an undo restores. */
+export interface RestoredVersion {
   readonly path: string
   readonly version: number
 }
 
-/** A version of a path that a waiting job declares when its turn comes, since what it was made from was taken back. */
+/** A ConfigSet version that a queued job declares once it runs, because its base version was rolled back. */
 export interface Redeclared {
   readonly path: string
   readonly declare: Readonly<Record<string, CborValue>>
 }
 
 /**
- * What a job knows. The fields from `id` to `locks` are its input and never change. Between two records:
+ * The state of a job. The fields from `id` to `locks` are immutable input. These invariants hold between records:
  *
- * - 0 <= `held` <= `locks.length`. Locks are taken in order, so the job was granted the first `held` of them.
- * - `outcomes` names no group twice.
+ * - 0 <= `held` <= `locks.length`. The job acquires locks in order, so it was granted the first `held`.
+ * - `outcomes` lists each group at most once.
  * - `isGoingBack` is set only under `rollback-all`.
- * - `finishedAtMs` is set exactly when the job has ended; `error` only when it failed.
+ * - `finishedAtMs` is set if and only if the job has finished. `error` is set only if it failed.
  *
- * And in each state:
+ * Per state:
  *
- * - `locking`: it waits for `locks[held]`; `outcomes` is empty.
- * - `compiling`: it has all locks. A `plan` that is there is of an earlier record, and will not be used.
- * - `admitting`: it has all locks and a `plan` (a deletion needs none), and waits for the end of a freeze.
- * - `rolling`: at least one outcome is pending. A rollback comes here at once, with no lock and no plan.
+ * - `locking`: waits for `locks[held]`. `outcomes` is empty.
+ * - `compiling`: holds all locks. Any `plan` comes from an earlier record and is not used.
+ * - `admitting`: holds all locks, has a `plan` (except for a deletion) and waits for any freeze to end.
+ * - `rolling`: at least one outcome is pending. A rollback enters this state directly, without locks or a plan.
  * - `succeeded`: every outcome is `committed` or `unchanged`.
- * - `cancelled`: it was cancelled or replaced while it waited. Cancelled while it rolls, it ends by its outcomes.
+ * - `cancelled`: canceled or superseded while waiting. If it is canceled during a rollout, its outcomes decide the
+ *   final state.
  */
 export interface JobContext {
   readonly id: string
   readonly kind: JobKind
   readonly by: string
   readonly trace: string | null
-  /** Why it was asked for, in the words of the caller. */
+  /** The caller's description of the change. */
   readonly message?: string
-  /** Paths that it declared, or that it brings to their heads: only their pins advance. */
+  /** Paths that the job declared or moves to their heads. Only their pins advance. */
   readonly touched: readonly string[]
-  /** Groups that it made, or whose list of sets it changed. */
+  /** Groups that the job created, or whose ConfigSet list it changed. */
   readonly relayered: readonly string[]
-  /** Plain documents that it declared or removed: a plan that is compiled later names them too. */
+  /** Plain documents that the job declared or deleted. A plan that is compiled later also lists them. */
   readonly documents?: readonly JobDocument[]
-  /** Paths of the deployments that it orders. They go on beside its rollouts, and it ends when both have. */
+  /**
+   * Paths of the deployments that the job operates on. Operations run concurrently with rollouts, and the job waits
+   * for both.
+   */
   readonly stacks?: readonly string[]
-  /** One for each of `stacks` that has ended. */
+  /** One entry per finished member of `stacks`. */
   readonly stackOutcomes?: readonly StackOutcome[]
   readonly logs?: readonly LogPart[]
   readonly edits?: readonly KeyEdit[]
-  readonly broughtBack?: readonly BroughtBack[]
-  /** Every group that it concerns, by name. */
+  readonly broughtBack?: readonly RestoredVersion[]
+  /** Names of all affected groups. */
   readonly groups: readonly string[]
-  /** Refuse to go on with a plan of another digest. */
+  /** If set, the job fails when its plan has a different digest. */
   readonly planDigest: Digest | null
   readonly onFailure: 'keep' | 'rollback-all'
-  /** Resources to lock, in the order of their names. */
+  /** Resources to lock, sorted by name. */
   readonly locks: readonly string[]
-  /** How many of them were granted. It does not fall when a group is given back early. */
+  /** Number of locks granted. An early release does not decrease it. */
   readonly held: number
   readonly plan: JobPlan | null
-  /** The groups of a wide plan, once the job has ended. `plan.groups` is empty then; the blob still has all. */
+  /** The groups of a wide plan after the job has finished. `plan.groups` is then empty, but the blob is complete. */
   readonly planned?: readonly string[]
-  /** Record at which the plan was compiled: it holds for a start in that same record only. */
+  /** The record in which the plan was compiled. The plan is valid only for a start in the same record. */
   readonly planSeq: number
   readonly outcomes: readonly JobOutcome[]
-  /** Under all or nothing: a group failed, and the others were told to go back. Since fold version 7. */
+  /** Under `rollback-all`, a group failed and the others were sent a rollback. Since fold version 7. */
   readonly isGoingBack?: true | undefined
-  /** How often a group had moved when the plan arrived, so that the job compiled again. */
+  /** Number of recompiles because a group changed before the plan reached it. */
   readonly staleCount: number
-  /** The job that replaced this one, or whose attempt at the same content it shares. */
+  /** The job that replaced this one, or whose attempt at the same content this one shares. */
   readonly supersededBy: string | null
   readonly reason: string | null
   readonly error: { readonly code: string; readonly message: string } | null
@@ -136,7 +143,7 @@ export interface JobContext {
   readonly finishedAtMs: number | null
 }
 
-/** The groups that a job's plan rolls out, in its order. */
+/** Returns the groups that the job's plan rolls out, in plan order. */
 export function plannedGroups({ plan, planned }: JobContext): readonly string[] {
   return planned ?? plan?.groups.map(({ group }) => group) ?? []
 }
@@ -148,7 +155,7 @@ export type JobEvent =
   | {
       readonly type: 'COMPILED'
       readonly plan: JobPlan
-      /** Jobs whose attempt at this very content this one shares, group by group. */
+      /** Per group, the job that already attempted the same content, and its outcome. */
       readonly shared: readonly (JobOutcome & { readonly job: string })[]
       readonly redeclared?: readonly Redeclared[]
     }
@@ -158,13 +165,13 @@ export type JobEvent =
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }
   | { readonly type: 'GROUP_RESUMED'; readonly group: string }
   | ({ readonly type: 'GROUP_ENDED' } & JobOutcome)
-  /** Another job brings all that this one would, in other words: it need not have its turn. */
+  /** Another job includes all of this job's changes, so this job need not run. */
   | { readonly type: 'REPLACED'; readonly by: string }
   | ({ readonly type: 'STACK_ENDED' } & StackOutcome)
   | { readonly type: 'LOGGED'; readonly part: LogPart }
   | { readonly type: 'CANCEL'; readonly mode: 'stop-after-current' | 'abort-and-observe' }
 
-/** The input that a job is born with. Its `plan` is null when the compiler could not make one yet. */
+/** The initial input of a job. `plan` is null if it could not be compiled yet. */
 export interface JobInput extends Pick<
   JobContext,
   | 'id'
@@ -184,11 +191,11 @@ export interface JobInput extends Pick<
   | 'locks'
   | 'plan'
 > {
-  /** For a rollback: what to put back; null undoes what is under way. */
+  /** The content that a rollback restores. Null rolls back the rollout in progress. */
   readonly restore?: CborValue
 }
 
-/** How many groups of a job stand where. */
+/** Counts of a job's groups by outcome. */
 export interface OutcomeTally {
   readonly pending: number
   /** Pending, and without a revision yet. */
@@ -196,37 +203,37 @@ export interface OutcomeTally {
   readonly failed: number
 }
 
-interface Known extends OutcomeTally {
-  /** Group → its place in the list. Lists that were made from one another share this. */
+interface IndexedTally extends OutcomeTally {
+  /** Maps each group to its list index. Lists derived from one another share this map. */
   readonly places: ReadonlyMap<string, number>
 }
 
 /**
- * A job hears from each of its groups several times, and would walk all outcomes each time. So what it asks of them is
- * worked out once, and carried from each list to the next. Nothing here is state: it follows from the list alone.
+ * Memoizes tallies, because each group reports several times and each report would otherwise scan all outcomes. An
+ * entry is updated incrementally from one list to the next. It is derived from the list and is not state.
  */
-const known = new WeakMap<readonly JobOutcome[], Known>()
+const tallyCache = new WeakMap<readonly JobOutcome[], IndexedTally>()
 
 export function tallyOf(outcomes: readonly JobOutcome[]): OutcomeTally {
-  return knownOf(outcomes)
+  return indexedTallyOf(outcomes)
 }
 
 export function outcomeIn(outcomes: readonly JobOutcome[], group: string): JobOutcome | undefined {
-  const place = knownOf(outcomes).places.get(group)
-  return place === undefined ? undefined : outcomes[place]
+  const index = indexedTallyOf(outcomes).places.get(group)
+  return index === undefined ? undefined : outcomes[index]
 }
 
-/** The outcomes with another one for its group; the same ones where that group has none. */
+/** Replaces the outcome of one group. Returns the same list if the group has no outcome. */
 export function withOutcome(outcomes: readonly JobOutcome[], one: JobOutcome): readonly JobOutcome[] {
-  const before = knownOf(outcomes)
-  const place = before.places.get(one.group)
-  const old = place === undefined ? undefined : outcomes[place]
-  if (place === undefined || old === undefined) return outcomes
+  const before = indexedTallyOf(outcomes)
+  const index = before.places.get(one.group)
+  const old = index === undefined ? undefined : outcomes[index]
+  if (index === undefined || old === undefined) return outcomes
   const after = outcomes.slice()
-  after[place] = one
-  // An entry would keep no list alive, but thousands of dead ones slow the collector down.
-  known.delete(outcomes)
-  known.set(after, counted(counted(before, old, -1), one, 1))
+  after[index] = one
+  // The weak entry would not leak the list, but thousands of dead entries slow down garbage collection.
+  tallyCache.delete(outcomes)
+  tallyCache.set(after, adjustTally(adjustTally(before, old, -1), one, 1))
   return after
 }
 
@@ -234,17 +241,21 @@ export function isFailure(outcome: JobOutcome['outcome']): boolean {
   return outcome !== 'committed' && outcome !== 'unchanged'
 }
 
-function knownOf(outcomes: readonly JobOutcome[]): Known {
-  let found = known.get(outcomes)
+function indexedTallyOf(outcomes: readonly JobOutcome[]): IndexedTally {
+  let found = tallyCache.get(outcomes)
   if (found !== undefined) return found
-  const places = new Map(outcomes.map(({ group }, place) => [group, place]))
+  const places = new Map(outcomes.map(({ group }, index) => [group, index]))
   found = { places, pending: 0, unstarted: 0, failed: 0 }
-  for (const one of outcomes) found = counted(found, one, 1)
-  known.set(outcomes, found)
+  for (const one of outcomes) found = adjustTally(found, one, 1)
+  tallyCache.set(outcomes, found)
   return found
 }
 
-function counted({ places, pending, unstarted, failed }: Known, one: JobOutcome, by: 1 | -1): Known {
+function adjustTally(
+  { places, pending, unstarted, failed }: IndexedTally,
+  one: JobOutcome,
+  by: 1 | -1,
+): IndexedTally {
   const isPending = one.outcome === 'pending'
   return {
     places,

@@ -1,4 +1,4 @@
-import type { Chosen, Cohort, Offer } from '../vocabulary/cohort.ts'
+import type { CohortSelection, Cohort, Offer } from '../vocabulary/cohort.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import type { Counts, CountedNode } from '../vocabulary/counts.ts'
 import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
@@ -10,25 +10,28 @@ export interface RolloutContext {
   readonly digest: Digest
   readonly kind: string
   readonly job: string
-  /** Null for restored content, which is committed from the start: there is nothing to decide. */
+  /** Null for restored content, which is committed from the start and needs no decision. */
   readonly policy: ResolvedPolicy | null
   readonly counts: Counts
-  /** The same of those nodes alone where programs read the group; left out in rollouts of fold versions below 6. */
+  /** The same counts, only for nodes on which processes read the group. Absent before fold version 6. */
   readonly programs?: Counts
-  /** Intents of the policy so far: whether nodes should hold the candidate, and whether run it. */
+  /** The policy's intents so far: whether nodes should stage the candidate, and whether they should activate it. */
   readonly stage: boolean
   readonly activate: boolean
   readonly paused: boolean
   readonly committed: boolean
   readonly reason: string | null
-  /** The nodes that said no, and why, the first few: what an admin asks first. */
+  /** The first few nodes that rejected the revision, with their reasons. */
   readonly refusals: readonly string[]
   readonly startedAtMs: number
-  /** Since when its present policy lets nodes have it; left out before, and in rollouts of fold versions below 5. */
+  /** When the current policy first released the revision to nodes. Absent until then, and before fold version 5. */
   readonly offeredAtMs?: number | undefined
-  /** The nodes that may have it so far; left out while it goes to all. */
+  /** The nodes that may receive the revision so far. Absent if all nodes may. */
   readonly cohort?: Cohort | undefined
-  /** Some node may run it since an earlier policy of this rollout; left out until another one took over. */
+  /**
+   * An earlier policy of this rollout may have activated the revision on some nodes. Set when the next policy takes
+   * over.
+   */
   readonly ran?: true
 }
 
@@ -40,7 +43,7 @@ export type RolloutEvent =
       readonly after: CountedNode | null
     }
   | ({ readonly type: 'OFFER' } & Offer)
-  | ({ readonly type: 'CHOSEN' } & Chosen)
+  | ({ readonly type: 'CHOSEN' } & CohortSelection)
   | { readonly type: 'LABELLED' }
   | { readonly type: 'PROCEED' }
   | { readonly type: 'STAGE' }
@@ -52,5 +55,5 @@ export type RolloutEvent =
   | { readonly type: 'FINISH' }
   | { readonly type: 'UNDO'; readonly reason: string }
   | { readonly type: 'SUPERSEDED' }
-  /** Asks for what `ROLLOUT_TRACKED` said last. */
+  /** Requests that the last `ROLLOUT_TRACKED` report be sent again. */
   | { readonly type: 'RECALL' }

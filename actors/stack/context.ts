@@ -23,23 +23,23 @@ export interface DeploymentSpec {
 }
 
 /** One `{ $output: "PATH#NAME" }` among the values of an order. */
-export interface Need {
+export interface OutputReference {
   readonly path: string
   readonly output: string
-  /** Where it stands among the values. */
+  /** The location of the reference within the values. */
   readonly at: readonly (string | number)[]
-  /** The team of `share` that allowed it; left out where the author needed none. */
+  /** The team in `share` that allowed the reference. Absent if the author needed none. */
   readonly via?: string
 }
 
-/** What an order gets when the outputs that it needs are there. */
+/** The resolved values of an operation, once the outputs that it references exist. */
 export interface Resolution extends Pick<Order, 'values' | 'inputs'> {
   readonly given: Digest
   readonly sealed: readonly SealedOutput[]
 }
 
-/** A sensitive output of another deployment, as its ConfigSet held it. */
-export interface SealedOutput extends Pick<Need, 'path' | 'output'> {
+/** A sensitive output of another deployment, as stored in its ConfigSet. */
+export interface SealedOutput extends Pick<OutputReference, 'path' | 'output'> {
   readonly text: string
 }
 
@@ -49,161 +49,165 @@ export interface SealedCopy {
   readonly keyId: string
 }
 
-/** What somebody wants of a deployment, with all that was looked up when it was accepted. */
+/** The stored request for a deployment operation, with everything that was resolved at acceptance. */
 export interface Order {
-  /** The jobs that wait for it: the same order again joins the first. */
+  /** The jobs that wait for the operation. An identical request joins the existing one. */
   readonly jobs: readonly string[]
   readonly by: string
-  /** `repair` puts drift right, which `change` only reports. `push` only replaces the engine state. */
+  /** `repair` corrects drift, which `change` only reports. `push` only replaces the engine state. */
   readonly to: 'change' | 'repair' | 'destroy' | 'push'
   /** Since fold version 13, as are `state` and `push`. */
   readonly flags?: OrderFlags
-  /** The engine state to push, or the one that a first order starts from. */
+  /** The engine state to push, or the initial state for a first operation. */
   readonly state?: SealedCopy
-  /** Of `destroy`: no engine is asked, and what was made may live on. Since fold version 11. */
+  /** For `destroy`: skips the engine, so the resources may continue to exist. Since fold version 11. */
   readonly isForgetting?: true
   readonly spec: DeploymentSpec
   readonly labels: Readonly<Record<string, string>>
-  /** `digest` names the blob with that version's form and files. */
+  /** `digest` identifies the blob with that version's form and files. */
   readonly offer: { readonly version: number; readonly digest: Digest }
   readonly engine: EngineName
   readonly module: string
-  /** Kept here, since two choices of an offer may differ in nothing else. */
+  /** Stored here because two engine choices of an offer may differ only in their options. */
   readonly options?: EngineOptions
-  /** The group whose agents may run it; null: any. */
+  /** The group whose agents may run the operation. Null means any runner. */
   readonly runners: string | null
-  /** `spec.with`, and the defaults of the form. Once `given` is set, only references to sealed outputs are left. */
+  /** `spec.with` merged with the form's defaults. Once `given` is set, only references to sealed outputs remain. */
   readonly values: Readonly<Record<string, CborValue>>
-  /** Over what the engine gets: offer, module and values. */
+  /** Digest of the engine's inputs: offer, module and values. */
   readonly inputs: Digest
-  /** Over what was ordered and the document. It stays when references are resolved. */
+  /** Digest of the request and the document. Resolving references does not change it. */
   readonly digest: Digest
-  /** Left out where it refers to nothing. */
-  readonly needs?: readonly Need[]
-  /** Over the outputs that its references were resolved with. */
+  /** Absent if the values contain no references. */
+  readonly needs?: readonly OutputReference[]
+  /** Digest of the outputs that resolved the references. */
   readonly given?: Digest
-  /** Of an order that nobody typed: the digest over the changed outputs that it was placed for. */
+  /** For an automatic operation, the digest of the changed outputs that triggered it. */
   readonly follows?: Digest
-  /** An upgrade chose its version. The turn of the deployment is told how it ends. */
+  /** An upgrade chose the version. The deployment's `turn` receives the outcome. */
   readonly isUpgrade?: true
-  /** Of an order that an upgrade placed: who asked for that. `by` stays the author of the document. */
+  /** For an upgrade operation, the caller that started the upgrade. `by` remains the document's author. */
   readonly askedBy?: string
 }
 
-/** The runner that a task was given to. */
+/** The runner that a task was assigned to. */
 export interface Assignment {
   readonly node: string
   readonly groups: readonly string[]
-  /** The task's offer version and the record that declared it. The offer itself keeps only its newest versions. */
+  /** The task's offer version and the record that declared it. The offer retains only its newest versions. */
   readonly offer?: { readonly digest: Digest; readonly seq: number }
 }
 
-/** What a runner is to do. */
 export interface StackTask {
   readonly id: string
   readonly do: 'plan' | 'apply'
-  /** The runner may have heard of it. Until then nothing can have happened. */
+  /** The runner may have received the task. Until then, the task has no side effects. */
   readonly isAssigned: boolean
-  /** Who aborted it while it may be under way. */
+  /** The caller that aborted the task while it may have been running. */
   readonly abortedBy: string | null
-  /** Its runner has been away for longer than the lease. */
+  /** The runner has been unreachable for longer than the lease. */
   readonly isLost: boolean
 }
 
 export interface StackPlan {
   readonly task: string
-  /** Names the blob with all changes and the engine's own text. */
+  /** The blob with all changes and the engine's raw output. */
   readonly digest: Digest
   readonly counts: ChangeCounts
-  /** The first few, losses first. */
+  /** The first few changes, destructive ones first. */
   readonly changes: readonly ResourceChange[]
-  /** The first few. Those that need approval come first. */
+  /** The first few notes. Notes that need approval come first. */
   readonly notes?: readonly PlanNote[]
-  /** The value key that sealed the unmasked addresses in its blob. */
+  /** The value key that sealed the unmasked addresses in the plan's blob. */
   readonly keyId?: string
   /** Outputs in use that the apply may remove. */
   readonly withdraws?: readonly string[]
-  /** Approvals that its namespace asked for when it was made, and who gave one. */
+  /** The number of approvals that the Namespace required at plan time, and the approvers so far. */
   readonly needed: number
   readonly approvals: readonly string[]
 }
 
-export interface Trouble {
-  /** `stopped`: an apply was aborted half way. */
+export interface DeploymentProblem {
+  /** `stopped` means that an apply was aborted partway. */
   readonly is: 'failed' | 'stopped' | 'drifted' | 'conflict'
   readonly reason: string
   readonly diagnostics: readonly Diagnostic[]
 }
 
 /**
- * What exists of one deployment, and what is being done about it.
+ * The state of one deployment and its current operation.
  *
  * Invariants:
- * - `order` is set in `planning`, `paused` and `applying`, may be in `unknown`, and is null in `idle`.
- * - `next` is set in `applying` alone: anywhere else a newer order takes the place of the older one at once.
- * - `task` is set in `planning` and `applying` alone. An `apply` is that of `plan`, on the runner that made it.
- * - `doubts` is not empty exactly in `unknown`, and only a person empties it.
- * - While `touched` is null nothing exists in the world, and any runner will do.
+ * - `order` is set in `planning`, `paused` and `applying`, optional in `unknown`, and null in `idle`.
+ * - `next` is set only in `applying`. In other states, a newer operation replaces the older one immediately.
+ * - `task` is set only in `planning` and `applying`. An `apply` task applies `plan` on the runner that created it.
+ * - `doubts` is non-empty if and only if the state is `unknown`. Only a user clears it.
+ * - While `touched` is null, no real resources exist and any runner qualifies.
  */
 export interface StackContext {
   readonly path: string
-  /** The job that first ordered it. */
+  /** The job that created the deployment. */
   readonly born: string
-  /** The newest job that was about it. */
+  /** The latest job for the deployment. */
   readonly job: string
-  /** What its document says; never an order to destroy. */
+  /** The operation that the document declares. Never a `destroy`. */
   readonly declared: Order
   readonly isDeleting: boolean
   readonly order: Order | null
   readonly next: Order | null
-  /** The last order whose apply went to a runner: its module and values fit the state. */
+  /** The last operation whose apply was assigned to a runner. Its module and values match the engine state. */
   readonly touched: Order | null
-  /** The last order that succeeded, and the last one before it that was another. */
+  /** The last successful operation, and the last different one before it. */
   readonly applied: Order | null
   readonly previous: Order | null
-  /** With the groups that it was in: only a node that shares one is trusted with the state after it. */
+  /** Includes the runner's groups. Only a node that shares one of them may receive the engine state next. */
   readonly runner: Assignment | null
   readonly lease: number
   readonly tasks: number
   readonly task: StackTask | null
   readonly plan: StackPlan | null
-  /** Applies of this order that were cut off. */
+  /** Number of interrupted applies of the current operation. */
   readonly cuts: number
   /** Central's copy of the engine's state. */
   readonly state: SealedCopy | null
-  /** The node and lease of a newer state, which was too large to copy. */
+  /** The node and lease of a newer state that was too large to copy. */
   readonly newerState?: { readonly on: string; readonly lease: number } | null
-  /** An order had `--adopt`. Its state then holds a release name that an older runner would ignore. */
+  /** An operation used `--adopt`. The state then contains a release name that an older runner would ignore. */
   readonly hasAdopted?: true
-  /** Central's copy of the files that runs have written beside the module. */
+  /** Central's copy of the files that runs wrote to the module's directory. */
   readonly kept?: SealedCopy | null
-  /** Outputs in use that the last apply did not return, although its plan did not announce that. */
+  /** Outputs in use that the last apply did not return, although its plan did not announce their removal. */
   readonly missingOutputs?: readonly string[]
-  readonly trouble: Trouble | null
-  /** Changes of which nobody knows whether they happened. */
+  readonly trouble: DeploymentProblem | null
+  /** Changes that may or may not have been applied. */
   readonly doubts: readonly ResourceChange[]
-  readonly outputs: GivenOut
-  /** The newest that it was ever given. Its state may still hold them, and a later plan would print them. */
+  readonly outputs: PublishedOutputs
+  /**
+   * The most recent sealed outputs passed to the engine. Its state may still contain them, and a later plan would
+   * print them.
+   */
   readonly sealed?: readonly SealedOutput[]
-  /** When an engine last said that all is as ordered. */
+  /** When an engine last confirmed that the resources match the desired state. */
   readonly seenAtMs: number | null
-  /** When a look last found drift. Since fold version 11, as is `unlooked`. */
+  /** When a drift check last found drift. Since fold version 11, as is `unlooked`. */
   readonly driftSeenAtMs?: number
-  /** Looks have failed since then, the last one for this reason. It says nothing of the thing itself. */
+  /**
+   * Since when drift checks have failed, and the latest reason. This does not imply that the resources are unhealthy.
+   */
   readonly unlooked?: { readonly sinceMs: number; readonly why: string } | null
-  /** Of one whose offer has `deliver`. */
+  /** Set if the offer has `deliver`. */
   readonly delivery?: Delivery
 }
 
-/** What a deployment gave out last. */
-export interface GivenOut {
-  /** Entries of the ConfigSet at its path. */
+/** The outputs that a deployment last published. */
+export interface PublishedOutputs {
+  /** Entries of the ConfigSet at the deployment's path. */
   readonly keys: readonly string[]
-  /** A short digest of each, by which deployments that refer to one notice a change. Since fold version 9. */
+  /** A short digest per output, which dependent deployments use to detect changes. Since fold version 9. */
   readonly marks?: Readonly<Record<string, string>>
-  /** Groups to whose ConfigSets that path was added. */
+  /** Groups whose ConfigSet list was extended with that path. */
   readonly layered: readonly string[]
-  /** The job that rolls them out. */
+  /** The job that rolls out the outputs. */
   readonly job: string | null
 }
 
@@ -218,16 +222,16 @@ export type StackEvent =
   | { readonly type: 'OUTPUTS_MISSING'; readonly keys: readonly string[] }
   | { readonly type: 'DELIVERED'; readonly delivery: Delivery }
   | { readonly type: 'PLANNED'; readonly plan: StackPlan }
-  /** `refused`: why its outputs are no version of the ConfigSet. */
-  | { readonly type: 'DONE'; readonly outputs: GivenOut; readonly refused: string | null }
+  /** `refused` explains why the outputs could not become a ConfigSet version. */
+  | { readonly type: 'DONE'; readonly outputs: PublishedOutputs; readonly refused: string | null }
   | { readonly type: 'FAILED'; readonly diagnostics: readonly Diagnostic[] }
   | { readonly type: 'CUT_OFF'; readonly unknown: readonly ResourceChange[] }
   | { readonly type: 'LOST' }
-  /** A plan of what runs; null where it changes nothing. `for` is left out before fold version 11. */
+  /** The result of a drift check. `plan` is null if there is no drift. `for` is absent before fold version 11. */
   | { readonly type: 'LOOKED'; readonly plan: StackPlan | null; readonly for?: 'diff' | 'watch' }
   | { readonly type: 'UNLOOKED'; readonly why: string }
   | { readonly type: 'APPROVE' | 'PROMOTE'; readonly by: string }
-  /** With `job`, only the order of that job. `isGentle` lets an apply go on that has begun. */
+  /** `job` limits the abort to that job's operation. `isGentle` lets a running apply finish. */
   | { readonly type: 'ABORT'; readonly by: string; readonly job?: string; readonly isGentle?: boolean }
 
 export function totalOf({ add, change, replace, destroy }: ChangeCounts): number {

@@ -1,6 +1,6 @@
-// The part of the stack's chart that tracks central's copy of the engine state.
+// The part of the `stack` statechart that tracks central's copy of the engine state.
 
-import type { On } from '../vocabulary/chart.ts'
+import type { On } from '../vocabulary/statechart.ts'
 import type { Order, StackContext, StackEvent } from './context.ts'
 
 type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
@@ -25,7 +25,7 @@ export const stateUpdates = {
   }),
 }
 
-/** Installs the state of an order. The new lease makes the runner set its own state file aside. */
+/** Installs an operation's engine state. The new lease makes the runner set its own state file aside. */
 export function replacedState({ lease }: StackContext, order: Order | null): Partial<StackContext> {
   return order?.state === undefined ? {} : { state: order.state, lease: lease + 1, newerState: null }
 }

@@ -1,7 +1,7 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { type EngineName, type EngineOptions, ENGINES } from '../vocabulary/engine-plan.ts'
 
-/** One way to make what is offered: `{ terraform: 'modules/rds' }`, and where it holds. */
+/** One way to provision an offer, such as `{ terraform: 'modules/rds' }`, and where it applies. */
 export type EngineChoice = Readonly<Partial<Record<EngineName, string>>> &
   EngineOptions & {
     readonly where?: Readonly<Record<string, string>>
@@ -30,7 +30,7 @@ export function engineOf(one: EngineChoice): { readonly engine: EngineName; read
   return { engine, module: one[engine] ?? '' }
 }
 
-/** Undefined where the choice has none. */
+/** Returns undefined if the choice has no options. */
 export function optionsOf(one: EngineChoice): EngineOptions | undefined {
   const given = Object.entries(one).filter(([name]) =>
     ['namespace', 'outputs', 'ready', 'timeout', 'deliver', 'values', 'binary'].includes(name),

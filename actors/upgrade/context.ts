@@ -2,51 +2,51 @@ import type { Offer, Reach } from '../vocabulary/cohort.ts'
 import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
 import type { OfferPin } from '../vocabulary/offer-pin.ts'
 
-/** What is settled when an upgrade begins. */
+/** The parameters that are fixed when an upgrade starts. */
 export interface UpgradePlan {
   readonly offer: string
   readonly to: OfferPin
-  /** The version that new deployments get if this one goes back. */
+  /** The version that new deployments get if this upgrade rolls back. */
   readonly fallback: number
   readonly policy: Pick<ResolvedPolicy, 'name' | 'chart' | 'options'>
-  /** The waves that reach somebody new, and how many each was to add when the upgrade began. */
+  /** The waves that add deployments, and how many each was expected to add at the start. */
   readonly waves: readonly { readonly to: Reach; readonly adds: number }[]
-  /** Who started it; where it began by itself, who declared the version. */
+  /** The caller that started the upgrade or, for an automatic upgrade, declared the version. */
   readonly by: string
 }
 
-/** How far the deployments have come, in numbers alone: it is as small for ten thousand as for three. */
+/** Upgrade progress as counts, so that its size does not depend on the number of deployments. */
 export interface Tally {
-  /** Deployments that the waves have reached, without those that were passed over. */
+  /** Deployments that the waves have reached, excluding those that were passed over. */
   readonly reached: number
   readonly upgraded: number
   readonly failed: number
-  /** Of those reached: they wait for a person. */
+  /** Reached deployments that wait for a user. */
   readonly held: number
-  /** Orders that have not ended, or are still to be placed. */
+  /** Operations that are unfinished or not yet started. */
   readonly open: number
-  /** Deployments that are not where the upgrade wants them, and for which it will order nothing more. */
+  /** Deployments that are not on the target version and will get no further operation. */
   readonly astray: number
-  /** Of those upgraded: they were only committed to Git, and nothing has seen them run. */
+  /** Upgraded deployments that were only committed to Git and never seen running. */
   readonly unseen: number
-  /** No deployment is left that a wave could wait for. */
+  /** No deployment remains for a wave to wait for. */
   readonly isSpent: boolean
 }
 
-/** The newest upgrade of one offer. Each deployment's part in it is kept by its own `turn`. */
+/** The latest upgrade of one offer. A `turn` actor tracks each deployment's part in it. */
 export interface UpgradeContext extends UpgradePlan {
-  /** Counts the upgrades of this offer. */
+  /** The upgrade's sequence number within this offer. */
   readonly number: number
   readonly startedAtMs: number
-  /** What its policy asked for last. */
+  /** The wave that the policy last requested. */
   readonly wave: Offer | null
-  /** Null until the present wave, or the way back, is counted. */
+  /** Null until the current wave or the rollback has been counted. */
   readonly tally: Tally | null
-  /** Why it is paused. */
+  /** Why the upgrade is paused. */
   readonly hold: string | null
-  /** When its owner last went on without the orders that were open. */
+  /** When the owner last advanced the upgrade without waiting for open operations. */
   readonly passedOver: { readonly wave: number; readonly seq: number } | null
-  /** `isWhole`: also what earlier upgrades to this version have moved goes back. */
+  /** The rollback, if any. `isWhole` includes deployments that earlier upgrades moved to this version. */
   readonly back: {
     readonly reason: string
     readonly by: string
@@ -60,7 +60,7 @@ export type UpgradeEvent =
   | { readonly type: 'COUNTED'; readonly tally: Tally }
   | { readonly type: 'PASS_OVER' }
   | { readonly type: 'UNDO'; readonly reason: string; readonly by: string; readonly isWhole: boolean }
-  // What its policy intends.
+  // The policy's intents.
   | ({ readonly type: 'OFFER' } & Offer)
   | { readonly type: 'HOLD' | 'ROLL_BACK'; readonly reason: string }
   | { readonly type: 'CONTINUE' | 'COMMIT' }

@@ -1,14 +1,14 @@
 /**
- * An actor's address: `KIND/REST`, for example `job/01J…`, `group/payments-prod`, `sub/payments-prod/n7`,
- * `configset/teams/payments/stripe`. Addresses are the only ids on the wire, in logs and in the journal. The type
- * carries the kind where it is known, and with it the type of the actor's context: see `runtime/core/kernel/contexts.ts`.
+ * An actor's address, `KIND/REST`. Examples: `job/01J…`, `group/payments-prod`, `sub/payments-prod/n7`,
+ * `configset/teams/payments/stripe`. Addresses are the only IDs on the wire, in logs and in the journal. The type
+ * parameter carries the kind, if known, which determines the context type. See `runtime/kernel/contexts.ts`.
  */
 export type Address<Kind extends string = string> = string & { readonly __address: Kind }
 
-/** The kind that the beginning of an address names: `sub` for `sub/web/`. */
+/** The kind in an address prefix: `sub` for `sub/web/`. */
 export type KindIn<Prefix extends string> = Prefix extends `${infer Kind}/${string}` ? Kind : string
 
-/** Builds an address from its kind and its parts; a part may itself hold slashes (a ConfigSet path does). */
+/** Builds an address from a kind and parts. A part may contain slashes, as a ConfigSet path does. */
 export function addressOf<Kind extends string>(
   kind: Kind,
   ...parts: readonly (string | number)[]
@@ -16,7 +16,7 @@ export function addressOf<Kind extends string>(
   return [kind, ...parts].join('/') as Address<Kind>
 }
 
-/** The kind of an address: what stands before the first slash. */
+/** Returns the part of an address before the first slash. */
 export function kindOf(address: Address): string {
   const slash = address.indexOf('/')
   return slash < 0 ? address : address.slice(0, slash)
@@ -26,23 +26,25 @@ export function hasKind<Kind extends string>(address: Address, kind: Kind): addr
   return kindOf(address) === kind
 }
 
-/** What stands after the kind. */
+/** Returns the part of an address after the kind. */
 export function restOf(address: Address): string {
   const slash = address.indexOf('/')
   return slash < 0 ? '' : address.slice(slash + 1)
 }
 
-/** The address of a thing by its kind and its name or path: a path brings its slash along. */
+/** Builds an address from a kind and a name or path. A path supplies its own leading slash. */
 export function addressNamed<Kind extends string>(kind: Kind, name: string): Address<Kind> {
   return (name.startsWith('/') ? `${kind}${name}` : `${kind}/${name}`) as Address<Kind>
 }
 
-/** The address of a ConfigSet, from its path (`/teams/payments`). */
+/** Returns the address of the ConfigSet at a path such as `/teams/payments`. */
 export function configSetAddress(path: string): Address<'configset'> {
   return addressNamed('configset', path)
 }
 
-/** Plain documents of all kinds (`team`, `check` …) share one chart, so in types they are one kind. */
+/**
+ * Plain documents of all kinds (`team`, `check` …) share one statechart, so the type system treats them as one kind.
+ */
 export function documentKind(kind: string): 'document' {
   return kind as 'document'
 }
@@ -51,14 +53,17 @@ export function documentAddress(kind: string, name: string): Address<'document'>
   return addressNamed(documentKind(kind), name)
 }
 
-/** Two kinds are stored under other words than the glossary has for them. */
-const GLOSSARY_WORDS = new Map([
+/** Two stored kinds differ from their glossary terms. */
+const GLOSSARY_TERMS = new Map([
   ['proposal', 'request'],
   ['request', 'receipt'],
 ])
 
-/** A kind, or the name of its chart, for people: `group@1` as it is, but `proposal@1 (request)`. */
+/**
+ * Formats a kind or statechart name for display. `group@1` is unchanged, and `proposal@1` becomes `proposal@1
+ * (request)`.
+ */
 export function explainKind(name: string): string {
-  const word = GLOSSARY_WORDS.get(name.replace(/@\d+$/, ''))
-  return word === undefined ? name : `${name} (${word})`
+  const term = GLOSSARY_TERMS.get(name.replace(/@\d+$/, ''))
+  return term === undefined ? name : `${name} (${term})`
 }

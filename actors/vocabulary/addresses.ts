@@ -1,9 +1,9 @@
 import { type Address, addressNamed, addressOf } from './address.ts'
 import type { Revision } from './revision.ts'
 
-/** The one actor of the whole cluster: identity, API keys, freeze. */
+/** The singleton actor for the cluster's identity, API keys and freeze. */
 export const CLUSTER: Address<'cluster'> = addressOf('cluster', 'main')
-/** How far the rotation of gossip's key is. */
+/** The singleton actor for gossip key rotation. */
 export const KEYRING: Address<'keyring'> = addressOf('keyring', 'gossip')
 
 export const jobAddress = (id: string): Address<'job'> => addressOf('job', id)
@@ -20,7 +20,7 @@ export const identityAddress = (keyHex: string): Address<'identity'> => addressO
 export const tokenAddress = (id: string): Address<'token'> => addressOf('token', id)
 export const keyAddress = (name: string): Address<'key'> => addressOf('key', name)
 export const personAddress = (name: string): Address<'person'> => addressOf('person', name)
-/** A request that people approve is stored as a `proposal`. */
+/** A change request is stored as a `proposal`. */
 export const requestAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
 export const stackAddress = (path: string): Address<'stack'> => addressNamed('stack', path)
 export const upgradeAddress = (offer: string): Address<'upgrade'> => addressOf('upgrade', offer)
@@ -30,9 +30,9 @@ export const callerAddress = (principal: string): Address<'caller'> => addressOf
 /** The receipt of an idempotency key is stored as a `request`. */
 export const receiptAddress = (principal: string, generation: number, digest: string): Address<'request'> =>
   addressOf('request', principal, generation, digest)
-/** Where receipts were kept before fold version 3. */
+/** The address of a receipt from before fold version 3. */
 export const timedReceiptAddress = (digest: string): Address<'request'> => addressOf('request', digest)
-/** What the addresses of a caller's receipts begin with: of all, or of one generation. */
+/** Returns the address prefix of a caller's receipts, optionally for one generation. */
 export const receiptsOf = (principal: string, generation?: number): string =>
   `${generation === undefined ? addressOf('request', principal) : addressOf('request', principal, generation)}/`
 /** `subject` is itself an address: `alert/flapping/node/n7`. */

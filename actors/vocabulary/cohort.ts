@@ -1,57 +1,57 @@
 import { type Counts, denominatorOf } from './counts.ts'
 
-/** So many nodes, or a share of them (`10%`). */
+/** A number of nodes, or a percentage (`10%`). */
 export type Amount = number | string
 
-/** How far an offer goes: an amount of nodes, those with these labels, or an amount for each value of a label. */
+/** The nodes that a wave covers: an amount, all nodes with given labels, or an amount per value of a label. */
 export type Reach =
   | Amount
   | { readonly where: Readonly<Record<string, string>> }
   | { readonly perLabel: string; readonly count: Amount }
 
-/** What a policy asks of its rollout: which nodes may have the candidate next, beside those that may already. */
+/** A policy's request to extend the candidate to more nodes. */
 export interface Offer {
-  /** Rises with each offer of a rollout: a counter that belongs to an older one is told by it. */
+  /** Increases with each offer in a rollout, so that counts for an older offer can be detected. */
   readonly offer: number
   readonly to: Reach
-  /** As many that certainly keep what they have, to compare with. */
+  /** The control nodes, which are guaranteed to keep their current revision for comparison. */
   readonly control?: Reach
-  /** With the names of the nodes it decides which come first. */
+  /** Combined with node names, it determines the selection order. */
   readonly salt: string
-  /** Which wave of how many it is, for people. */
+  /** The wave number and the total number of waves, for display. */
   readonly wave: number
   readonly of: number
 }
 
-/** The nodes that may have a candidate while the others keep what they run. It only grows. */
+/** The nodes that may receive the candidate while the others keep their revision. A cohort never shrinks. */
 export interface Cohort extends Offer {
-  /** In the order of their names; null: every node, also one that joins later. */
+  /** Sorted by name. Null means every node, including nodes that join later. */
   readonly members: readonly string[] | null
   readonly controls: readonly string[]
-  /** How many nodes the offer is for. */
+  /** The number of nodes that the offer requests. */
   readonly wanted: number
-  /** How far the members have come; null until the nodes of this offer are chosen. */
+  /** The members' progress. Null until the nodes for this offer are selected. */
   readonly counts: Counts | null
-  /** The same of those alone where programs read the group. */
+  /** The same counts, only for members on which processes read the group. */
   readonly programs?: Counts
-  /** The record in which the last choice was asked for; null once it is known. */
+  /** The record that requested the pending selection. Null once the result is known. */
   readonly askedSeq: number | null
 }
 
-/** What the choice of nodes came to. */
-export type Chosen = Pick<Cohort, 'members' | 'controls' | 'wanted' | 'counts' | 'programs'>
+/** The result of a cohort selection. */
+export type CohortSelection = Pick<Cohort, 'members' | 'controls' | 'wanted' | 'counts' | 'programs'>
 
-/** Whether a rollout may reach a node: without a cohort it goes to all. */
+/** Returns whether a rollout may reach a node. Without a cohort, it reaches every node. */
 export function isOffered(cohort: Cohort | undefined, node: string): boolean {
   return cohort === undefined || cohort.members === null || hasName(cohort.members, node)
 }
 
-/** True when nodes are missing that a new or returning node could replace. */
+/** Returns whether the cohort has a gap that a new or reconnected node could fill. */
 export function isShort({ members, counts, wanted }: Cohort): boolean {
   return members !== null && counts !== null && denominatorOf(counts) < wanted
 }
 
-/** Names are in order, so that ten thousand of them are searched in fourteen steps. */
+/** Binary search in a sorted list. */
 function hasName(names: readonly string[], name: string): boolean {
   let low = 0
   let high = names.length

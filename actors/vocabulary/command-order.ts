@@ -1,10 +1,10 @@
-/** The order of commands: a restored central starts a higher timeline, a new leader a higher epoch. */
+/** The fencing token of central's commands. A restore increases the timeline, and a new leader increases the epoch. */
 export interface CommandOrder {
   readonly timeline: number
   readonly epoch: number
 }
 
-/** Negative, zero or positive, as `one` is lower, the same or higher. */
+/** Compares by timeline, then by epoch. */
 export function compareOrder(one: CommandOrder, other: CommandOrder): number {
   return one.timeline - other.timeline || one.epoch - other.epoch
 }

@@ -3,7 +3,7 @@ import type { Digest } from './canonical/digest.ts'
 import { NO_COUNTS, recount, type CountedNode } from './counts.ts'
 import type { Revision } from './revision.ts'
 
-test('what a node says of another revision, or of a namesake with other content, counts for nothing', t => {
+test('ignores reports for another revision, or for the same number with different content', t => {
   const [one, two] = [1 as Revision, 2 as Revision]
   const [its, other] = ['a' as Digest, 'b' as Digest]
   const applied = { revision: one, phase: 'applied' } as CountedNode['progress']

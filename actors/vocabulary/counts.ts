@@ -3,8 +3,9 @@ import type { GroupReport, Progress, ProgressPhase } from './report.ts'
 import type { Revision } from './revision.ts'
 
 /**
- * How far the nodes of a group have come with one revision: counters only, so that a rollout to 10,000 nodes copies
- * twelve numbers and not a map. `…Offline` are the offline ones among them; nodes in no other counter are pending.
+ * The progress of a group's nodes with one revision. It contains only counters, so that a rollout to 10,000 nodes
+ * copies twelve numbers instead of a map. Each `…Offline` counter is a subset of its phase. Nodes in no phase counter
+ * are pending.
  */
 export interface Counts {
   readonly nodes: number
@@ -19,9 +20,9 @@ export interface Counts {
   readonly appliedOffline: number
   readonly rejected: number
   readonly rejectedOffline: number
-  /** Nodes that have it and are there, while a program of theirs is not: no program says that it applied it. */
+  /** Live nodes that have the revision, but whose missing process prevents an acknowledgement. */
   readonly missing?: number
-  /** Nodes where a program is known that reads the group. */
+  /** Nodes with a known process that reads the group. */
   readonly known?: number
   /** Live nodes with a process that has not yet run the revision for a whole bake. */
   readonly baking?: number
@@ -44,80 +45,86 @@ export const NO_COUNTS: Counts = {
   rejectedOffline: 0,
 }
 
-/** What of a subscription counts. */
+/** The fields of a subscription that rollouts count. */
 export interface CountedNode {
   readonly offline: boolean
   readonly active: Revision | null
-  /** Of what is active; null when the agent said none. */
+  /** Digest of the active revision. Null if the agent reported none. */
   readonly digest: Digest | null
   readonly progress: Progress | null
-  /** Whether the programs that read the group there run; left out until the agent has told. */
-  readonly programs?: ProgramsThere | undefined
-  /** What the processes there still owe for the revision of `progress`. Left out when they owe nothing. */
-  readonly owes?: Owed | undefined
+  /** Whether the processes that read the group are running. Absent until the agent reports it. */
+  readonly programs?: ProcessPresence | undefined
+  /** What the node's processes must still deliver for the revision in `progress`. Absent if nothing is outstanding. */
+  readonly owes?: Outstanding | undefined
 }
 
-export type Owed = 'acknowledgement' | 'uptime'
+export type Outstanding = 'acknowledgement' | 'uptime'
 
-export function owedBy({
+export function outstandingOf({
   progress,
   processes,
   programs,
-}: Pick<GroupReport, 'progress' | 'processes' | 'programs'>): Owed | undefined {
+}: Pick<GroupReport, 'progress' | 'processes' | 'programs'>): Outstanding | undefined {
   if (progress === null || progress.phase === 'rejected' || progress.phase === 'staged') return undefined
   if (progress.phase === 'applied')
     return programs?.some(({ baking }) => baking === true) ? 'uptime' : undefined
-  // Older agents only count their processes.
+  // Older agents report only a process count.
   const isBehind = programs?.some(
     ({ state, revision }) => state === 'running' && revision !== progress.revision,
   )
   return processes > 0 && isBehind !== false ? 'acknowledgement' : undefined
 }
 
-/** `missing`: one that was there, or is expected, is gone, or cannot hear of changes. `none`: no program is known. */
-export type ProgramsThere = 'running' | 'missing' | 'none'
+/**
+ * `missing` means that a previous or expected process is gone or cannot receive changes. `none` means that no process
+ * is known.
+ */
+export type ProcessPresence = 'running' | 'missing' | 'none'
 
 /**
- * @param countsListed a program that has just lost its connection is listed as running for a moment: its node must not
- *   drop out of the quorum meanwhile, as it did before fold version 7.
+ * @param countsListed Whether a process listed as running counts without a connection. A process stays listed briefly
+ * after it disconnects, and its node must stay in the quorum meanwhile. False before fold version 7.
  */
-export function programsThere(
+export function processPresence(
   { processes, programs = [] }: Pick<GroupReport, 'processes' | 'programs'>,
   countsListed = true,
-): ProgramsThere {
+): ProcessPresence {
   if (programs.some(({ state }) => state === 'gone' || state === 'stale')) return 'missing'
   return processes > 0 || (countsListed && programs.some(({ state }) => state === 'running'))
     ? 'running'
     : 'none'
 }
 
-/** A revision by its number and what it holds: after a restore from a backup the number alone may mean another one. */
-export interface Numbered {
+/** A revision number with its digest. After a restore from backup, the same number may refer to different content. */
+export interface RevisionRef {
   readonly revision: Revision
   readonly digest: Digest
 }
 
 /**
- * How far a subscription has come with a revision; before it heard of it, or with another one, it is pending. While one
- * of its programs is missing it has not applied it.
+ * Returns a node's phase for a revision. The phase is `pending` if the node has not received the revision or reports
+ * another one. A node with a missing process never counts as `applied`.
  */
-export function phaseFor(standing: CountedNode, wanted: Numbered): ProgressPhase | 'pending' {
-  const { active, digest, progress } = standing
+export function phaseFor(node: CountedNode, wanted: RevisionRef): ProgressPhase | 'pending' {
+  const { active, digest, progress } = node
   if (progress === null || progress.revision !== wanted.revision) return 'pending'
-  const isNamesake = active === wanted.revision && digest !== null && digest !== wanted.digest
-  if (isNamesake) return 'pending'
-  return isMissing(standing) ? 'activated' : progress.phase
+  const hasOtherContent = active === wanted.revision && digest !== null && digest !== wanted.digest
+  if (hasOtherContent) return 'pending'
+  return isMissing(node) ? 'activated' : progress.phase
 }
 
-/** The agent has done its part, and a program has not: it is not there. */
+/** The agent has applied the revision, but a process is missing. */
 function isMissing({ progress, programs }: CountedNode): boolean {
   return programs === 'missing' && progress?.phase === 'applied'
 }
 
-/** The counters after a subscription went from one standing to another; null: it was not, or no longer is, counted. */
+/**
+ * Returns the counts after a subscription's status changed. Null means that the node was not, or is no longer,
+ * counted.
+ */
 export function recount(
   counts: Counts,
-  wanted: Numbered,
+  wanted: RevisionRef,
   before: CountedNode | null,
   after: CountedNode | null,
 ): Counts {
@@ -127,10 +134,13 @@ export function recount(
   return next
 }
 
-/** The same without nodes where no program reads the group. One that told nothing yet may have some. */
-export function recountPrograms(
+/**
+ * Like `recount`, but excludes nodes on which no process reads the group. A node that has not reported yet is
+ * included.
+ */
+export function recountProcesses(
   counts: Counts,
-  wanted: Numbered,
+  wanted: RevisionRef,
   before: CountedNode | null,
   after: CountedNode | null,
 ): Counts {
@@ -140,7 +150,7 @@ export function recountPrograms(
 
 function add(
   counts: { -readonly [name in keyof Counts]: number },
-  wanted: Numbered,
+  wanted: RevisionRef,
   of: CountedNode,
   by: 1 | -1,
 ): void {
@@ -156,31 +166,37 @@ function add(
   if (of.owes === 'acknowledgement') counts.unacknowledged = (counts.unacknowledged ?? 0) + by
 }
 
-/** Nodes that hold the revision or rejected it. */
+/** Counts nodes that have the revision or rejected it. */
 export function held(counts: Counts): number {
   return counts.staged + counts.activated + counts.applied + counts.rejected
 }
 
-/** Offline nodes that were offered the revision: they stay in the denominator, as failed, until they return. */
+/**
+ * Counts offline nodes that were offered the revision. They stay in the denominator as failures until they reconnect.
+ */
 export function offeredOffline(counts: Counts): number {
   const { stagingOffline, stagedOffline, activatedOffline, appliedOffline, rejectedOffline } = counts
   return stagingOffline + stagedOffline + activatedOffline + appliedOffline + rejectedOffline
 }
 
 /**
- * What a quorum is counted over: nodes that are not offline, and offline ones that hold the candidate or answered it.
- * A node that was offered the candidate does not leave by dying; only a journaled offline of the others shrinks it.
+ * Returns the quorum denominator: all nodes that are not offline, plus offline nodes that received or responded to the
+ * candidate. A node that was offered the candidate stays counted when it crashes. Other nodes drop out only when the
+ * journal records them as offline.
  */
 export function denominatorOf(counts: Counts): number {
   return counts.nodes - counts.offline + offeredOffline(counts)
 }
 
-/** Nodes that applied it and are not offline: one that died after applying counts as failed until it returns. */
+/**
+ * Counts live nodes that applied the revision. A node that went offline afterwards counts as failed until it
+ * reconnects.
+ */
 export function appliedOf(counts: Counts): number {
   return counts.applied - counts.appliedOffline
 }
 
-/** Nodes that said no, and those that were offered it and are gone, or whose program is. */
+/** Counts nodes that rejected the revision, and nodes that were offered it but are offline or miss a process. */
 export function failedOf(counts: Counts): number {
   return counts.rejected - counts.rejectedOffline + offeredOffline(counts) + (counts.missing ?? 0)
 }

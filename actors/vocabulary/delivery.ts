@@ -1,43 +1,46 @@
-/** `deliver` of an offer: its manifests are committed, not applied. See docs/guides/platform/gitops.md. */
+/**
+ * An offer's `deliver` option: the runner commits the manifests instead of applying them. See
+ * docs/guides/platform/gitops.md.
+ */
 export type Deliver = {
   /** The name of a Source. */
   readonly git: string
-  /** The folder below that source's `path`, with `{name}` in it. */
+  /** The folder under that source's `path`. It contains `{name}`. */
   readonly path: string
   readonly argocd?: boolean | ArgoOptions
 }
 
 export type ArgoOptions = {
-  /** Where the Application is made. */
+  /** The namespace of the Application. */
   readonly namespace?: string
   readonly project?: string
-  /** The cluster that gets the objects: its address, or its name in Argo CD. Left out: Argo CD's own. */
+  /** The target cluster, by address or by its name in Argo CD. Defaults to Argo CD's own cluster. */
   readonly destination?: string
 }
 
-/** Where a deployment's manifests are, as its runner saw it last. */
+/** The location of a deployment's manifests, as last reported by its runner. */
 export interface Delivery {
   readonly source: string
   readonly url: string
   readonly branch: string
   readonly folder: string
-  /** Left out before the first push. */
+  /** Absent before the first push. */
   readonly commit?: string
-  /** Left out where no Application was seen. */
-  readonly argocd?: ArgoSeen
+  /** Absent if no Application was observed. */
+  readonly argocd?: ArgoStatus
 }
 
-/** What an Application said, in Argo CD's words. */
-export interface ArgoSeen {
+/** The status of an Application, as reported by Argo CD. */
+export interface ArgoStatus {
   /** `NAMESPACE/NAME`. */
   readonly application: string
   readonly sync: string
   readonly health: string
-  /** The commit that `sync` speaks of. */
+  /** The commit that `sync` refers to. */
   readonly revision?: string
-  /** Why it is not through. */
+  /** Why the sync has not completed. */
   readonly message?: string
-  /** By the clock of the runner. */
+  /** On the runner's clock. */
   readonly seenAtMs: number
 }
 
@@ -46,7 +49,7 @@ export function argoOf(deliver: Deliver | undefined): ArgoOptions | undefined {
   return argocd === true ? {} : argocd || undefined
 }
 
-/** Whether a commit is all that anybody knows of such a deployment. */
+/** Returns whether delivery ends at the commit, without Argo CD to confirm it. */
 export function isOnlyCommitted(deliver: Deliver | undefined): boolean {
   return deliver !== undefined && argoOf(deliver) === undefined
 }

@@ -1,6 +1,6 @@
 /**
- * How a time is written wherever somebody writes one: numbers with their units, which add up. `250ms`, `90s`, `1h30m`,
- * `1.5h`, `7d`, `0s`. The SDKs read values by the same rule.
+ * The duration syntax used everywhere: a sum of numbers with units, such as `250ms`, `90s`, `1h30m`, `1.5h`, `7d` or
+ * `0s`. The SDKs parse values by the same rule.
  */
 const PART = '[0-9]{1,9}(ms|([.][0-9]{1,3})?[smhd])'
 const PARTS_MAX = 5
@@ -17,8 +17,8 @@ const CENTURY_MS = 36_525 * 86_400_000
 /** JSON Schema pattern of a duration. */
 export const DURATION_PATTERN = `^(${PART}){1,${PARTS_MAX}}$`
 
-/** JSON Schema pattern of those that are zero, however they are written. */
-export const NO_TIME_PATTERN = '^(0+(\\.0+)?(ms|[smhd]))+$'
+/** JSON Schema pattern that matches every spelling of a zero duration. */
+export const ZERO_DURATION_PATTERN = '^(0+(\\.0+)?(ms|[smhd]))+$'
 
 const IS_DURATION = new RegExp(DURATION_PATTERN)
 
@@ -26,18 +26,18 @@ export function isDuration(text: string): boolean {
   return IS_DURATION.test(text)
 }
 
-/** Milliseconds of a text that was found to be a duration; throws `RangeError` for any other. */
+/** Converts a validated duration to milliseconds. Throws `RangeError` for any other text. */
 export function durationMs(text: string): number {
   if (!isDuration(text)) throw new RangeError(`not a duration: ${text}`)
   const parts = [...text.matchAll(/([0-9.]+)(ms|[smhd])/g)]
-  // Rounded, since 1.001 minutes are no whole number of milliseconds to a computer.
+  // Round, because 1.001 minutes is not a whole number of milliseconds in floating point.
   return parts.reduce(
     (sum, [, count, unit = '']) => sum + Math.round(Number(count) * (UNITS_MS[unit] ?? 0)),
     0,
   )
 }
 
-/** Milliseconds of what somebody wrote; undefined when it is no duration, or longer than a century. */
+/** Parses user input to milliseconds. Returns undefined if it is not a duration or exceeds a century. */
 export function parseDuration(text: string): number | undefined {
   const ms = isDuration(text) ? durationMs(text) : undefined
   return ms !== undefined && ms <= CENTURY_MS ? ms : undefined

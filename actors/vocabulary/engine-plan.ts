@@ -1,7 +1,7 @@
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { Deliver } from './delivery.ts'
 
-/** The programs that make infrastructure, by the names that offers and `konor agent --engine` use. */
+/** The provisioning tools, by the names that offers and `konor agent --engine` use. */
 export const ENGINES = [
   'terraform',
   'script',
@@ -31,7 +31,7 @@ export type EngineOptions = {
 /** In order of preference. */
 export const TERRAFORM_BINARIES = ['tofu', 'terraform'] as const
 
-/** What the folder of the engine `script` holds. */
+/** The executables in a `script` engine module. */
 export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const
 
 export const CHANGE_ACTIONS = ['add', 'change', 'replace', 'destroy'] as const
@@ -39,10 +39,10 @@ export type ChangeAction = (typeof CHANGE_ACTIONS)[number]
 
 /** What an engine's plan does to one resource. */
 export interface ResourceChange {
-  /** As the engine names it: `aws_db_instance.main`. */
+  /** The engine's resource address, such as `aws_db_instance.main`. */
   readonly address: string
   readonly action: ChangeAction
-  /** Why it is replaced or destroyed, where the engine says so. */
+  /** Why the resource is replaced or destroyed, if the engine reports it. */
   readonly why?: string
 }
 
@@ -50,40 +50,40 @@ export const NOTE_KINDS = ['warning', 'import', 'move', 'forget', 'hook'] as con
 
 /** A fact about a plan that a reviewer needs and that the counts do not show. */
 export interface PlanNote {
-  /** `forget`: the resource leaves the state and stays alive. `hook`: it runs during the apply. */
+  /** `forget` removes the resource from the state without destroying it. `hook` runs during the apply. */
   readonly kind: (typeof NOTE_KINDS)[number]
-  /** One sentence that can be read alone. */
+  /** One self-contained sentence. */
   readonly text: string
   readonly address?: string
-  /** The plan waits for approval, as one that destroys a resource does. */
+  /** The plan waits for approval, like a destructive plan. */
   readonly needsApproval?: true
 }
 
-/** Flags of `konor deploy` that apply to one order only. The Deployment document does not keep them. */
+/** Flags of `konor deploy` that apply to one operation. The Deployment document does not store them. */
 export interface OrderFlags {
   /** Addresses of resources to destroy and create again. */
   readonly replace?: readonly string[]
   /** Take over fields that another Kubernetes field manager owns. */
   readonly forceConflicts?: true
-  /** The name of an existing Helm release. The engine's state keeps it for later orders. */
+  /** The name of an existing Helm release. The engine state retains it for later operations. */
   readonly adopt?: string
 }
 
 export type ChangeCounts = Readonly<Record<ChangeAction, number>>
 
-/** An error in the engine's own words. */
+/** An error as the engine reported it. */
 export interface Diagnostic {
   readonly summary: string
   readonly detail?: string
   readonly address?: string
   readonly file?: string
   readonly line?: number
-  /** Somebody else has changed what a delivery would write: a person has to choose. */
+  /** Another writer changed the files that a delivery would write. A user must resolve the conflict. */
   readonly isConflict?: true
 }
 
-/** Whether the change ends something that exists. */
-export function isLoss({ action }: ResourceChange): boolean {
+/** Returns whether the change destroys an existing resource. */
+export function isDestructive({ action }: ResourceChange): boolean {
   return action === 'replace' || action === 'destroy'
 }
 
@@ -92,7 +92,10 @@ export function countChanges(changes: readonly ResourceChange[]): ChangeCounts {
   return { add: count('add'), change: count('change'), replace: count('replace'), destroy: count('destroy') }
 }
 
-/** `replace db.main (size cannot be changed in place), destroy db.old and 3 more`; `total` counts the unnamed too. */
+/**
+ * Formats changes as `replace db.main (size cannot be changed in place), destroy db.old and 3 more`. `total` includes
+ * changes that are not listed.
+ */
 export function changesText(changes: readonly ResourceChange[], total = changes.length): string {
   const named = changes
     .slice(0, 5)
@@ -104,7 +107,7 @@ export function noteText({ kind, text, needsApproval }: PlanNote): string {
   return `${kind}${needsApproval ? ' (needs approval)' : ''}: ${text}`
 }
 
-/** `main.tf:12: db.main: SUMMARY: DETAIL`, on one line. */
+/** Formats a diagnostic on one line: `main.tf:12: db.main: SUMMARY: DETAIL`. */
 export function diagnosticText({ file, line, address, summary, detail }: Diagnostic): string {
   const place = file === undefined || line === undefined ? file : `${file}:${line}`
   return [place, address, summary, detail].filter(Boolean).join(': ').replaceAll(/\s+/g, ' ').trim()

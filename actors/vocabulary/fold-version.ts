@@ -1,123 +1,123 @@
 import { KonorError } from './errors/konor-error.ts'
 
 /**
- * Version of the fold: charts, guards, routes and canonical form together. Raised by every change that could make the
- * same records fold to other bytes; a golden journal of every version replays in the tests. Each record names the
- * version that it was folded as, and is folded as that one for ever.
+ * The version of the fold, which covers statecharts, guards, commands and the canonical form. Increase it with every
+ * change that could fold the same records to different bytes. Each record stores its fold version and always replays
+ * under it. The tests replay a golden journal for every version.
  */
 export const FOLD_VERSION = 14
 
 /**
- * What each version changed: the name of a change → the first version that has it. Code that folds old records the old
- * way compares with a name from here, never with a number. A new change gets a line under a new version.
+ * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
+ * these names, never against a number. Add a new change under a new version.
  */
 export const SINCE = {
-  // Version 2 is the oldest that any journal holds. Nodes that fetch a candidate are counted, a job takes back a group
-  // that settles too late, the audit tells what was replied, and one input may cause 50,000 messages.
+  // Version 2 is the oldest in any journal. Rollouts count nodes that are fetching a candidate, a job rolls back a
+  // group that settles too late, the audit log includes replies, and one input may cause 50,000 messages.
 
-  // Version 3. Also: groups do without absent nodes, plain documents, and sets that a waiting job declares again.
-  /** Receipts of idempotency keys are bounded for each caller, and have no deadline each. */
+  // Version 3. Also adds absent nodes, plain documents, and redeclaration of ConfigSets by a queued job.
+  /** Idempotency key receipts are bounded per caller and have no individual timers. */
   receiptsPerCaller: 3,
-  /** Used and expired tokens make room for new ones. */
-  spentTokensMakeRoom: 3,
-  /** A rollback is accepted however many jobs are open. */
+  /** Exhausted and expired tokens are evicted to admit new ones. */
+  spentTokensEvicted: 3,
+  /** The open job limit does not apply to rollbacks. */
   rollbackAlwaysFits: 3,
 
   // Version 4. Also: policies that hand over to another.
-  /** Rollouts that go to some nodes first. */
+  /** Rollouts can proceed in waves. */
   waves: 4,
-  /** The audit names what a refused input was about. */
+  /** The audit log names the subject of a rejected input. */
   auditNamesRefused: 4,
-  /** People who sign in through an identity provider. */
+  /** Users can sign in through an identity provider. */
   people: 4,
-  /** Notices of requests to webhooks. */
+  /** Change requests notify webhooks. */
   notices: 4,
 
   // Version 5.
-  /** A freeze takes no time from the rollouts that it holds up. */
+  /** A freeze stops the deadlines of the rollouts that it blocks. */
   freezeStopsDeadlines: 5,
-  /** A group that a node rejects stays `degraded` when the next change is refused before any node runs it. */
+  /** A `degraded` group stays degraded if the next change is rejected before any node runs it. */
   degradedOutlastsUndo: 5,
-  /** A job gives the lock of a group back as soon as it is done there. */
+  /** A job releases a group's lock as soon as that group has finished. */
   groupsReleasedEarly: 5,
-  /** A ConfigSet knows the times of versions that it keeps no more. */
+  /** A ConfigSet retains the times of evicted versions. */
   timesOfDroppedVersions: 5,
-  /** A rollout knows since when nodes may have its candidate. */
+  /** A rollout records when it first released its candidate to nodes. */
   timeOfFirstOffer: 5,
-  /** Changing the labels or `absentAfter` of a group needs the right to steer it. */
+  /** Changing a group's labels or `absentAfter` requires permission to control the group. */
   groupTraitsNeedRights: 5,
-  /** `--supersede` needs the right to take back the rollouts of others. */
+  /** `--supersede` requires permission to roll back other callers' rollouts. */
   supersedeNeedsRights: 5,
-  /** The only namespace above a ConfigSet is not deleted without force. */
+  /** Deleting the only Namespace above a ConfigSet requires force. */
   onlyNamespaceStays: 5,
-  /** Requests that nobody took up again make room for new ones. */
-  leftRequestsMakeRoom: 5,
-  /** A request that names no path yet is for its authors alone. */
+  /** Abandoned change requests are evicted to admit new ones. */
+  abandonedRequestsEvicted: 5,
+  /** A change request without paths is restricted to its authors. */
   pathlessRequestsForAuthors: 5,
-  /** A submitted request is as its authors wrote it, and only the plan under review can be reported as moved. */
+  /** Submitting a request does not count as editing it. Only the plan under review can be reported as changed. */
   requestsReviewedAsWritten: 5,
-  /** An approved request that has come to lack approvals takes further ones. */
+  /** An approved request that no longer has enough approvals accepts more. */
   approvalsAddedLater: 5,
-  /** Publishing needs a role at every path that the job changes, also beyond those that the request named. */
+  /** Publishing requires a role on every path that the job changes, including paths that the request did not name. */
   publishChecksAllPaths: 5,
 
   // Version 6.
-  /** Programs decide, not agents (ADR 22). */
-  programsDecide: 6,
-  /** A node that said farewell is absent at once, also in the middle of a rollout. */
-  farewellEndsWaiting: 6,
-  /** `--supersede` ends waiting jobs that would only bring what it declares anew. */
+  /** Rollout decisions count processes instead of agents (ADR 22). */
+  processesDecide: 6,
+  /** A node is absent immediately after a graceful leave, even during a rollout. */
+  gracefulLeaveEndsWaiting: 6,
+  /** `--supersede` cancels queued jobs whose changes it redeclares entirely. */
   supersedeEndsWaitingJobs: 6,
-  /** People without rights make room for new ones. */
-  idlePeopleMakeRoom: 6,
+  /** Users without permissions are evicted to admit new ones. */
+  idleUsersEvicted: 6,
 
-  // Version 7. Also: a record holds the plan of a wide change packed.
-  /** A cluster remembers its claims and decisions, so that a copy can look and take over (ADR 23). */
+  // Version 7. Also: records store wide plans packed.
+  /** The cluster records its claims and decisions, which enables recovery mode and takeover from a copy (ADR 23). */
   takeOver: 7,
-  /** The bounds on messages and on the outbox grow with the number of actors. */
+  /** The message and outbox limits scale with the number of actors. */
   boundsGrowWithState: 7,
-  /** An ended job with a wide plan keeps only the names of its groups. */
+  /** A finished job with a wide plan retains only its group names. */
   wideJobsKeepNames: 7,
-  /** Under all or nothing the other groups are told once to go back. */
-  siblingsGoBackOnce: 7,
-  /** An abort goes past a policy that does not give up. */
+  /** Under `rollback-all`, sibling groups receive the rollback only once. */
+  siblingsRollBackOnce: 7,
+  /** An abort overrides a policy that does not roll back. */
   abortOverridesPolicy: 7,
-  /** Alerts and their deliveries are bounded for each kind. */
+  /** Alerts and their deliveries are bounded per kind. */
   alertsPerKind: 7,
-  /** A node whose program has just crashed stays in the quorum. */
-  crashedProgramCounts: 7,
+  /** A node whose process has just crashed stays in the quorum. */
+  crashedProcessCounts: 7,
 
-  // Version 8: offers, deployments and their stacks. No older record folds another way.
+  // Version 8: offers, deployments and their `stack` actors. Older records fold unchanged.
 
   // Version 9: references between deployments, quotas, rules and sources.
-  /** The only namespace above a deployment is not deleted without force, also before it has outputs. */
+  /** Deleting the only Namespace above a deployment requires force, even before the deployment has outputs. */
   onlyNamespaceOfStackStays: 9,
 
-  // Version 10: groups that take nodes by labels, nodes that may end, alerts for people.
-  /** Receivers remember what they were told, and an alert notes when it was raised again. */
-  alertsForPeople: 10,
+  // Version 10: group selectors, ephemeral nodes and alert receivers.
+  /** Receivers track their notifications, and an alert records when it was raised again. */
+  alertReceivers: 10,
   /** A version of a ConfigSet keeps the `--message` of its job. */
   versionsKeepMessage: 10,
 
-  // Version 11: delivery through Git, upgrades of offers in waves, daily looks for drift.
-  /** The same order again mends no drift, also after a plan has failed. */
+  // Version 11: GitOps delivery, offer upgrades in waves and daily drift checks.
+  /** Repeating an operation does not repair drift, even after a failed plan. */
   driftOutlastsFailedPlan: 11,
-  /** Rollbacks and tokens need rights at the paths of the revisions that they hand out. */
+  /** Rollbacks and tokens require permissions on the paths of the revisions that they expose. */
   formerLayersNeedRights: 11,
 
   // Version 12: process health during a bake.
   /** Rollouts count hung and baking processes, and emit an event for each wave. Policies know why they paused. */
   processHealth: 12,
-  /** A promotion that names a wave is refused at any other wave. */
+  /** A promotion that names a wave is rejected in any other wave. */
   promotionNamesWave: 12,
   /** Tokens and offer versions are bound to one group, not to its name. A token needs its creator's rights. */
   groupIdentity: 12,
-  /** Open requests and valid tokens are limited for each person. */
+  /** Open requests and valid tokens are limited per user. */
   limitsPerPerson: 12,
   /** The cluster records its access mode. `hasOwnership` lists the rules that start with it. */
   accessMode: 12,
 
-  // Version 13: plan notes, order flags, pushed states and kept files.
+  // Version 13: plan notes, operation flags, pushed states and retained files.
   /** Only an operator promotes a plan whose outputs reach a group that another Namespace protects. */
   outputsNeedOperator: 13,
   /** Nodes and owned documents record their creation, so a reused name gives no access to older history. */
@@ -130,14 +130,14 @@ export const SINCE = {
   clearingNamesRaise: 14,
 } as const
 
-/** The `createdSeq` of an actor that a record creates. */
+/** Returns the `createdSeq` field for an actor that this record creates. */
 export function creationAt({ seq, fold = 0 }: { readonly seq: number; readonly fold?: number }): {
   readonly createdSeq?: number
 } {
   return fold >= SINCE.creationIsRecorded ? { createdSeq: seq } : {}
 }
 
-/** Refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded: charts that it needs are not known here. */
+/** Throws `KONOR_KERNEL_FOLD_VERSION` for data from a newer build, whose statecharts this build lacks. */
 export function assertFoldVersion(fold: number, what: string): void {
   if (fold <= FOLD_VERSION) return
   throw new KonorError(

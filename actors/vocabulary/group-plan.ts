@@ -2,21 +2,21 @@ import type { CborValue } from './canonical/cbor-value.ts'
 import type { Digest } from './canonical/digest.ts'
 import type { Pins, Revision } from './revision.ts'
 
-/** What a revision of a group is made of, without its number. */
+/** The content of a revision, without its number. */
 export interface Content {
   readonly digest: Digest
   readonly sizeBytes: number
-  /** The layered paths in order, a later one overriding an earlier: a rollback restores the order too. */
+  /** The layered paths. Later paths override earlier ones, so a rollback also restores the order. */
   readonly sets: readonly string[]
   readonly pins: Pins
   /**
-   * Set on a bundle that central took from the nodes when it took them over. The pins do not resolve to that bundle:
-   * they are what the restored data had committed, and the next plan starts from them.
+   * Set if central adopted the bundle from nodes in a takeover. The pins then do not resolve to this bundle. They are
+   * the committed pins of the restored data, and the next plan starts from them.
    */
   readonly adopted?: Adopted
 }
 
-/** Where an adopted bundle was committed, in a history that this journal lacks. */
+/** Where an adopted bundle was committed, in a history that is missing from this journal. */
 export interface Adopted {
   readonly timeline: number
   readonly revision: Revision
@@ -24,21 +24,21 @@ export interface Adopted {
   readonly instead: Digest
 }
 
-/** A policy as a rollout uses it: the chart that decides, and its options with every default filled in. */
+/** A policy as a rollout uses it: its statechart, and its options with defaults applied. */
 export interface ResolvedPolicy {
   readonly name: string
-  /** The chart: `policy:strong@1`. */
+  /** The statechart name, such as `policy:strong@1`. */
   readonly chart: string
   readonly digest: Digest
   readonly options: Readonly<Record<string, CborValue>>
-  /** What decides when this one is done; left out where it decides all. */
+  /** The policy that takes over when this one finishes. Absent for the last policy. */
   readonly then?: ResolvedPolicy
 }
 
-/** What a compiled plan says about one group; a rollout is born from it. */
+/** The part of a compiled plan for one group. A rollout starts from it. */
 export interface GroupPlan extends Content {
   readonly group: string
-  /** Committed revision that it was compiled against; another one makes the plan stale. */
+  /** The committed revision at compile time. If it changes, the plan is stale. */
   readonly base: Revision | null
   readonly policy: ResolvedPolicy
 }

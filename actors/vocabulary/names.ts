@@ -1,26 +1,24 @@
-/** Longest name of a group, policy, node, key or path segment. */
+/** Maximum length of a group, policy, node, key or path segment name. */
 export const NAME_LENGTH_MAX = 128
-/** Longest ConfigSet path. */
+/** Maximum length of a ConfigSet path. */
 export const PATH_LENGTH_MAX = 1024
 
 const NAME = /^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$/
 
-/**
- * Lower-case letters, digits, `-`, `.`, `_`; begins and ends with a letter or digit; at most 128 characters.
- */
+/** A name has at most 128 lower-case letters, digits, `-`, `.` and `_`. It starts and ends with a letter or digit. */
 export function isName(text: string): boolean {
   return text.length <= NAME_LENGTH_MAX && NAME.test(text)
 }
 
 /**
- * The name of a person, as an identity provider has it: `ana@example.com`. It stands in addresses, in the audit and on
- * terminals, so it has neither spaces, slashes nor control characters.
+ * Validates a user name from an identity provider, such as `ana@example.com`. Names appear in addresses, the audit log
+ * and terminals, so spaces, slashes and control characters are not allowed.
  */
 export function isPersonName(text: string): boolean {
   return /^[^\s/\p{C}]{1,256}$/u.test(text)
 }
 
-/** A ConfigSet path: `/` and names separated by `/`, without a slash at the end. */
+/** A ConfigSet path is a leading `/` and names separated by `/`, without a trailing slash. */
 export function isPath(text: string): boolean {
   return text.length <= PATH_LENGTH_MAX && text.startsWith('/') && text.slice(1).split('/').every(isName)
 }

@@ -2,7 +2,7 @@ import { diffieHellman, sign, verify } from 'node:crypto'
 import test from 'ava'
 import { privateKeyOf, publicBytesOf, publicKeyOf } from './raw-keys.ts'
 
-/** Secret and public bytes: of Ed25519 from RFC 8032, 7.1, test 1; of X25519 from RFC 7748, 6.1, Alice. */
+/** Secret and public key vectors: Ed25519 from RFC 8032, 7.1, test 1, and X25519 from RFC 7748, 6.1, Alice. */
 const PUBLISHED = {
   Ed25519: [
     '9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60',
@@ -17,13 +17,13 @@ const PUBLISHED = {
 const secret = Uint8Array.from({ length: 32 }, (_, index) => index * 7)
 
 for (const curve of ['Ed25519', 'X25519'] as const)
-  test(`the public half of an ${curve} key is the published one`, t => {
+  test(`the derived ${curve} public key matches the RFC test vector`, t => {
     const [secretHex, publicHex] = PUBLISHED[curve]
     const bytes = publicBytesOf(privateKeyOf(curve, Buffer.from(secretHex, 'hex')))
     t.is(Buffer.from(bytes).toString('hex'), publicHex)
   })
 
-test('what a private key signs its public bytes verify', t => {
+test('a signature verifies with the raw public key', t => {
   const key = privateKeyOf('Ed25519', secret)
   const signature = sign(null, Buffer.from('words'), key)
   const publicKey = publicKeyOf('Ed25519', publicBytesOf(key))
@@ -31,7 +31,7 @@ test('what a private key signs its public bytes verify', t => {
   t.false(verify(null, Buffer.from('other words'), publicKey, signature))
 })
 
-test('two that know each other’s public bytes agree on one secret', t => {
+test('two parties derive the same secret from each other’s raw public keys', t => {
   const [ours, theirs] = [secret, secret.toReversed()].map(bytes => privateKeyOf('X25519', bytes))
   if (ours === undefined || theirs === undefined) return t.fail()
   const publicKeys = [ours, theirs].map(key => publicKeyOf('X25519', publicBytesOf(key)))
@@ -42,7 +42,7 @@ test('two that know each other’s public bytes agree on one secret', t => {
   t.deepEqual(first, second)
 })
 
-test('bytes of another length are refused', t => {
+test('rejects keys of the wrong length', t => {
   t.throws(() => privateKeyOf('Ed25519', secret.subarray(1)))
   t.throws(() => publicKeyOf('X25519', secret.subarray(1)))
 })

@@ -1,19 +1,19 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 
-/** Signatures (Ed25519, RFC 8032) or agreement on secrets (X25519, RFC 7748); keys of both have 32 bytes. */
+/** Ed25519 (RFC 8032) is for signatures, and X25519 (RFC 7748) for key agreement. Both use 32-byte keys. */
 export type Curve = 'Ed25519' | 'X25519'
 
 const SECRET_BYTES = 32
 
-/** What stands before the 32 secret bytes in PKCS #8 (RFC 8410). */
+/** The PKCS #8 prefix before the 32 secret bytes (RFC 8410). */
 const PKCS8_HEAD: Readonly<Record<Curve, Uint8Array>> = {
   Ed25519: Buffer.from('302e020100300506032b657004220420', 'hex'),
   X25519: Buffer.from('302e020100300506032b656e04220420', 'hex'),
 }
 
 /**
- * The private key of 32 secret bytes, which for Ed25519 are called its seed. It is read as PKCS #8: a JWK must hold the
- * public half as well, and nobody knows that yet.
+ * Imports a private key from 32 secret bytes (the seed, for Ed25519). It uses PKCS #8 because a JWK also requires the
+ * public key, which is not known yet.
  */
 export function privateKeyOf(crv: Curve, secret: Uint8Array): KeyObject {
   if (secret.length !== SECRET_BYTES)
@@ -21,12 +21,12 @@ export function privateKeyOf(crv: Curve, secret: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.concat([PKCS8_HEAD[crv], secret]), format: 'der', type: 'pkcs8' })
 }
 
-/** Of its 32 bytes. A JWK (RFC 8037) is what Node reads fastest. */
+/** Imports a public key from 32 bytes. Node parses JWK (RFC 8037) fastest. */
 export function publicKeyOf(crv: Curve, bytes: Uint8Array): KeyObject {
   return createPublicKey({ key: { kty: 'OKP', crv, x: base64Url(bytes) }, format: 'jwk' })
 }
 
-/** The 32 bytes of the public half of a private key. */
+/** Returns the 32-byte public key for a private key. */
 export function publicBytesOf(privateKey: KeyObject): Uint8Array {
   const { x = '' } = createPublicKey(privateKey).export({ format: 'jwk' })
   return Uint8Array.from(Buffer.from(x, 'base64url'))

@@ -2,60 +2,62 @@ import type { Digest } from './canonical/digest.ts'
 import type { Revision } from './revision.ts'
 
 /**
- * What an agent says of one group it serves: its whole state, latest wins. Sent at link-up and at every
- * change with a per-agent sequence, resent until central answers that it is recorded, and deduplicated in the
- * fold.
+ * An agent's complete state for one group. The latest report wins. The agent sends it when the link connects and on
+ * every change, with a per-agent sequence number. It resends the report until central confirms it, and the fold
+ * deduplicates it.
  */
 export interface GroupReport {
   readonly group: string
-  /** The revision that processes are served now, null before the first. */
+  /** The revision that the agent serves. Null before the first activation. */
   readonly active: Revision | null
   readonly digest: Digest | null
-  /** Rises by one at every activation on this node, also at a local fallback: order on a node is by it. */
+  /** Increases by one with every activation on this node, including a fallback. It orders revisions on a node. */
   readonly activation: number
-  /** How far the newest wanted revision has come on this node. */
+  /** The node's progress with the newest desired revision. */
   readonly progress: Progress | null
-  /** Set when the node went back to an older generation by itself. */
+  /** Set if the agent fell back to an older generation without central. */
   readonly fallback: { readonly from: Revision; readonly reason: string } | null
-  /** Registered processes of the group. */
+  /** Number of processes registered for the group. */
   readonly processes: number
-  /**
-   * What is known of each program that reads the group on this node, those first that are not well. Agents of before
-   * leave it out.
-   */
-  readonly programs?: readonly ProgramReport[]
+  /** The status of each process that reads the group on this node, unhealthy ones first. Older agents omit it. */
+  readonly programs?: readonly ProcessReport[]
 }
 
 /**
- * `running`: it is connected, with the revision that it said last. `gone`: it was there, or is expected, and is not.
- * `refused`: it said no to what it should run. `stale`: it cannot hear of changes, and runs with what it started with.
+ * The state of a process:
+ * - `running`: connected, on the revision that it last reported.
+ * - `gone`: previously seen or expected, but not connected.
+ * - `refused`: rejected the revision that it should run.
+ * - `stale`: cannot receive changes, and keeps its startup configuration.
  */
-export type ProgramState = 'running' | 'gone' | 'refused' | 'stale'
+export type ProcessState = 'running' | 'gone' | 'refused' | 'stale'
 
-/** One instance of a program, as its node knows it. */
-export interface ProgramReport {
+/** One process instance, as seen by its agent. */
+export interface ProcessReport {
   readonly process: string
-  /** Empty for a program that is expected and never came. */
+  /** Empty for an expected process that has never connected. */
   readonly instance: string
-  /** The revision that it said it runs with; null while it has said nothing. */
+  /** The revision that the process last reported. Null before its first report. */
   readonly revision: Revision | null
-  readonly state: ProgramState
-  /** Wall clock of the node: since when it is in that state. */
+  readonly state: ProcessState
+  /** When the process entered this state, on the node's wall clock. */
   readonly sinceMs: number
-  /** Why it refused, or the last lines that it wrote before it ended. */
+  /** The rejection reason, or the last lines of output before the process exited. */
   readonly said?: string
   /** Set while the process has not yet run the candidate for a whole bake without interruption. */
   readonly baking?: boolean
-  /** How often the process restarted on the candidate. Left out when it did not. */
+  /** How often the process restarted on the candidate. Absent means 0. */
   readonly restarts?: number
-  /** How often the process crashed on the candidate. Left out when it did not. */
+  /** How often the process crashed on the candidate. Absent means 0. */
   readonly crashes?: number
 }
 
 /**
- * `staged`: the generation is fsynced and every preparing process said ok. `activated`: processes were told
- * and owe an acknowledgement. `applied`: every pinned registration acknowledged, or none existed. `rejected`:
- * with its reason.
+ * A node's progress with a revision:
+ * - `staged`: the generation is fsynced, and every preparing process accepted it.
+ * - `activated`: processes were notified, and acknowledgements are pending.
+ * - `applied`: every pinned registration acknowledged, or there was none.
+ * - `rejected`: comes with a reason.
  */
 export type ProgressPhase = 'staging' | 'staged' | 'activated' | 'applied' | 'rejected'
 
@@ -65,7 +67,7 @@ export interface Progress {
   readonly reason?: string
 }
 
-/** One message of facts from an agent: `seq` rises over the life of the agent's key, across restarts. */
+/** One report from an agent. `seq` increases for the lifetime of the agent's key, across restarts. */
 export interface NodeReport {
   readonly seq: number
   readonly groups: readonly GroupReport[]

@@ -1,15 +1,15 @@
 import type { Digest } from './canonical/digest.ts'
 
-/** A group's revision: an integer, strictly rising per group, never reused. */
+/** A revision number. It strictly increases per group and is never reused. */
 export type Revision = number
 
-/** One immutable version of a ConfigSet, as a group pins it. `digest` names the blob of its entries. */
+/** One immutable ConfigSet version, as pinned by a group. `digest` identifies the blob with its entries. */
 export interface Pin {
   readonly version: number
   readonly digest: Digest
 }
 
-/** Path → pin: what a group's revision is made of. */
+/** The pins of a revision, by path. */
 export type Pins = Readonly<Record<string, Pin>>
 
 /**

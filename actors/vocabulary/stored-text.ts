@@ -1,4 +1,4 @@
-// Sentences that the fold writes into state or events. They are stored data: an old record must replay to the same
+// Sentences that the fold writes into state or events. They are stored data, and an old record must replay to the same
 // bytes. To reword one, raise the fold version and keep the old table.
 
 import { SINCE } from './fold-version.ts'
@@ -59,7 +59,7 @@ const BEFORE_VERSION_14: StoredText = {
   upgradeUndone: by => `${by} took it back`,
 }
 
-/** The wording for the record with this stamp. */
+/** Returns the wording for a record's fold version. */
 export function storedText({ fold = 0 }: { readonly fold?: number }): StoredText {
   return fold >= SINCE.standardWording ? CURRENT : BEFORE_VERSION_14
 }

@@ -4,8 +4,8 @@ import { encodeCanonical } from './canonical/encode-canonical.ts'
 import { isKonorError } from './errors/konor-error.ts'
 import { type Token, decodeToken, encodeToken } from './token.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** Regular runs use a tenth of the inputs. `KONOR_TEST=full` uses all. */
+const RUN_MULTIPLIER = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const token: Token = {
   address: '127.0.0.1:7601',
@@ -16,23 +16,23 @@ const token: Token = {
   secret: 'hush-hush-hush',
 }
 
-test('a token survives its text, with and without a bundle key, and with white space around it', t => {
+test('a token round-trips with and without a bundle key, and with surrounding white space', t => {
   t.deepEqual(decodeToken(encodeToken(token)), token)
   const full = { ...token, bundleKey: new Uint8Array(32).fill(9) }
   t.deepEqual(decodeToken(` ${encodeToken(full)}\n`), full)
   t.regex(encodeToken(full), /^konor1\.[A-Za-z0-9_-]+$/)
 })
 
-test('a token that is cut, altered or invented is refused, and its text is not repeated', t => {
+test('rejects a truncated, altered or forged token without quoting it', t => {
   const text = encodeToken(token)
   const refused = (candidate: string): void => {
     try {
       decodeToken(candidate)
     } catch (error) {
       if (!isKonorError(error, 'KONOR_AGENT_BAD_TOKEN')) throw error
-      const told = `${error.message} ${String(error.cause)} ${JSON.stringify(error.details)}`
-      t.false(told.includes(candidate.slice(7, 40)) && candidate.length > 20)
-      t.false(told.includes('hush'))
+      const errorText = `${error.message} ${String(error.cause)} ${JSON.stringify(error.details)}`
+      t.false(errorText.includes(candidate.slice(7, 40)) && candidate.length > 20)
+      t.false(errorText.includes('hush'))
       return
     }
     t.fail(`accepted ${candidate}`)
@@ -42,7 +42,7 @@ test('a token that is cut, altered or invented is refused, and its text is not r
     refused(wrong)
 })
 
-test('a token is taken in quotes, behind a byte-order mark, and wrapped as mail programs and shells do', t => {
+test('accepts a token that is quoted, follows a byte-order mark, or is wrapped by mail or a shell', t => {
   const text = encodeToken(token)
   const quotes = fc.constantFrom(
     ['', ''],
@@ -73,7 +73,7 @@ test('a token is taken in quotes, behind a byte-order mark, and wrapped as mail 
   )
 })
 
-test('what is wrong with a token is named as just that', t => {
+test('the error names the specific problem with a token', t => {
   const text = encodeToken(token)
   const newer = `konor1.${Buffer.from(encodeCanonical({ ...token, v: 3 })).toString('base64url')}`
   for (let length = 1; length < text.length; length++)
@@ -92,7 +92,7 @@ test('what is wrong with a token is named as just that', t => {
   for (const [wrong, message] of named) t.throws(() => decodeToken(wrong), { message })
 })
 
-test('a well-formed map with wrong fields is refused', t => {
+test('rejects a well-formed map with invalid fields', t => {
   const base = { v: 1, ...token, bundleKey: new Uint8Array(32) }
   const wrongs = [
     { v: 3 },
@@ -114,7 +114,7 @@ test('a well-formed map with wrong fields is refused', t => {
   }
 })
 
-test('random text and random bytes never do anything but be refused', t => {
+test('random text and bytes always fail with KONOR_AGENT_BAD_TOKEN', t => {
   const texts = fc.oneof(
     fc.string(),
     fc.base64String().map(text => `konor1.${text}`),
@@ -125,6 +125,6 @@ test('random text and random bytes never do anything but be refused', t => {
       const error = t.throws(() => decodeToken(text))
       t.true(isKonorError(error, 'KONOR_AGENT_BAD_TOKEN'))
     }),
-    { numRuns: 200 * MORE },
+    { numRuns: 200 * RUN_MULTIPLIER },
   )
 })

@@ -8,7 +8,7 @@ export const NAME_WAIT_MS_MAX = 10 * 60_000
 
 /** Tracks, across links, whether central knows this node and whether an ephemeral node can still join. */
 export class Admission {
-  /** The ephemeral tokens of this start. The node redeems them again after central has removed it. */
+  /** The ephemeral tokens passed at this start. The node redeems them again after central has removed it. */
   readonly tokens: readonly Token[]
   readonly #clock: Clock
   #nameTakenSinceMs: number | undefined
@@ -34,15 +34,15 @@ export class Admission {
   }
 
   /**
-   * The last ephemeral token, if central has refused all of them since this start. Tokens of earlier starts do not
-   * count: their secrets are gone, so the node cannot join with them.
+   * Returns the last ephemeral token if central has rejected all of them since this start. Tokens from earlier starts
+   * do not count, because their secrets are gone.
    */
   refusedToken({ tokens }: NodeState): HeldToken | undefined {
     const held = tokens.filter(({ id }) => this.tokens.some(token => token.id === id))
     return held.every(({ state }) => state === 'refused') ? held.at(-1) : undefined
   }
 
-  /** Whether to retry a redemption: a pod reuses the name of its predecessor, which central will remove. */
+  /** Returns whether to retry a redemption. A pod reuses the name of its predecessor, which central will remove. */
   waitsForName({ code, about }: Refused): boolean {
     if (code !== 'KONOR_ENGINE_NAME_TAKEN' || !this.tokens.some(({ id }) => id === about)) return false
     const nowMs = this.#clock.monotonicMs()

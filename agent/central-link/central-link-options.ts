@@ -1,7 +1,7 @@
 import type { Token } from '../../actors/vocabulary/token.ts'
 import type { LinkTransport } from '../../runtime/network/links/link.ts'
 import { LongMessages } from '../../runtime/network/links/long-messages.ts'
-import type { AppReport, SteerMessage } from '../../runtime/network/links/protocol.ts'
+import type { AppReport, AppControlMessage } from '../../runtime/network/links/protocol.ts'
 import type { Backoff } from '../../runtime/lib/ports/backoff.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
@@ -11,29 +11,31 @@ import type { GroupHost } from '../groups/group-host.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 
-/** What a link to central says to the node's membership in gossip, and of it. */
+/** The part of gossip membership that the link to central uses. */
 export type LinkedMembership = Pick<
   Membership,
   'heartbeat' | 'linked' | 'welcomed' | 'invited' | 'removedFrom' | 'expelled' | 'displaced'
 >
 
-/** Applications that this node keeps as a repository says: they are told to central, and steered from there. */
+/**
+ * Applications that this node syncs from a repository. The agent reports them to central, and central controls them.
+ */
 export interface AppsHost {
   list(): readonly AppReport[]
-  /** Resolves when it is taken; what cannot be done is thrown. */
-  steer(asked: Omit<SteerMessage, 't' | 'n'>): Promise<void>
-  /** Tells of each change in the list. */
+  /** Resolves when the request is accepted. Throws if it cannot be executed. */
+  control(request: Omit<AppControlMessage, 't' | 'n'>): Promise<void>
+  /** Calls `listener` on every change to the list. */
   onChanged(listener: () => void): void
 }
 
-/** The engines of this node, where it has some. */
+/** The node's runner, if it has engines. */
 export interface LinkedRunner {
   linked(link: LongMessages): void
-  hear(message: Uint8Array): void
+  receive(message: Uint8Array): void
 }
 
 export interface CentralLinkOptions {
-  /** The ephemeral tokens of this start: the node joins with them again when central has forgotten it. */
+  /** The ephemeral tokens passed at this start. The node rejoins with them if central has removed it. */
   readonly rejoinWith?: readonly Token[]
   readonly store: AgentStore
   readonly groups: GroupHost
@@ -44,16 +46,16 @@ export interface CentralLinkOptions {
   readonly logger: Logger
   readonly faults: Faults
   readonly platform: Readonly<Record<string, string>>
-  /** The program's version. */
+  /** The agent version. */
   readonly version: string
-  /** The name that the operator asked for, if any. */
+  /** The name that the operator requested, if any. */
   readonly chosenName?: string | undefined
   readonly backoff?: Backoff
   readonly apps?: AppsHost
   readonly runner?: LinkedRunner
-  /** Central welcomed the node; the link on which it did is down. */
+  /** `onUp` is called when central welcomes the node, and `onDown` when that link closes. */
   readonly onUp: () => void
   readonly onDown: () => void
-  /** Central refused every token: nothing will come of this agent. */
-  readonly onHopeless: (error: Error) => void
+  /** Called when central has rejected every token, so the agent cannot proceed. */
+  readonly onFatal: (error: Error) => void
 }

@@ -10,30 +10,30 @@ import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { Backoff } from '../../runtime/lib/ports/backoff.ts'
 import { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
-import { centralAddresses, inWordsOfJoining, whyUnserved } from './joining.ts'
+import { centralAddresses, explainLinkError, whyUnserved } from './joining.ts'
 import { CentralSession } from './central-session.ts'
 import { FollowedHistory } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
-import type { News } from '../groups/group-views.ts'
+import type { UpdateKind } from '../groups/group-views.ts'
 import { Reporter } from './reporter.ts'
-import { ValueKeyAsks } from './value-key-asks.ts'
+import { ValueKeyRequests } from './value-key-requests.ts'
 
-/** How an agent looks for central: a fleet that lost it is back within seconds and does not come as one wave. */
+/** Reconnect backoff. A fleet reconnects within seconds, without a thundering herd. */
 export const CENTRAL_BACKOFF: Backoff = { minMs: 200, maxMs: 5_000 }
 const DIAL_TIMEOUT_MS = 10_000
-/** Report sequences of one start of the agent: `boot` counts the starts, so that they rise for ever. */
+/** Report sequence numbers per agent start. `boot` counts the starts, so the sequence always increases. */
 export const SEQS_PER_BOOT = 2 ** 32
 
 /** `down`: no link. `joining`: central has not welcomed the node yet. */
 export type CentralLinkStatus = 'down' | 'joining' | 'up'
 
-/** The agent's side of its link to central: held for ever, one session after the other. */
+/** The agent's side of the link to central. It reconnects forever, with one session per connection. */
 export class CentralLink {
   readonly #options: CentralLinkOptions
   readonly #fetcher: BlobFetcher = createBlobFetcher()
   readonly #reporter: Reporter
   readonly #outages: OutageLog
-  readonly #asks: ValueKeyAsks
+  readonly #keyRequests: ValueKeyRequests
   readonly history: FollowedHistory
   readonly admission: Admission
   #kept: KeptLink | undefined
@@ -41,17 +41,17 @@ export class CentralLink {
   readonly #run: string
   #sent = 0
   #status: CentralLinkStatus = 'down'
-  #trouble: Error | undefined
+  #linkError: Error | undefined
 
   constructor(options: CentralLinkOptions) {
     this.#options = options
     const { groups, clock, logger } = options
-    // The second is exact to the microsecond: of two copies of a machine that start together it differs.
+    // The monotonic time has microsecond precision, so it differs between two clones of a machine that start together.
     this.#run = `${clock.wallMs()}-${clock.monotonicMs()}`
     this.#outages = new OutageLog(logger, clock)
     this.history = new FollowedHistory(options)
     this.admission = new Admission(options.rejoinWith ?? [], clock)
-    this.#asks = new ValueKeyAsks(clock)
+    this.#keyRequests = new ValueKeyRequests(clock)
     options.apps?.onChanged(() => this.#session?.sendApps())
     this.#reporter = new Reporter({
       groups: () => groups.groups(),
@@ -70,13 +70,13 @@ export class CentralLink {
     return this.#status
   }
 
-  /** Why joining the group has not worked yet; undefined when the node is not waiting for that. */
+  /** Returns why the node has not joined the group yet, or `undefined` if it is not waiting to join. */
   whyUnserved(group: string): string | undefined {
     const { store, groups } = this.#options
-    return whyUnserved(store.state, { group, isMember: groups.belongs(group) }, this.#trouble)
+    return whyUnserved(store.state, { group, isMember: groups.belongs(group) }, this.#linkError)
   }
 
-  /** Begins to look for central. The state must name the cluster, and count this start, durably. */
+  /** Starts to connect to central. The cluster and this start's boot count must already be durable. */
   start(): void {
     const { store, transport, clock, random } = this.#options
     const { cluster } = store.state
@@ -88,7 +88,7 @@ export class CentralLink {
       random,
       backoff: this.#options.backoff ?? CENTRAL_BACKOFF,
       dial: {
-        // Read for each attempt: centrals may be new.
+        // Read on each attempt, because central may announce new addresses.
         get address() {
           return centralAddresses(store.state)
         },
@@ -98,43 +98,46 @@ export class CentralLink {
       },
       onLink: (link, address) => this.#open(link, address),
       onDown: down => {
-        this.#trouble = inWordsOfJoining(down.reason, store.state)
-        this.#outages.down({ ...down, reason: this.#trouble })
+        this.#linkError = explainLinkError(down.reason, store.state)
+        this.#outages.down({ ...down, reason: this.#linkError })
       },
     })
   }
 
-  changed(group: string, news: News): void {
+  changed(group: string, news: UpdateKind): void {
     this.#reporter.changed(group, news)
   }
 
-  /** A bundle from central: waits for a link, goes on where it was when the link is another. */
+  /** Fetches a bundle from central. Waits for a link, and resumes after a reconnect. */
   fetchBundle(generation: Generation): Promise<Uint8Array> {
     return this.#fetcher.fetch(generation.digest, generation.sizeBytes)
   }
 
-  /** Keys of sealed values; undefined when central did not hear the question, or is gone before it answered. */
-  async askValueKeys(group: string, ids: readonly string[]): Promise<readonly ValueKey[] | undefined> {
-    const isAsked = this.#session?.askValueKeys(group, ids.slice(0, LINK_VALUE_KEYS_MAX)) ?? false
-    return isAsked ? this.#asks.next() : undefined
+  /**
+   * Requests keys for sealed values. Returns `undefined` if the request was not sent, or if the link ends before the
+   * response.
+   */
+  async requestValueKeys(group: string, ids: readonly string[]): Promise<readonly ValueKey[] | undefined> {
+    const isAsked = this.#session?.requestValueKeys(group, ids.slice(0, LINK_VALUE_KEYS_MAX)) ?? false
+    return isAsked ? this.#keyRequests.next() : undefined
   }
 
-  /** The bundle is here by another way. */
+  /** Aborts a fetch, because the bundle arrived from another source. */
   forgetBundle(digest: Digest): void {
     this.#fetcher.abort(digest)
   }
 
-  /** Tells what local processes measured; false while central is away. */
+  /** Sends process metrics. Returns false while central is unreachable. */
   sendMeasured(message: MeasuredMessage): boolean {
     return this.#session?.sendMeasured(message) ?? false
   }
 
-  /** Says `leave` when it can and ends the link. */
+  /** Sends `leave` if possible, and closes the link. */
   async stop(): Promise<void> {
     this.#session?.leave()
     this.#reporter.linkDown()
     await this.#kept?.stop()
-    await this.history.keep()
+    await this.history.persist()
   }
 
   #open(link: Link, address: string): LinkHandler {
@@ -144,15 +147,15 @@ export class CentralLink {
       address,
       fetcher: this.#fetcher,
       reporter: this.#reporter,
-      asks: this.#asks,
+      keyRequests: this.#keyRequests,
       history: this.history,
       admission: this.admission,
       run: this.#run,
-      speakAbove: seq => this.#speakAbove(seq),
+      advanceSeqPast: seq => this.#advanceSeqPast(seq),
       onWelcomed: () => {
         if (this.#session !== session) return
         this.#status = 'up'
-        this.#trouble = undefined
+        this.#linkError = undefined
         this.admission.welcomed()
         this.#outages.welcomed(link.remoteAddress)
         this.#fetcher.linkUp(link)
@@ -173,8 +176,11 @@ export class CentralLink {
     return this.#options.store.state.boot * SEQS_PER_BOOT + this.#sent
   }
 
-  /** Central heard more of this node than it remembers to have said: its directory was put back to an earlier day. */
-  async #speakAbove(seq: number): Promise<void> {
+  /**
+   * Advances the sequence past `seq`. If central has seen a higher one than the node remembers, the data directory was
+   * restored from an older copy.
+   */
+  async #advanceSeqPast(seq: number): Promise<void> {
     const { store, logger } = this.#options
     if (seq <= this.#lastSeq) return
     const boot = Math.floor(seq / SEQS_PER_BOOT) + 1
@@ -190,9 +196,9 @@ export class CentralLink {
     if (this.#session !== session) return
     this.#session = undefined
     this.#status = 'down'
-    void this.history.keep()
+    void this.history.persist()
     this.#fetcher.linkDown()
-    this.#asks.linkDown()
+    this.#keyRequests.linkDown()
     this.#reporter.linkDown()
     this.#options.groups.linkDown()
     this.#options.onDown()
@@ -202,9 +208,9 @@ export class CentralLink {
     const { faults, logger } = this.#options
     try {
       faults.hit('agent.before-report')
-      const taken = this.#session?.sendReport(message) ?? false
-      if (taken) faults.hit('agent.after-report')
-      return taken
+      const accepted = this.#session?.sendReport(message) ?? false
+      if (accepted) faults.hit('agent.after-report')
+      return accepted
     } catch (error) {
       logger.error({ err: error, seq: message.seq }, 'cannot send a report to central; retrying')
       return true

@@ -15,7 +15,7 @@ import {
   type AgentMessage,
   type CentralMessage,
   type CentralsMessage,
-  type DesireMessage,
+  type DesiredStateMessage,
   type GroupsMessage,
   LINK_PROTOCOL,
   type MeasuredMessage,
@@ -23,49 +23,48 @@ import {
   type Redeemed,
   type Refused,
   type ReportMessage,
-  type SteerMessage,
+  type AppControlMessage,
   type Welcome,
 } from '../../runtime/network/links/protocol.ts'
 import type { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import type { FollowedHistory } from './followed-history.ts'
-import { tellRefusedName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
+import { logIgnoredName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
-import type { ValueKeyAsks } from './value-key-asks.ts'
+import type { ValueKeyRequests } from './value-key-requests.ts'
 
-/** Until `welcome` says how often: how often the link is looked at. */
+/** The heartbeat interval until `welcome` sets one. */
 const HEARTBEAT_DEFAULT_MS = 5_000
-/** Silence of so many heartbeats ends the link. */
+/** The link closes after this many missed heartbeats. */
 const HEARTBEATS_MISSED_MAX = 4
 
 export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transport' | 'backoff'> {
   readonly link: Link
-  /** Where central was found. */
+  /** The address at which central was reached. */
   readonly address: string
   readonly fetcher: BlobFetcher
   readonly reporter: Reporter
-  readonly asks: ValueKeyAsks
+  readonly keyRequests: ValueKeyRequests
   readonly history: FollowedHistory
   readonly admission: Admission
-  /** As in `hello`. */
+  /** See `hello`. */
   readonly run: string
-  /** Resolves when all that is reported from now on counts above that sequence. */
-  readonly speakAbove: (reportSeq: number) => Promise<void>
-  /** Central welcomed the node, and what it said is taken. */
+  /** Resolves once all future reports have a higher sequence number. */
+  readonly advanceSeqPast: (reportSeq: number) => Promise<void>
+  /** Called after central's welcome has been processed. */
   readonly onWelcomed: () => void
 }
 
 /**
- * One link to central, from its beginning to its end: first every token that is not redeemed, then `hello`, then
- * `welcome`, and from there desires in, reports out. Redeeming again what was redeemed is fine, so a link that breaks
- * anywhere is simply begun anew.
+ * One connection to central. It redeems pending tokens, sends `hello` and awaits `welcome`. It then receives desired
+ * state and sends reports. Redemption is idempotent, so a broken session can restart from the beginning.
  */
 export class CentralSession implements LinkHandler {
   readonly #options: CentralSessionOptions
   readonly #unsettled = new Set<string>()
   readonly #long = new LongMessages(piece => this.#send(piece))
   #heartbeat: Heartbeat
-  /** Gives bundles to a central that has asked what this node runs. */
+  /** Serves bundles to a central that has surveyed this node. */
   #bundles: BlobServer | undefined
   #isWelcomed = false
   #ended = false
@@ -87,36 +86,36 @@ export class CentralSession implements LinkHandler {
 
   onMessage(bytes: Uint8Array): void | Promise<void> {
     const message = decodeCentralMessage(bytes)
-    this.#heartbeat.heard()
-    if (message !== undefined && !this.#ended) return this.#take(message)
+    this.#heartbeat.markAlive()
+    if (message !== undefined && !this.#ended) return this.#dispatch(message)
   }
 
   sendReport(message: ReportMessage): boolean {
     if (!this.#isWelcomed || this.#ended) return false
-    const taken = this.#options.link.send(encodeAgentMessage(message))
-    if (!taken) void this.#options.link.drained().then(() => this.#options.reporter.flush())
-    return taken
+    const accepted = this.#options.link.send(encodeAgentMessage(message))
+    if (!accepted) void this.#options.link.drained().then(() => this.#options.reporter.flush())
+    return accepted
   }
 
-  /** False when nobody heard it: what is measured waits for the next time. */
+  /** Returns false if the message was not sent. The measurements then wait for the next attempt. */
   sendMeasured(message: MeasuredMessage): boolean {
     return this.#isWelcomed && !this.#ended && this.#options.link.send(encodeAgentMessage(message))
   }
 
-  /** False when nobody heard the question. */
-  askValueKeys(group: string, ids: readonly string[]): boolean {
+  /** Returns false if the request was not sent. */
+  requestValueKeys(group: string, ids: readonly string[]): boolean {
     const message = { t: 'ask-value-keys', group, ids } as const
     return this.#isWelcomed && !this.#ended && this.#options.link.send(encodeAgentMessage(message))
   }
 
-  /** All applications of this node, as they are now. */
+  /** Sends the current list of this node's applications. */
   sendApps(): void {
     const { apps } = this.#options
     if (apps !== undefined && this.#isWelcomed && !this.#ended)
       this.#send({ t: 'apps', apps: clipApps(apps.list()) })
   }
 
-  /** The agent stops in good order. */
+  /** Announces a graceful leave. */
   leave(): void {
     if (this.#isWelcomed && !this.#ended) this.#send({ t: 'leave' })
   }
@@ -126,7 +125,7 @@ export class CentralSession implements LinkHandler {
     this.#heartbeat.stop()
   }
 
-  #take(message: CentralMessage): void | Promise<void> {
+  #dispatch(message: CentralMessage): void | Promise<void> {
     const { fetcher, reporter } = this.#options
     switch (message.t) {
       case 'redeemed':
@@ -140,20 +139,20 @@ export class CentralSession implements LinkHandler {
       case 'centrals':
         return this.#centrals(message)
       case 'desire':
-        return this.#desired(message)
+        return this.#onDesiredState(message)
       case 'recorded':
         return reporter.recorded(message.seq)
       case 'chunk':
         return fetcher.onChunk(message)
       case 'value-keys':
-        return this.#options.asks.answered(message)
+        return this.#options.keyRequests.answered(message)
       case 'piece':
       case 'piece-taken': {
         const whole = this.#long.take(message)
-        return whole && this.#options.runner?.hear(whole)
+        return whole && this.#options.runner?.receive(whole)
       }
       case 'steer':
-        return void this.#steered(message)
+        return void this.#onControl(message)
       case 'ping':
         return this.#send({ t: 'pong', n: message.n })
       case 'survey':
@@ -161,7 +160,7 @@ export class CentralSession implements LinkHandler {
       case 'fetch':
         return this.#bundles?.serve(this.#options.link, message)
       case 'pong':
-        if (this.#isWelcomed) this.#options.history.heard(message.history)
+        if (this.#isWelcomed) this.#options.history.advance(message.history)
         return this.#heartbeat.pong(message.n)
       case 'refused':
         return this.#refused(message)
@@ -170,9 +169,9 @@ export class CentralSession implements LinkHandler {
 
   async #redeemed({ token, group, name }: Redeemed): Promise<void> {
     const { store, groups, logger } = this.#options
-    // Beside a new token the chosen name was stored as a wish, since the node might have been removed.
-    tellRefusedName(logger, store.state.name ?? undefined, name)
-    // Durable before hello: a token is redeemed again until this agent knows that it was.
+    // With a new token, the chosen name was stored as a request, because the node might have been removed.
+    logIgnoredName(logger, store.state.name ?? undefined, name)
+    // Persist before `hello`. The agent redeems a token again until it has recorded the result.
     await store.update(state => ({ ...withTokenSettled(state, token, 'redeemed'), name }))
     logger.info({ tokenId: token, group, node: name }, group === undefined ? 'joined' : 'joined a group')
     if (group !== undefined) groups.joined(group)
@@ -198,7 +197,7 @@ export class CentralSession implements LinkHandler {
         { groups: orphaned },
         "central was restored from data that lacks this node's subscription to these groups; they stay stale until the node rejoins them with new tokens",
       )
-    await this.#options.speakAbove(welcome.reportSeq ?? 0)
+    await this.#options.advanceSeqPast(welcome.reportSeq ?? 0)
     if (this.#ended) return
     this.#isWelcomed = true
     membership.welcomed(welcome)
@@ -215,7 +214,7 @@ export class CentralSession implements LinkHandler {
 
   #surveyed(): void {
     const { store, history, logger } = this.#options
-    // A bundle is asked for chunk by chunk, and is read and opened once.
+    // Central requests a bundle in chunks, so cache it to read and decrypt it only once.
     let last: { readonly digest: Digest; readonly bytes: Promise<Uint8Array | undefined> } | undefined
     this.#bundles = createBlobServer({
       getBlob: digest =>
@@ -225,7 +224,7 @@ export class CentralSession implements LinkHandler {
     for (const message of history.runs()) this.#send(message)
   }
 
-  /** Said after each welcome: most often nothing is new. */
+  /** Central sends this after every welcome, and it is usually unchanged. */
   async #centrals({ addresses }: CentralsMessage): Promise<void> {
     const { store, address } = this.#options
     const known = withCentrals(store.state, addresses, address).cluster?.centrals
@@ -234,9 +233,9 @@ export class CentralSession implements LinkHandler {
     this.#options.logger.info({ addresses }, 'stored the addresses of central')
   }
 
-  async #desired({ desire, traceparent, proof, history, bundle }: DesireMessage): Promise<void> {
+  async #onDesiredState({ desire, traceparent, proof, history, bundle }: DesiredStateMessage): Promise<void> {
     if (bundle !== undefined) this.#options.fetcher.offer(bundle)
-    if (this.#isWelcomed) this.#options.history.heard(history)
+    if (this.#isWelcomed) this.#options.history.advance(history)
     const { group, timeline, epoch, retry, committed, candidate, removed } = desire
     const candidateRevision = candidate?.revision
     const fields = {
@@ -252,7 +251,7 @@ export class CentralSession implements LinkHandler {
     if (removed && !this.#ended) this.#options.membership.removedFrom(group)
   }
 
-  /** A central that commands below the fence is not the one to be linked with. */
+  /** Closes the link if central's epoch is fenced. */
   async #fenced(take: () => Promise<void>): Promise<void> {
     try {
       await take()
@@ -263,13 +262,13 @@ export class CentralSession implements LinkHandler {
     }
   }
 
-  /** Not awaited by the link: what is asked of an application holds up nothing else. */
-  async #steered({ t: _t, n, ...asked }: SteerMessage): Promise<void> {
+  /** The link does not await this, so an application request blocks nothing else. */
+  async #onControl({ t: _t, n, ...request }: AppControlMessage): Promise<void> {
     const { apps } = this.#options
     try {
       if (apps === undefined)
         throw new KonorError('KONOR_APPS_UNKNOWN', 'this agent manages no applications: start it with --apps')
-      await apps.steer(asked)
+      await apps.control(request)
       if (!this.#ended) this.#send({ t: 'steered', n })
     } catch (thrown) {
       const { code, message } = isKonorError(thrown)
@@ -289,7 +288,7 @@ export class CentralSession implements LinkHandler {
     if (code === 'KONOR_LINK_DUPLICATE') membership.displaced()
     if (about === undefined || !this.#unsettled.has(about)) {
       if (!final) return logger.error(fields, 'central rejected this agent')
-      // Why the link ends is told with the outage: once, then ever more rarely. It may be tried for days.
+      // The outage log reports the reason with deduplication, because retries may continue for days.
       logger.debug(fields, 'central rejected this agent')
       return this.#options.link.close(refusalOf(message))
     }
@@ -301,9 +300,9 @@ export class CentralSession implements LinkHandler {
     this.#settled(about)
   }
 
-  /** An ephemeral node joins again. If it cannot, the agent exits, so that its next start reads a new token. */
+  /** An ephemeral node rejoins. If it cannot, the agent exits, so that its next start reads a new token. */
   async #rejectedAsUnknown(): Promise<void> {
-    const { store, membership, logger, admission, onHopeless } = this.#options
+    const { store, membership, logger, admission, onFatal } = this.#options
     membership.expelled()
     admission.rejectedAsUnknown()
     if (admission.tokens.length === 0) return
@@ -311,7 +310,7 @@ export class CentralSession implements LinkHandler {
     if (refused !== undefined) {
       const { id, refusal = 'create a new one' } = refused
       const message = `central removed this node and rejected token ${id}: ${refusal}`
-      return onHopeless(new KonorError('KONOR_AGENT_BAD_TOKEN', message, { details: { token: id } }))
+      return onFatal(new KonorError('KONOR_AGENT_BAD_TOKEN', message, { details: { token: id } }))
     }
     logger.info({}, 'central removed this ephemeral node; rejoining')
     await store.update(state => withTokensAgain(state, admission.tokens))
@@ -326,7 +325,7 @@ export class CentralSession implements LinkHandler {
         ? { help: 'The token is valid. Start the agent with `--name NAME`.' }
         : {}),
     })
-    this.#options.onHopeless(error)
+    this.#options.onFatal(error)
   }
 
   #settled(token: string): void {
@@ -363,7 +362,7 @@ export class CentralSession implements LinkHandler {
       clock,
       intervalMs,
       timeoutMs: intervalMs * HEARTBEATS_MISSED_MAX,
-      // A full queue has our other messages for central to hear.
+      // Ignore a full queue. The queued messages also show central that the node is alive.
       ping: n => void link.send(encodeAgentMessage(this.#ping(n))),
       onSilent: silentMs =>
         link.close(new KonorError('KONOR_LINK_SILENT', `central was silent for ${Math.round(silentMs)} ms`)),
@@ -375,7 +374,7 @@ export class CentralSession implements LinkHandler {
     return { t: 'ping', n, ...(heartbeat === undefined ? {} : { heartbeat }) }
   }
 
-  /** Small messages that the session itself says; a link that is too full for them is not getting anywhere. */
+  /** Sends a small control message. A link that is too full for one is stalled, so it is closed. */
   #send(message: AgentMessage): void {
     const { link } = this.#options
     if (!link.send(encodeAgentMessage(message)))
@@ -383,12 +382,12 @@ export class CentralSession implements LinkHandler {
   }
 }
 
-/** Whether what central refused may be granted later to the same request. */
+/** Returns whether the same request may succeed later. */
 function mayBeGrantedLater(code: string): boolean {
   return Object.hasOwn(errors, code) && errors[code as keyof typeof errors].retryable
 }
 
-/** The refusal as an error of our own table, so that reconnecting knows whether hurry helps. */
+/** Maps a rejection to a local error code, so that the reconnect logic knows whether a fast retry helps. */
 function refusalOf({ code, message }: Refused): KonorError {
   const known = Object.hasOwn(errors, code) ? (code as keyof typeof errors) : 'KONOR_LINK_REFUSED'
   return new KonorError(known, message, { details: { code } })

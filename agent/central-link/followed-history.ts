@@ -16,13 +16,13 @@ import type { AgentStore } from '../store/agent-store.ts'
 import { generationsOf, type GroupRecord } from '../store/group-record.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 
-/** What a cut of power may take from the mark, where nothing else was written. */
-const MARK_KEPT_EVERY_MS = 60_000
+/** Bounds how much progress of the mark a power failure can lose when nothing else is written. */
+const MARK_STORE_INTERVAL_MS = 60_000
 
 /**
- * Which history of its cluster this agent follows. It tells each central how far it has heard, and a central whose
- * journal lacks that turns it away. The mark is stored along with whatever central's word changes, so it is never older
- * than what the node serves; and by itself when the link ends, and once a minute.
+ * Tracks the journal position (the mark) that this agent has seen. The agent sends it to each central, and a central
+ * whose journal lacks it rejects the agent. The mark is stored with every change that central causes, so it is never
+ * older than the served state. It is also stored when the link closes, and once a minute.
  */
 export class FollowedHistory {
   readonly #store: AgentStore
@@ -31,12 +31,12 @@ export class FollowedHistory {
   #mark: HistoryMark | null
   #borrowed: readonly Borrowed[]
   #met: MetCentral | undefined
-  #keptAtMs: number
+  #storedAtMs: number
 
   constructor({ store, clock, logger }: Pick<CentralLinkOptions, 'store' | 'clock' | 'logger'>) {
     this.#clock = clock
     this.#logger = logger
-    this.#keptAtMs = clock.monotonicMs()
+    this.#storedAtMs = clock.monotonicMs()
     this.#borrowed = store.state.borrowed
     this.#store = store
     this.#mark = store.state.history
@@ -48,11 +48,12 @@ export class FollowedHistory {
   }
 
   /**
-   * Takes a welcome before anything else does. Resolves to the groups that the node keeps though central lacks them.
+   * Must process a welcome before anything else does. Resolves to the groups that the node retains although central
+   * lacks them.
    */
   async welcomed(welcome: Welcome): Promise<readonly string[]> {
     const { state } = this.#store
-    // The fence refuses such a central next, and nothing of it must stay.
+    // Fencing rejects this central next, so store nothing from it.
     if (compareOrder(welcome, state) < 0) return state.orphaned
     const { history = null, keeps = [], groups } = welcome
     const orphaned = [...new Set([...state.orphaned, ...keeps])].filter(group => !groups.includes(group))
@@ -63,33 +64,35 @@ export class FollowedHistory {
     return orphaned
   }
 
-  /** A desire may have been encoded earlier than the last pong: the mark only goes forward. */
-  heard(mark: HistoryMark | undefined): void {
+  /** A desired state message may be older than the last pong, so the mark only advances. */
+  advance(mark: HistoryMark | undefined): void {
     if (mark !== undefined && this.#mark !== null && mark.seq > this.#mark.seq) this.#move(mark)
-    if (this.#clock.monotonicMs() - this.#keptAtMs >= MARK_KEPT_EVERY_MS) void this.keep()
+    if (this.#clock.monotonicMs() - this.#storedAtMs >= MARK_STORE_INTERVAL_MS) void this.persist()
   }
 
-  /** A peer has passed on a revision. The mark says nothing of that: it is of what a central told this node itself. */
+  /**
+   * Records a revision received from a peer. The mark does not cover it, because it only tracks messages from central.
+   */
   borrowed({ group, revision, digest }: Borrowed): void {
     const others = this.#borrowed.filter(one => one.group !== group)
     this.#borrow([...others, { group, revision, digest }].slice(-LINK_RUNS_MAX))
   }
 
-  /** Writes a mark that no other write has taken along. */
-  async keep(): Promise<void> {
-    this.#keptAtMs = this.#clock.monotonicMs()
+  /** Stores the mark if no other write has included it. */
+  async persist(): Promise<void> {
+    this.#storedAtMs = this.#clock.monotonicMs()
     if (this.#mark?.seq === this.#store.state.history?.seq) return
     await this.#store
       .update(state => state)
       .catch((err: unknown) => this.#logger.debug({ err }, 'cannot store the last known journal position'))
   }
 
-  /** The central that welcomes the node next hears of this one. */
+  /** Records a rejecting central, to report it to the next central that welcomes the node. */
   refused({ code, claim }: Refused, address: string): void {
     if (claim !== undefined) this.#met = { address, claim, isLooking: code === 'KONOR_LINK_LOOKING' }
   }
 
-  /** The answer to a survey. */
+  /** Builds the response to a survey. */
   runs(): readonly RunsMessage[] {
     const runs = this.#store.state.groups.filter(({ member }) => member).map(runOf)
     const count = Math.max(1, Math.ceil(runs.length / LINK_RUNS_MAX))

@@ -20,7 +20,7 @@ const tokenOf = (group: string, fields: Partial<Token> = {}): Token => ({
   ...fields,
 })
 
-test('the first token names the cluster, a later one brings its newer address; another cluster is refused', t => {
+test('the first token sets the cluster, a later one updates the address, and a foreign one is rejected', t => {
   const first = withTokens(emptyNodeState, [tokenOf('web')])
   t.deepEqual(first.cluster, { id: 'c1', address: '10.0.0.1:7601', key })
   const moved = withTokens(first, [tokenOf('db', { address: '10.0.0.2:7601' })])
@@ -34,13 +34,13 @@ test('the first token names the cluster, a later one brings its newer address; a
   }
 })
 
-test('a token that never let the node in gives way to one of another cluster', t => {
+test('a token that never admitted the node is replaced by one of another cluster', t => {
   const other = tokenOf('db', { cluster: 'c2' })
   const mistaken = withTokens(emptyNodeState, [tokenOf('web', { bundleKey: key })])
   t.deepEqual(withTokens(mistaken, [other]), withTokens(emptyNodeState, [other]))
 })
 
-test('a redeemed token forgets its secret and is not redeemed again; a refused one is tried again', t => {
+test('a redeemed token loses its secret and is not redeemed again, but a rejected one is retried', t => {
   const given = withTokens(emptyNodeState, [tokenOf('web')])
   const redeemed = withTokenSettled(given, 'token of web', 'redeemed')
   t.is(redeemed.tokens[0]?.secret, null)
@@ -49,7 +49,7 @@ test('a redeemed token forgets its secret and is not redeemed again; a refused o
   t.like(withTokens(refused, [tokenOf('web')]).tokens[0], { state: 'pending', secret: 'secret' })
 })
 
-test('a token brings the bundle key of its group, in the place of an older one', t => {
+test("a token's bundle key replaces an older key of its group", t => {
   const [older, newer] = [new Uint8Array(32).fill(7), new Uint8Array(32).fill(8)]
   const held = withTokens(emptyNodeState, [tokenOf('web', { bundleKey: older }), tokenOf('db')])
   t.deepEqual(held.bundleKeys, [{ group: 'web', key: older }])
@@ -57,14 +57,14 @@ test('a token brings the bundle key of its group, in the place of an older one',
   t.deepEqual(again.bundleKeys, [{ group: 'web', key: newer }])
 })
 
-test('a redeemed token that is given again leaves the key that central told since', t => {
+test('passing a redeemed token again keeps the newer key from central', t => {
   const given = tokenOf('web', { bundleKey: new Uint8Array(32) })
   const bundleKeys = [{ group: 'web', key: new Uint8Array(32).fill(1) }]
   const joined = withTokenSettled(withTokens(emptyNodeState, [given]), given.id, 'redeemed')
   t.deepEqual(withTokens({ ...joined, bundleKeys }, [given]).bundleKeys, bundleKeys)
 })
 
-test('tokens are bounded, and one of a group that was left makes room', t => {
+test('the token count is limited, and a token of a departed group is evicted first', t => {
   const many = Array.from({ length: TOKENS_MAX }, (_, n) => tokenOf(`g${n}`))
   const full = withTokens(emptyNodeState, many)
   t.throws(() => withTokens(full, [tokenOf('one-more')]), { code: 'KONOR_AGENT_TOO_MANY_GROUPS' })
@@ -76,7 +76,7 @@ test('tokens are bounded, and one of a group that was left makes room', t => {
   t.false(tokens.some(({ group }) => group === 'g1'))
 })
 
-test('an agent whose token names one central finds another one that is new, also after a restart', async t => {
+test('an agent finds an announced central that is not in its token, also after a restart', async t => {
   const transport = createMemoryTransport()
   const [central, another] = [new TestCentral(), new TestCentral()]
   await central.listen(transport)
@@ -85,7 +85,7 @@ test('an agent whose token names one central finds another one that is new, also
   const agent = await start()
   await another.listen(transport, 'konor-2:7601')
   t.teardown(() => another.close())
-  central.tellCentrals(another.address)
+  central.sendCentrals(another.address)
   central.desire('web', { committed: central.generation(1, { 'rate-limit': 100 }) })
   await pollUntil('it took all that was said', () => central.reports.get('web')?.active === 1)
   await central.close()
@@ -95,7 +95,7 @@ test('an agent whose token names one central finds another one that is new, also
   t.is(another.links, 1)
 })
 
-test('an agent follows a central that moves twice, and finds it where it still is until it moves', async t => {
+test('an agent follows a central that moves twice, and uses the old address until each move', async t => {
   const transport = createMemoryTransport()
   const places = ['konor-1:7601', 'konor-2:7601', 'konor-3:7601']
   let central = new TestCentral()
@@ -103,7 +103,7 @@ test('an agent follows a central that moves twice, and finds it where it still i
   const start = agentStarter(t, transport, [central.token('web')])
   const agent = await start()
   for (const [index, next] of places.slice(1).entries()) {
-    central.tellCentrals(next)
+    central.sendCentrals(next)
     const generation = central.generation(index + 1, { place: index })
     central.desire('web', { committed: generation })
     await pollUntil('it took all that was said', () => central.reports.get('web')?.active === index + 1)
@@ -119,7 +119,7 @@ test('an agent follows a central that moves twice, and finds it where it still i
   await central.close()
 })
 
-test('a new name is refused by an agent that serves on, and taken by a node that was removed and joins again', async t => {
+test('a joined agent ignores a new name, but a removed node that rejoins adopts it', async t => {
   const transport = createMemoryTransport()
   const central = new TestCentral()
   await central.listen(transport)

@@ -1,39 +1,38 @@
-// How a node comes into its cluster: its tokens, the addresses of central, its name, and why a group is not served yet.
+// Joining a cluster: tokens, central's addresses, the node name, and why a group is not served yet.
 
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Token } from '../../actors/vocabulary/token.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
 
-/** Tokens that one agent keeps. */
+/** Maximum number of tokens that an agent stores. */
 export const TOKENS_MAX = 1_024
 
 /**
- * The state with new tokens in it, to be redeemed. The first token that is redeemed settles the cluster; each newer
- * one brings the address where central is now. A redeemed token that is given again is fine; a refused one is tried
- * again.
- * Past the bound those of groups that the node has left make room. Throws `KONOR_AGENT_OTHER_CLUSTER` for a token of
- * another cluster, `KONOR_AGENT_TOO_MANY_GROUPS` when there is no room for one.
+ * Adds tokens to the state as pending. The first redeemed token fixes the cluster, and each newer token updates
+ * central's address. A token that was already redeemed stays so, and a rejected one is retried. At the limit, tokens
+ * of groups that the node has left are evicted. Throws `KONOR_AGENT_OTHER_CLUSTER` for a token of another cluster, and
+ * `KONOR_AGENT_TOO_MANY_GROUPS` if none can be evicted.
  */
 export function withTokens(state: NodeState, tokens: readonly Token[]): NodeState {
   const [first] = tokens
   return tokens.reduce(withToken, first === undefined ? state : withoutFalseStart(state, first))
 }
 
-/** The state of a node that central has forgotten: these tokens are to be redeemed once more. */
+/** Marks these tokens as pending again, after central has removed the node. */
 export function withTokensAgain(state: NodeState, tokens: readonly Token[]): NodeState {
   const others = state.tokens.filter(held => !tokens.some(({ id }) => id === held.id))
   return tokens.reduce(withToken, { ...state, tokens: others })
 }
 
-/** A token that never let the node in does not tie its data directory to that cluster. */
+/** A token that never admitted the node does not bind the data directory to its cluster. */
 function withoutFalseStart(state: NodeState, token: Token): NodeState {
   const hasJoined = state.epoch > 0 || state.tokens.some(one => one.state === 'redeemed')
   if (hasJoined || state.cluster === null || isSameCluster(state.cluster, token)) return state
   return { ...state, cluster: null, tokens: [], bundleKeys: [] }
 }
 
-/** Throws `KONOR_AGENT_NOT_JOINED` unless the node has joined, or has a token to try. */
+/** Throws `KONOR_AGENT_NOT_JOINED` unless the node has joined or has a token to try. */
 export function mustHaveToken({ cluster, tokens }: NodeState): void {
   if (cluster !== null && tokens.some(token => token.state !== 'refused')) return
   const last = tokens.at(-1)
@@ -53,14 +52,14 @@ function withToken(state: NodeState, token: Token): NodeState {
     )
   const held: HeldToken = { id, ...(group !== undefined && { group }), secret, state: 'pending' }
   const before = state.tokens.find(one => one.id === id)
-  const others = withRoom(
+  const others = withFreeSlot(
     state,
     state.tokens.filter(one => one.id !== id),
   )
   const tokens = before?.state === 'redeemed' ? state.tokens : [...others, held]
   return {
     ...state,
-    // What central said of others beside it is out of date when the token names another place.
+    // If the token has a different address, the addresses that central announced are outdated.
     cluster: {
       ...(state.cluster?.address === address ? state.cluster : {}),
       id: token.cluster,
@@ -68,16 +67,16 @@ function withToken(state: NodeState, token: Token): NodeState {
       key,
     },
     tokens,
-    // A unit gives its token at each start, and central may have told a newer key since.
+    // A service unit passes its token at every start, and central may have sent a newer key since.
     bundleKeys: before?.state === 'redeemed' ? state.bundleKeys : withBundleKey(state, token),
   }
 }
 
 /**
- * A token of a group that was left is kept while there is room: given again at each start, it would have the node join
- * once more.
+ * Evicts a token only at the limit. Otherwise, passing the token of a departed group at the next start would rejoin
+ * that group.
  */
-function withRoom({ groups }: NodeState, tokens: readonly HeldToken[]): readonly HeldToken[] {
+function withFreeSlot({ groups }: NodeState, tokens: readonly HeldToken[]): readonly HeldToken[] {
   if (tokens.length < TOKENS_MAX) return tokens
   const left = new Set(groups.filter(({ member }) => !member).map(({ group }) => group))
   const oldest = tokens.findIndex(
@@ -91,7 +90,7 @@ function withRoom({ groups }: NodeState, tokens: readonly HeldToken[]): readonly
   )
 }
 
-/** The key of its group that a token brings; the next welcome says which groups, and so which keys, the node has. */
+/** Stores the group key from a token. The next welcome determines the node's actual groups and keys. */
 function withBundleKey({ bundleKeys }: NodeState, { group, bundleKey: key }: Token): readonly BundleKey[] {
   if (key === undefined || group === undefined) return bundleKeys
   return [...bundleKeys.filter(one => one.group !== group), { group, key }]
@@ -101,7 +100,7 @@ function isSameCluster(cluster: NonNullable<NodeState['cluster']>, token: Token)
   return cluster.id === token.cluster && Buffer.compare(cluster.key, token.key) === 0
 }
 
-/** The state once central said what became of a token; the secret has done its work and is forgotten. */
+/** Records the outcome of a redemption and erases the token's secret. */
 export function withTokenSettled(
   state: NodeState,
   id: string,
@@ -116,8 +115,8 @@ export function withTokenSettled(
 }
 
 /**
- * The state with the addresses that central announced: of centrals that are new, or where it is about to move. Until
- * then it is where it was found (`linkedAt`), which may be in no token.
+ * Stores the addresses that central announced, for new centrals or an upcoming move. Also retains the current address
+ * `linkedAt`, which may be in no token.
  */
 export function withCentrals(state: NodeState, announced: readonly string[], linkedAt: string): NodeState {
   if (state.cluster === null) return state
@@ -127,15 +126,17 @@ export function withCentrals(state: NodeState, announced: readonly string[], lin
 }
 
 /**
- * Where to look for central, with commas between. What the token says stays among them: it was good once, and central
- * may be told of addresses that do not lead there from here. Its pinned key identifies it, wherever it is found.
+ * Returns central's addresses, separated by commas. Includes those from the token, because they worked once and
+ * announced ones may be unreachable from this node. The pinned key authenticates central at any address.
  */
 export function centralAddresses({ cluster }: NodeState): string {
   return [...new Set([...(cluster?.address ?? '').split(','), ...(cluster?.centrals ?? [])])].join(',')
 }
 
-/** Another `--name` for a node that has joined is refused. That does not end the agent: its programs depend on it. */
-export function tellRefusedName(logger: Logger, chosen: string | undefined, name: string): void {
+/**
+ * Logs that a joined node ignores a different `--name`. The agent keeps running, because its processes depend on it.
+ */
+export function logIgnoredName(logger: Logger, chosen: string | undefined, name: string): void {
   if (chosen === undefined || chosen === name) return
   logger.error(
     { code: 'KONOR_AGENT_BAD_NAME', node: name, wish: chosen },
@@ -145,15 +146,15 @@ export function tellRefusedName(logger: Logger, chosen: string | undefined, name
 }
 
 /**
- * Why a group that the agent has a token for is not served, in words for a local program; undefined when joining is not
- * what it waits for. `trouble` is why the last link to central failed, while there is none that works.
+ * Explains to a local process why a group with a token is not served. Returns `undefined` if the node is not waiting
+ * to join. `linkError` is the reason of the last link failure, while the link is down.
  */
 export function whyUnserved(
   state: NodeState,
   { group, isMember }: { readonly group: string; readonly isMember: boolean },
-  trouble: Error | undefined,
+  linkError: Error | undefined,
 ): string | undefined {
-  // Any group may take a node by the labels of its token.
+  // A token without a group can match any group through its labels.
   const tokens = state.tokens.filter(token => (token.group ?? group) === group)
   // The first welcome raises the epoch.
   const isNew = state.epoch === 0
@@ -162,7 +163,7 @@ export function whyUnserved(
     const waits = isNew
       ? 'the agent has not connected to central yet'
       : 'central has not accepted the token yet'
-    const why = trouble?.message ?? 'no response so far'
+    const why = linkError?.message ?? 'no response so far'
     return `${waits}: ${why}. The agent is retrying`
   }
   const newest = tokens.at(-1)
@@ -170,8 +171,10 @@ export function whyUnserved(
   return `central rejected token ${newest.id}: ${newest.refusal ?? 'create a new one'}`
 }
 
-/** A link knows only that the key is wrong. To the operator that means: this central is of another cluster. */
-export function inWordsOfJoining(reason: Error | undefined, { cluster }: NodeState): Error | undefined {
+/**
+ * Translates a key mismatch on the link into what it means for the operator: this central belongs to another cluster.
+ */
+export function explainLinkError(reason: Error | undefined, { cluster }: NodeState): Error | undefined {
   if (cluster === null || !isKonorError(reason, 'KONOR_LINK_WRONG_PEER')) return reason
   const message =
     `the token is for cluster ${cluster.id}, but the central at ${cluster.address} has a different key. That central belongs to another ` +

@@ -9,7 +9,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { type AgentOptions, startAgent } from '../agent.ts'
 
-/** An agent of the group `web`, as often as it is started. */
+/** Returns a function that starts or restarts an agent of the group `web`. */
 export function agentStarter(t: ExecutionContext, transport: LinkTransport, tokens: readonly string[]) {
   const dataDir = tempDir(t)
   return async (more: Partial<AgentOptions> = {}) => {

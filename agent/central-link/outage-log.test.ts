@@ -29,7 +29,7 @@ function setUp() {
 
 const attempt = (reason: Error | undefined, wasUp = false) => ({ reason, retryInMs: 5_000, wasUp })
 
-test('a week without central is a handful of warnings, and every attempt a debug line', t => {
+test('a week without central logs few warnings, and one debug line per attempt', t => {
   const { clock, lines, attempts, log } = setUp()
   const weekMs = 7 * 86_400_000
   const everyMs = 30_000
@@ -47,7 +47,7 @@ test('a week without central is a handful of warnings, and every attempt a debug
   t.true(reminders.length >= weekMs / REMINDERS.maxMs - 1)
 })
 
-test('each new reason of an outage is told once', t => {
+test('each new reason within an outage is logged once', t => {
   const { lines, log } = setUp()
   log.down(attempt(undefined, true))
   for (let round = 0; round < 3; round += 1) {
@@ -60,7 +60,7 @@ test('each new reason of an outage is told once', t => {
   )
 })
 
-test('a welcome ends the outage, says how long it was, and the next one is news again', t => {
+test('a welcome ends the outage and logs its duration, and the next outage is logged in full', t => {
   const { clock, lines, log } = setUp()
   log.welcomed('central:7601')
   log.down(attempt(undefined, true))

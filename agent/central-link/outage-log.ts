@@ -4,7 +4,7 @@ import { countRepeats } from '../../runtime/lib/ports/counting-logger.ts'
 import { isoTime } from '../../runtime/lib/ports/iso-time.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
-/** What happened to one link, or to one attempt at one; see `keepLinked`. */
+/** The failure of a link or of a connection attempt. See `keepLinked`. */
 export interface LinkDown {
   readonly reason: Error | undefined
   readonly retryInMs: number
@@ -18,14 +18,14 @@ const REFUSALS: Readonly<Record<string, string>> = {
 
 interface Outage {
   readonly sinceMs: number
-  /** Each outage has counts of its own: the next one is news again, and no count comes after the welcome. */
+  /** Each outage has its own repeat counts, so the next outage is logged in full and no count follows the welcome. */
   readonly logger: Logger
   attempts: number
 }
 
 /**
- * Tells in the log that central is away. An agent tries every few seconds, for days if it must, so each reason is a
- * warning once and then a count. Each attempt is at level debug, with the whole error.
+ * Logs that central is unreachable. An agent may retry every few seconds for days, so each reason is logged once as a
+ * warning and then only counted. Every attempt is logged at debug level with the full error.
  */
 export class OutageLog {
   readonly #logger: Logger

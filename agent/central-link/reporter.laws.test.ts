@@ -6,9 +6,9 @@ import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { REPORT_RESEND_MS, Reporter, REPORTS_IN_FLIGHT_MAX } from './reporter.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 60
-/** Few groups, or more than fit into all the messages that may be under way. */
+/** A few groups, or more than fit in all in-flight messages. */
 const GROUPS = [3, 700]
-const ANSWER_MS = 50
+const RESPONSE_MS = 50
 const CALM_MS = 2 * REPORT_RESEND_MS + 1_000
 
 const step = fc.record({
@@ -18,11 +18,11 @@ const step = fc.record({
 })
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
-/** An agent with something to say, and a central that is slow, full, away, or loses what it was told. */
+/** A reporter and a model of a central that can be slow, full, unreachable or lossy. */
 class Reported {
   readonly #clock = new VirtualClock()
   readonly #reporter: Reporter
-  /** What is so of each group, and what central knows, with the number of the message that said it. */
+  /** The true state of each group, and central's view with the sequence number that set it. */
   readonly #states: number[]
   readonly #known = new Map<string, { readonly state: number; readonly seq: number }>()
   #link = 0
@@ -50,7 +50,7 @@ class Reported {
     if (this.#isLost) return true
     const link = this.#link
     if (++this.#unanswered > REPORTS_IN_FLIGHT_MAX) this.wrong = 'more are sent than may be under way'
-    this.#clock.startTimer(ANSWER_MS, () => {
+    this.#clock.startTimer(RESPONSE_MS, () => {
       for (const { group, activation: state } of groups)
         if (seq > (this.#known.get(group)?.seq ?? 0)) this.#known.set(group, { state, seq })
       if (link !== this.#link) return
@@ -86,7 +86,10 @@ class Reported {
     this.#clock.advanceBy(passMs)
   }
 
-  /** Nobody reminds it by a new link; answers which groups central has wrong, and how much it still says. */
+  /**
+   * Lets the system settle without forcing a reconnect. Returns the groups that central has wrong, and how many
+   * messages still follow.
+   */
   calm(): { readonly behind: readonly number[]; readonly more: number } {
     this.#isLost = false
     if (this.#link % 2 === 0) this.#turnLink()
@@ -101,7 +104,7 @@ class Reported {
   }
 }
 
-test('whatever is lost on the way, central knows in the end what is so, and hears nothing more then', t => {
+test('despite message loss, central converges to the true state and reports then stop', t => {
   fc.assert(
     fc.property(fc.constantFrom(...GROUPS), fc.array(step, { maxLength: 60 }), (groups, steps) => {
       const reported = new Reported(groups)

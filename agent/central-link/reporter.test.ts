@@ -41,12 +41,12 @@ function setUp(names: readonly string[]) {
     activations.set(group, (activations.get(group) ?? 0) + 1)
     reporter.changed(group)
   }
-  const said = (): string[] =>
+  const takeSent = (): string[] =>
     sent.splice(0).map(({ groups }) => groups.map(one => `${one.group}${one.activation}`).join(' '))
-  return { clock, reporter, change, said, sent, room }
+  return { clock, reporter, change, said: takeSent, sent, room }
 }
 
-test('everything is said at link-up, in messages of bounded size, and nothing before', t => {
+test('all groups are reported on link-up in bounded messages, and none before', t => {
   const names = Array.from({ length: REPORT_BATCH_GROUPS + 1 }, (_, index) => `g${index}`)
   const { clock, reporter, sent, change } = setUp(names)
   change('g0')
@@ -59,17 +59,17 @@ test('everything is said at link-up, in messages of bounded size, and nothing be
   )
 })
 
-test('changes of one moment are one message with the latest of each', t => {
-  const { clock, reporter, change, said, sent } = setUp(['a', 'b'])
+test('simultaneous changes share one message with the latest state of each group', t => {
+  const { clock, reporter, change, said: takeSent, sent } = setUp(['a', 'b'])
   reporter.linkUp()
   reporter.recorded(sent[0]?.seq ?? 0)
-  said()
+  takeSent()
   for (const group of ['a', 'b', 'a', 'a']) change(group)
   clock.advanceBy(REPORT_COALESCE_MS)
-  t.deepEqual(said(), ['a3 b1'])
+  t.deepEqual(takeSent(), ['a3 b1'])
 })
 
-test('what is not recorded is said again, newest, under a higher sequence, until it is', t => {
+test('an unrecorded report is resent with the latest state and a higher sequence until recorded', t => {
   const { clock, reporter, change, sent } = setUp(['a'])
   reporter.linkUp()
   const first = sent.splice(0)[0]
@@ -90,24 +90,24 @@ test('what is not recorded is said again, newest, under a higher sequence, until
   t.is(sent[0]?.groups[0]?.activation, 1)
 })
 
-test('a group whose last message is not recorded waits, and what it says then is its newest', t => {
-  const { clock, reporter, change, said, sent } = setUp(['a', 'b'])
+test('a group with an unrecorded message waits, and then sends its latest state', t => {
+  const { clock, reporter, change, said: takeSent, sent } = setUp(['a', 'b'])
   reporter.linkUp()
   const first = sent[0]?.seq ?? 0
-  said()
+  takeSent()
   for (const _ of [1, 2, 3]) {
     change('a')
     clock.advanceBy(REPORT_COALESCE_MS)
   }
-  t.deepEqual(said(), [])
+  t.deepEqual(takeSent(), [])
   reporter.recorded(first)
-  t.deepEqual(said(), ['a3'])
+  t.deepEqual(takeSent(), ['a3'])
   change('b')
   clock.advanceBy(REPORT_COALESCE_MS)
-  t.deepEqual(said(), ['b1'], 'another group is not held up')
+  t.deepEqual(takeSent(), ['b1'], 'another group is not held up')
 })
 
-test('messages in flight are bounded; a recorded one makes room', t => {
+test('in-flight messages are limited, and a recorded one frees a slot', t => {
   const count = REPORT_BATCH_GROUPS * (REPORTS_IN_FLIGHT_MAX + 1)
   const { reporter, sent } = setUp(Array.from({ length: count }, (_, index) => `g${index}`))
   reporter.linkUp()
@@ -116,37 +116,37 @@ test('messages in flight are bounded; a recorded one makes room', t => {
   t.is(sent.length, REPORTS_IN_FLIGHT_MAX + 1)
 })
 
-test('a full link refuses a message: it is said when there is room', t => {
-  const { reporter, room, said } = setUp(['a'])
+test('a message that a full link rejects is sent when the link drains', t => {
+  const { reporter, room, said: takeSent } = setUp(['a'])
   room.left = 0
   reporter.linkUp()
-  t.deepEqual(said(), [])
+  t.deepEqual(takeSent(), [])
   room.left = 1
   reporter.flush()
-  t.deepEqual(said(), ['a0'])
+  t.deepEqual(takeSent(), ['a0'])
 })
 
-test('what is known of programs goes once a second, or along with what turned', t => {
-  const { clock, reporter, change, said } = setUp(['a'])
+test('process details are sent once a second, or together with a state change', t => {
+  const { clock, reporter, change, said: takeSent } = setUp(['a'])
   reporter.linkUp()
   reporter.recorded(1)
-  said()
+  takeSent()
   for (let times = 0; times < 1_000; times++) reporter.changed('a', 'detail')
   clock.advanceBy(REPORT_DETAILS_MS - 1)
-  t.deepEqual(said(), [])
+  t.deepEqual(takeSent(), [])
   clock.advanceBy(1)
-  t.deepEqual(said(), ['a0'])
+  t.deepEqual(takeSent(), ['a0'])
   reporter.recorded(2)
   reporter.changed('a', 'detail')
   change('a')
   clock.advanceBy(REPORT_COALESCE_MS)
-  t.deepEqual(said(), ['a1'])
+  t.deepEqual(takeSent(), ['a1'])
   reporter.recorded(3)
   clock.advanceBy(REPORT_DETAILS_MS)
-  t.deepEqual(said(), [])
+  t.deepEqual(takeSent(), [])
 })
 
-test('groups that have much to say of their programs share no message', t => {
+test('large process reports are split across messages', t => {
   const clock = new VirtualClock()
   const program = { process: 'p', instance: 'i', revision: 1, state: 'refused', sinceMs: 0 } as const
   const programs = Array.from({ length: 16 }, () => ({ ...program, said: '€'.repeat(1_024) }))
@@ -164,19 +164,19 @@ test('groups that have much to say of their programs share no message', t => {
   t.true(sizes.length > 1 && sizes.length < REPORTS_IN_FLIGHT_MAX)
 })
 
-test('a state on the way is told only when it lasts', t => {
-  const { clock, reporter, change, said } = setUp(['a'])
+test('a transient state is reported only if it persists', t => {
+  const { clock, reporter, change, said: takeSent } = setUp(['a'])
   reporter.linkUp()
   reporter.recorded(1)
-  said()
+  takeSent()
   reporter.changed('a', 'passing')
   clock.advanceBy(REPORT_PASSING_MS / 2)
   change('a')
   clock.advanceBy(REPORT_COALESCE_MS)
   reporter.recorded(2)
   clock.advanceBy(REPORT_PASSING_MS)
-  t.deepEqual(said(), ['a1'])
+  t.deepEqual(takeSent(), ['a1'])
   reporter.changed('a', 'passing')
   clock.advanceBy(REPORT_PASSING_MS)
-  t.deepEqual(said(), ['a1'])
+  t.deepEqual(takeSent(), ['a1'])
 })

@@ -2,54 +2,53 @@ import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
 import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
-import type { News } from '../groups/group-views.ts'
+import type { UpdateKind } from '../groups/group-views.ts'
 
-/** Groups sent in one message, fewer when they say much of their programs. Central accepts twice as many. */
+/** Maximum groups per message. Large reports reduce the number. Central accepts twice as many. */
 export const REPORT_BATCH_GROUPS = 32
-/** A character takes at most so many bytes; what is left of a message is for what is around the reports. */
+/** The maximum UTF-8 size of one character. A quarter of the message is reserved for framing. */
 const BYTES_PER_CHARACTER = 3
 const REPORT_CHARACTERS_MAX = (LINK_MESSAGE_BYTES_MAX * 0.75) / BYTES_PER_CHARACTER
-/** Messages that are sent and not yet recorded. */
+/** Maximum number of messages that are sent but not yet recorded. */
 export const REPORTS_IN_FLIGHT_MAX = 16
-/** A change waits so long for those of other groups to go with it. */
+/** Delay for coalescing changes of several groups into one message. */
 export const REPORT_COALESCE_MS = 4
-/** A state that a revision only passes through is told when it lasts so long: each report costs central a record. */
+/** A transient state is reported only if it lasts this long, because each report costs central a record. */
 export const REPORT_PASSING_MS = 200
-/** What is known of programs alone waits so long: a thousand that connect are one message, not a thousand. */
+/** Delay for changes that only affect process details, so that a thousand connecting processes cause one message. */
 export const REPORT_DETAILS_MS = 1_000
-/** A message that is not recorded by then is said again. */
+/** A message that is not recorded within this time is resent. */
 export const REPORT_RESEND_MS = 5_000
 
 const LATER_MS = { passing: REPORT_PASSING_MS, detail: REPORT_DETAILS_MS }
 
 export interface ReporterOptions {
-  /** Groups that have something to say, and what: always the newest. */
+  /** Return the groups to report and the latest report of each. */
   readonly groups: () => readonly string[]
   readonly report: (group: string) => GroupReport | undefined
   readonly traceparent: (group: string) => string | undefined
-  /** Rises with every call, over the life of the agent's key. */
+  /** Increases with every call, for the lifetime of the agent's key. */
   readonly nextSeq: () => number
-  /** False: not taken; `flush` is called when there is room. */
+  /** Returns false under backpressure. The caller invokes `flush` when the link drains. */
   readonly send: (message: ReportMessage) => boolean
   readonly clock: Clock
 }
 
 /**
- * Brings the state of every group to central: the latest, not each. What changed is sent within
- * `REPORT_COALESCE_MS`, unless the group's last message is not recorded yet: then it waits for that, so that
- * states which are over by then are never said. What was not recorded
- * is sent again, with what it is by then and a new sequence; at link-up everything is.
+ * Reports the latest state of each group to central, and skips intermediate states. A change is sent within
+ * `REPORT_COALESCE_MS`, unless the group's previous message is not recorded yet. An unrecorded message is resent with
+ * the current state and a new sequence number. When a link comes up, all groups are sent.
  */
 export class Reporter {
   readonly #options: ReporterOptions
   readonly #waiting = new Set<string>()
-  /** Groups with news that can wait, and the timer that runs while there are any. */
+  /** Groups with non-urgent changes, and the timer that flushes them. */
   readonly #later: Record<keyof typeof LATER_MS, { groups: Set<string>; cancel?: CancelTimer | undefined }> =
     {
       passing: { groups: new Set() },
       detail: { groups: new Set() },
     }
-  /** Groups of messages in flight. */
+  /** Groups that are part of an in-flight message. */
   readonly #unrecorded = new Set<string>()
   readonly #inFlight = new Map<number, { readonly groups: readonly string[]; readonly sentAtMs: number }>()
   #up = false
@@ -60,15 +59,15 @@ export class Reporter {
     this.#options = options
   }
 
-  /** True when central has recorded all that there is to say. */
+  /** True when central has recorded all changes. */
   get isQuiet(): boolean {
     const { passing, detail } = this.#later
     return this.#waiting.size + passing.groups.size + detail.groups.size === 0 && this.#inFlight.size === 0
   }
 
-  /** Changes of one moment go into one message, details of a second into one. */
-  changed(group: string, news: News = 'turn'): void {
-    if (news !== 'turn') return this.#tellLater(group, news)
+  /** Schedules a report. Simultaneous changes share one message, and so do the details of one second. */
+  changed(group: string, urgency: UpdateKind = 'turn'): void {
+    if (urgency !== 'turn') return this.#defer(group, urgency)
     this.#waiting.add(group)
     if (!this.#up) return
     this.#cancelFlush ??= this.#options.clock.startTimer(REPORT_COALESCE_MS, () => {
@@ -77,11 +76,11 @@ export class Reporter {
     })
   }
 
-  #tellLater(group: string, news: keyof typeof LATER_MS): void {
-    const later = this.#later[news]
+  #defer(group: string, urgency: keyof typeof LATER_MS): void {
+    const later = this.#later[urgency]
     later.groups.add(group)
     if (!this.#up) return
-    later.cancel ??= this.#options.clock.startTimer(LATER_MS[news], () => {
+    later.cancel ??= this.#options.clock.startTimer(LATER_MS[urgency], () => {
       later.cancel = undefined
       for (const one of later.groups) this.#waiting.add(one)
       later.groups.clear()
@@ -89,8 +88,8 @@ export class Reporter {
     })
   }
 
-  /** A report says all there is of its group: nothing of it is left for later. */
-  #told(group: string): void {
+  /** A report contains the group's full state, so it also covers any deferred changes. */
+  #markSent(group: string): void {
     this.#waiting.delete(group)
     for (const later of Object.values(this.#later)) {
       if (!later.groups.delete(group) || later.groups.size > 0) continue
@@ -115,27 +114,27 @@ export class Reporter {
       later.cancel = undefined
     }
     this.#cancelResend()
-    for (const seq of this.#inFlight.keys()) this.#takeBack(seq)
+    for (const seq of this.#inFlight.keys()) this.#requeue(seq)
   }
 
   recorded(seq: number): void {
-    this.#land(seq)
+    this.#removeInFlight(seq)
     if (this.#inFlight.size === 0) this.#cancelResend()
     this.flush()
   }
 
-  /** Sends what waits, as far as there is room. */
+  /** Sends pending reports, up to the in-flight limit. */
   flush(): void {
     while (this.#up && this.#inFlight.size < REPORTS_IN_FLIGHT_MAX) {
       const sendable = [...this.#waiting].filter(group => !this.#unrecorded.has(group))
       if (sendable.length === 0) return
       const { groups, reports } = this.#fitting(sendable.slice(0, REPORT_BATCH_GROUPS))
       if (reports.length > 0 && !this.#send(groups, reports)) return
-      for (const group of groups) this.#told(group)
+      for (const group of groups) this.#markSent(group)
     }
   }
 
-  /** As many of the groups as one message holds, one at least, with their reports. */
+  /** Returns as many groups as fit in one message (at least one), with their reports. */
   #fitting(sendable: readonly string[]): { groups: readonly string[]; reports: readonly GroupReport[] } {
     const reports: GroupReport[] = []
     let characters = 0
@@ -168,17 +167,17 @@ export class Reporter {
     this.#cancelResend()
     this.#cancelResend = clock.startTimer(REPORT_RESEND_MS, () => {
       const dueMs = clock.monotonicMs() - REPORT_RESEND_MS
-      for (const [seq, sent] of this.#inFlight) if (sent.sentAtMs <= dueMs) this.#takeBack(seq)
+      for (const [seq, sent] of this.#inFlight) if (sent.sentAtMs <= dueMs) this.#requeue(seq)
       if (this.#inFlight.size > 0) this.#armResend()
       this.flush()
     })
   }
 
-  #takeBack(seq: number): void {
-    for (const group of this.#land(seq)) this.#waiting.add(group)
+  #requeue(seq: number): void {
+    for (const group of this.#removeInFlight(seq)) this.#waiting.add(group)
   }
 
-  #land(seq: number): readonly string[] {
+  #removeInFlight(seq: number): readonly string[] {
     const groups = this.#inFlight.get(seq)?.groups ?? []
     this.#inFlight.delete(seq)
     for (const group of groups) this.#unrecorded.delete(group)

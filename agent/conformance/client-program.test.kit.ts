@@ -13,11 +13,11 @@ const built = new Map<string, Promise<unknown>>()
 
 interface Line {
   readonly text: string
-  /** When it came, by the monotonic clock. */
+  /** Arrival time on the monotonic clock. */
   readonly atMs: number
 }
 
-/** A running client program, to be asked line by line. */
+/** A running conformance client, driven through a line protocol. */
 export class ClientProgram {
   readonly #child: ChildProgram
   readonly #lines: Line[]
@@ -42,41 +42,41 @@ export class ClientProgram {
     })
   }
 
-  /** The next line that it says. */
-  async hear(): Promise<string> {
+  /** Returns the client's next output line. */
+  async readLine(): Promise<string> {
     return (await this.#nextLine()).text
   }
 
-  async ask(command: string): Promise<string> {
-    return (await this.askTimed(command)).text
+  async request(command: string): Promise<string> {
+    return (await this.requestTimed(command)).text
   }
 
-  /** As `ask`, with the time when the answer came. */
-  askTimed(command: string, patience: PollOptions = {}): Promise<Line> {
+  /** Like `request`, but also returns the arrival time of the response. */
+  requestTimed(command: string, pollOptions: PollOptions = {}): Promise<Line> {
     this.#child.write(`${command}\n`)
-    return this.#nextLine(patience)
+    return this.#nextLine(pollOptions)
   }
 
   get pid(): number {
     return this.#child.pid
   }
 
-  /** Ends it as a power failure does. */
+  /** Kills the client without cleanup. */
   async kill(): Promise<void> {
     await this.#child.kill()
   }
 
-  /** Its exit code, once it has ended by itself. */
+  /** Waits for the client to exit and returns its exit code. */
   async ended(): Promise<number | null> {
     return (await this.#child.exited).code
   }
 
-  #nextLine(patience: PollOptions = {}): Promise<Line> {
-    return this.#child.waitUntil('it says a line', () => this.#lines.shift(), patience)
+  #nextLine(pollOptions: PollOptions = {}): Promise<Line> {
+    return this.#child.waitUntil('it says a line', () => this.#lines.shift(), pollOptions)
   }
 }
 
-/** Builds the client program of a language once, however many ask for it. */
+/** Builds a language's client once, however many tests need it. */
 export function build({ name, build: command }: Language): Promise<unknown> | undefined {
   if (command === undefined) return undefined
   const [program = '', ...args] = command

@@ -6,7 +6,7 @@ import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { ClientProgram, GROUP } from './client-program.test.kit.ts'
 import { LANGUAGES } from './languages.test.kit.ts'
 
-/** One program on each of three nodes, in three languages. A fourth node has none. */
+/** Three nodes run one process each, in three languages. A fourth node has none. */
 const PLACES = new Map([
   ['n1', 'Node'],
   ['n2', 'Python with threads'],
@@ -33,7 +33,7 @@ declare(
       const language = languages.find(one => one.node === node)?.language
       if (language === undefined) throw new Error(`${node} has no program`)
       const program = await ClientProgram.start(t, language, cluster.socketOf(node), node)
-      t.is(await program.hear(), 'ready')
+      t.is(await program.readLine(), 'ready')
       return program
     }
     const programs = new Map<string, ClientProgram>()
@@ -62,7 +62,7 @@ declare(
     )
     programs.set('n3', await start('n3'))
     t.is((await control.settled(job ?? '')).state, 'succeeded')
-    t.is(await programs.get('n3')?.ask('get limit'), '2')
+    t.is(await programs.get('n3')?.request('get limit'), '2')
 
     for (const node of PLACES.keys()) {
       const refused = await control.put(`${GROUP}/${node}`, 'refuse')

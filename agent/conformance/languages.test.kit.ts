@@ -1,10 +1,10 @@
-/** How the client program of one SDK is started. Commands run in the root of the project. */
+/** How to start one SDK's conformance client. Commands run in the project root. */
 export interface Language {
   readonly name: string
-  /** Programs that must be on the path; without one of them the language is skipped. */
+  /** Programs that must be on the PATH. If one is missing, the language is skipped. */
   readonly needs: readonly string[]
   readonly command: readonly string[]
-  /** Run once before the first play. */
+  /** Runs once before the first scenario. */
   readonly build?: readonly string[]
 }
 
@@ -31,7 +31,7 @@ export const LANGUAGES: readonly Language[] = [
   {
     name: 'Java',
     needs: ['javac', 'java'],
-    // No Maven: the SDK needs nothing but a JDK.
+    // The SDK needs only a JDK, so this does not use Maven.
     build: [
       'javac',
       '-d',
@@ -42,7 +42,7 @@ export const LANGUAGES: readonly Language[] = [
     ],
     command: [
       'java',
-      // It lives for a moment: time spent on making it fast is lost.
+      // The client is short-lived, so full JIT compilation is wasted.
       '-XX:TieredStopAtLevel=1',
       '-cp',
       JAVA_CLASSES,

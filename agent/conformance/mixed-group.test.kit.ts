@@ -4,15 +4,15 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { ClientProgram, GROUP } from './client-program.test.kit.ts'
 import { LANGUAGES, type Language } from './languages.test.kit.ts'
 
-/** What one of the processes is told to do with a change, and what the admin then reads of it. */
-const MISDEEDS = {
+/** Ways in which a process can be instructed to fail a change, and the resulting job reason. */
+const FAILURE_MODES = {
   refuse: 'was told to refuse',
   hang: 'did not acknowledge in time',
   die: 'disconnected and did not reconnect in time',
 }
 
-/** One node with a process of each language, a real central and a real agent. */
-export async function playMixedGroup(t: ExecutionContext): Promise<void> {
+/** Runs one process per language on one node, with a real central and a real agent. */
+export async function runMixedGroup(t: ExecutionContext): Promise<void> {
   t.timeout(5 * 60_000)
   const cluster = await CrashCluster.start(t, {
     groups: [{ name: GROUP, uses: 'eventual', with: { applyTimeout: '3s' } }],
@@ -22,20 +22,23 @@ export async function playMixedGroup(t: ExecutionContext): Promise<void> {
   const { control } = cluster
   const start = async (language: Language): Promise<ClientProgram> => {
     const program = await ClientProgram.start(t, language, cluster.socketOf('n1'), nameOf(language))
-    t.is(await program.hear(), 'ready')
+    t.is(await program.readLine(), 'ready')
     return program
   }
   const programs = new Map<Language, ClientProgram>()
   for (const language of LANGUAGES) programs.set(language, await start(language))
   const allHave = async (limit: number): Promise<void> => {
     for (const [{ name }, program] of programs)
-      await pollUntil(`${name} has ${limit}`, async () => (await program.ask('get limit')) === String(limit))
+      await pollUntil(
+        `${name} has ${limit}`,
+        async () => (await program.request('get limit')) === String(limit),
+      )
   }
 
   let limit = 1
   t.is((await control.put(`${GROUP}/limit`, limit))?.state, 'succeeded')
   await allHave(limit)
-  for (const [order, reason] of Object.entries(MISDEEDS)) {
+  for (const [order, reason] of Object.entries(FAILURE_MODES)) {
     for (const language of LANGUAGES) {
       const name = nameOf(language)
       const job = await control.put(`${GROUP}/${name}`, order)
@@ -48,7 +51,7 @@ export async function playMixedGroup(t: ExecutionContext): Promise<void> {
       for (const program of programs.values())
         await pollUntil(
           `${order} is taken back`,
-          async () => (await program.ask(`get ${name}`)) !== `"${order}"`,
+          async () => (await program.request(`get ${name}`)) !== `"${order}"`,
         )
       t.is((await control.put(`${GROUP}/${name}`, 'behave'))?.state, 'succeeded')
       t.is((await control.put(`${GROUP}/limit`, ++limit))?.state, 'succeeded')

@@ -1,10 +1,10 @@
 import { createInterface } from 'node:readline'
 import { type Change, connect } from '../sdk/index.ts'
 
-// The client program of the Node SDK: README.md beside this file says what each does.
+// The conformance client of the Node SDK. README.md in this folder describes the protocol.
 const [group = '', process_ = ''] = process.argv.slice(2)
 const konor = await connect({ group, process: process_, connectTimeoutMs: 500, settleMs: 100 })
-let heard: Change | undefined
+let lastChange: Change | undefined
 const turns: string[] = []
 let awaitTurn: (() => void) | undefined
 
@@ -13,7 +13,7 @@ konor.onPrepare(({ next }) => {
   if (typeof reason === 'string') return { reject: reason }
 })
 konor.onChange(async change => {
-  heard = change
+  lastChange = change
   turns.push(konor.get('turn', ''))
   awaitTurn?.()
   const reason = konor.snapshot.values['refuse-after']
@@ -25,23 +25,23 @@ konor.onChange(async change => {
 })
 
 const input = createInterface({ input: process.stdin })
-input.on('line', line => void obey(line))
+input.on('line', line => void handleCommand(line))
 console.log('ready')
 
-async function obey(line: string): Promise<void> {
+async function handleCommand(line: string): Promise<void> {
   const [command, argument = ''] = line.split(' ')
-  if (command !== 'close') return console.log(await answerTo(command, argument))
+  if (command !== 'close') return console.log(await respondTo(command, argument))
   await konor.close()
   input.close()
   console.log('closed')
 }
 
-async function answerTo(command: string | undefined, argument: string): Promise<string> {
+async function respondTo(command: string | undefined, argument: string): Promise<string> {
   const { revision, activation, stale, values } = konor.snapshot
   if (command === 'get') return argument in values ? JSON.stringify(values[argument]) : 'missing'
   if (command === 'state') return `${revision} ${activation} ${stale ? 'stale' : 'fresh'}`
   if (command === 'changes')
-    return heard?.changes.map(change => `${change.kind}:${change.key}`).join(' ') ?? 'none'
+    return lastChange?.changes.map(change => `${change.kind}:${change.key}`).join(' ') ?? 'none'
   if (command === 'hear') return nextTurn()
   if (command === 'time') return timeOfGet(Number(argument))
   if (command === 'connect') return connectAndClose(Number(argument))
@@ -61,7 +61,7 @@ function timeOfGet(count: number): string {
     sum += konor.get('rate-limit', 1)
   }
   const ns = Number(process.hrtime.bigint() - startNs) / count
-  // The sum is used, so that no compiler may leave the reads out.
+  // Use the sum, so that the compiler cannot eliminate the reads.
   return sum === 0 ? 'nothing was read' : ns.toFixed(1)
 }
 

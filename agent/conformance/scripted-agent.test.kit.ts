@@ -10,10 +10,10 @@ import { FrameReader, frameOf } from '../socket/frame.ts'
 
 export type Fields = Readonly<Record<string, CborValue>>
 
-/** Long enough for a program on a busy machine, short enough that a play names what it missed. */
-const PATIENCE = { timeoutMs: 20_000 }
+/** Long enough for a client on a busy machine, and short enough that the scenario reports what it waited for. */
+const POLL_OPTIONS = { timeoutMs: 20_000 }
 
-/** One generation of a group, as the agent tells and serves it. */
+/** One generation of a group, as the agent announces and serves it. */
 export interface Generation {
   readonly bundle: Uint8Array
   readonly state: Fields
@@ -26,10 +26,10 @@ export function generation(revision: number, activation: number, values: Entries
   return { bundle, state }
 }
 
-/** An agent that does only what a play tells it, on a real socket. */
+/** A fake agent on a real socket, driven by a scenario. */
 export class ScriptedAgent {
   readonly path: string
-  readonly #conversations: Conversation[] = []
+  readonly #connections: ScriptedConnection[] = []
   #server: Server | undefined
   #accepted = 0
 
@@ -39,30 +39,30 @@ export class ScriptedAgent {
   }
 
   async start(): Promise<void> {
-    const server = createServer(socket => this.#conversations.push(new Conversation(socket)))
+    const server = createServer(socket => this.#connections.push(new ScriptedConnection(socket)))
     this.#server = server
     await new Promise<void>(resolve => server.listen(this.path, resolve))
   }
 
-  /** Dies: connections break without a word, and nobody listens. */
+  /** Simulates a crash: destroys all connections and stops listening. */
   async stop(): Promise<void> {
     const server = this.#server
     this.#server = undefined
     if (server === undefined) return
     const closed = new Promise(resolve => server.close(resolve))
-    for (const conversation of this.#conversations) conversation.breakOff()
+    for (const connection of this.#connections) connection.destroy()
     await closed
   }
 
-  /** The next connection that the program makes. */
-  accept(): Promise<Conversation> {
+  /** Returns the client's next connection. */
+  accept(): Promise<ScriptedConnection> {
     const at = this.#accepted++
-    return pollUntil(`connection ${at + 1} of the program`, () => this.#conversations[at], PATIENCE)
+    return pollUntil(`connection ${at + 1} of the program`, () => this.#connections[at], POLL_OPTIONS)
   }
 }
 
-/** One connection, seen from the agent. */
-export class Conversation {
+/** The agent's side of one connection. */
+export class ScriptedConnection {
   readonly #socket: Socket
   readonly #reader = new FrameReader()
   readonly #requests: Fields[] = []
@@ -75,35 +75,35 @@ export class Conversation {
       for (let body = this.#reader.next(); body !== undefined; body = this.#reader.next())
         this.#requests.push(decodeCbor(body) as Fields)
     })
-    // How a program goes is looked at by the play.
+    // The scenario checks how the client disconnects.
     socket.on('error', () => undefined)
     socket.once('close', () => (this.#ended = true))
   }
 
-  /** The next request, which must be this one; a `ping` in between is answered. */
+  /** Returns the next request, which must have this `op`. Responds to any `ping` in between. */
   async expect(op: string): Promise<Fields> {
     for (;;) {
-      const request = await pollUntil(`the program says ${op}`, () => this.#requests.shift(), PATIENCE)
+      const request = await pollUntil(`the program says ${op}`, () => this.#requests.shift(), POLL_OPTIONS)
       if (request['op'] === op) return request
       if (request['op'] !== 'ping') throw new Error(`awaited ${op}, came ${JSON.stringify(request)}`)
-      this.answer(request)
+      this.respond(request)
     }
   }
 
-  /** Awaits an acknowledgement and answers it. */
+  /** Waits for an acknowledgement and responds to it. */
   async expectAck(): Promise<Fields> {
     const ack = await this.expect('ack')
-    this.answer(ack)
+    this.respond(ack)
     return ack
   }
 
-  /** Answers a hello of one group. */
+  /** Responds to a hello for one group. */
   welcome(hello: Fields, state: Fields): void {
     const [first] = hello['groups'] as readonly Fields[]
-    this.answer(hello, { protocol: 1, node: 'n1', groups: { [String(first?.['group'])]: state } })
+    this.respond(hello, { protocol: 1, node: 'n1', groups: { [String(first?.['group'])]: state } })
   }
 
-  answer(request: Fields, fields: Fields = {}): void {
+  respond(request: Fields, fields: Fields = {}): void {
     this.write(frameOf(encodeAsWritten({ id: request['id'] ?? null, ok: true, ...fields })))
   }
 
@@ -119,16 +119,16 @@ export class Conversation {
     this.#socket.end()
   }
 
-  breakOff(): void {
+  destroy(): void {
     this.#socket.destroy()
   }
 
   async closed(): Promise<void> {
-    await pollUntil('the program lets go of the socket', () => this.#ended, PATIENCE)
+    await pollUntil('the program lets go of the socket', () => this.#ended, POLL_OPTIONS)
   }
 }
 
-/** The frame of one push. */
+/** Encodes a push frame. */
 export function pushed(event: string, group: string, fields: Fields = {}): Uint8Array {
   return frameOf(encodeAsWritten({ event, group, deadlineMs: 30_000, ...fields }))
 }

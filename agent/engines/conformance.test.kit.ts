@@ -11,17 +11,20 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import type { Engine } from './engine.ts'
 import { moduleOf, type ModuleOrName, PASSWORD, worldOf } from './modules.test.kit.ts'
-import { Site } from './site.ts'
+import { WorkDir } from './work-dir.ts'
 import { type Report, TaskWork } from './task-work.ts'
 
 type Declare = (title: string, body: (t: ExecutionContext) => Promise<void>) => void
 
-/** What a module works on, and the options that lead an engine there. */
+/** The environment that a module acts on, and the engine options that point to it. */
 type World = ReturnType<typeof worldOf> & { options?(): EngineOptions }
 
 const KEY = valueKeyOf(new Uint8Array(32), '/db')
 
-/** What every engine has to do with the database of `modules.test.kit.ts`. `onCluster` makes another world. */
+/**
+ * Declares the tests that every engine must pass, using the database of `modules.test.kit.ts`. `onCluster` creates a
+ * cluster environment instead.
+ */
 export function engineConformance(
   test: Declare,
   module: ModuleOrName,
@@ -35,7 +38,7 @@ export function engineConformance(
     return runner
   }
 
-  test(`${name}: makes, finds nothing to do, changes, replaces and destroys, each as planned`, async t => {
+  test(`${name}: creates, finds no changes, updates, replaces and destroys as planned`, async t => {
     const { world, plan, apply, reports } = await start(t)
     t.like(await plan(), { result: { is: 'planned', counts: { add: 1, replace: 0 } } })
     t.deepEqual(world.effects(), [], 'a plan changes nothing')
@@ -59,7 +62,7 @@ export function engineConformance(
     t.false(JSON.stringify(reports).includes(PASSWORD))
   })
 
-  test(`${name}: another runner goes on from the mirrored state`, async t => {
+  test(`${name}: another runner continues from the mirrored state`, async t => {
     const { world, plan, apply, move } = await start(t)
     await plan()
     const { state = null, result } = await apply()
@@ -69,7 +72,7 @@ export function engineConformance(
     t.deepEqual(world.effects(), ['made'])
   })
 
-  test(`${name}: the data directory can be moved while a plan waits`, async t => {
+  test(`${name}: the data directory can be moved between plan and apply`, async t => {
     const { world, plan, apply, moveData } = await start(t)
     await plan()
     moveData()
@@ -78,7 +81,7 @@ export function engineConformance(
     t.deepEqual(world.effects(), ['made'])
   })
 
-  test(`${name}: a failure comes in the words of the cloud`, async t => {
+  test(`${name}: a failure includes the provider's error message`, async t => {
     const { world, plan, apply, reports } = await start(t)
     world.set('fail')
     await plan()
@@ -86,7 +89,7 @@ export function engineConformance(
     t.false(JSON.stringify(reports).includes(PASSWORD))
   })
 
-  test(`${name}: a runner that has lost the plan does not apply another one`, async t => {
+  test(`${name}: a runner that has lost the plan does not apply a different one`, async t => {
     const { world, plan, apply, move } = await start(t)
     await plan()
     move()
@@ -94,10 +97,10 @@ export function engineConformance(
     t.deepEqual(world.effects(), [])
   })
 
-  // A cluster can be asked what has happened, so a kill leaves nothing unknown there.
+  // A cluster can be queried for its state, so a kill leaves nothing unknown.
   if (onCluster !== undefined) return
 
-  test(`${name}: killed in an effect, it takes its children along and names what is unknown`, async t => {
+  test(`${name}: a kill during an apply also stops child processes and lists unknown resources`, async t => {
     const { world, plan, apply } = await start(t)
     world.set('hold')
     await plan()
@@ -115,7 +118,7 @@ export function engineConformance(
   })
 }
 
-/** A runner without a central. `changed` takes the place of files of the module. */
+/** Creates a runner without a central. `changed` overrides files of the module. */
 export function runnerOf(
   t: ExecutionContext,
   module: ModuleOrName,
@@ -143,11 +146,11 @@ export function runnerOf(
   let folder = tempDir(t)
   let planned = first
   const run = async (task: Task): Promise<Report> => {
-    const site = new Site(join(folder, Site.nameOf(task)), task, engine)
+    const workDir = new WorkDir(join(folder, WorkDir.nameOf(task)), task, engine)
     await new TaskWork({
       task,
       engine,
-      site,
+      workDir,
       stop: new AbortController().signal,
       report: one => reports.push(one),
     }).run()
@@ -157,8 +160,8 @@ export function runnerOf(
     world,
     files,
     reports,
-    /** The folder of the deployment on this runner. */
-    site: (): string => join(folder, Site.nameOf(first)),
+    /** The deployment's work directory on this runner. */
+    site: (): string => join(folder, WorkDir.nameOf(first)),
     move: () => void (folder = tempDir(t)),
     moveData(): void {
       const moved = join(tempDir(t), 'moved')
@@ -179,7 +182,7 @@ export function runnerOf(
   }
 }
 
-/** What a task that has failed says, a diagnostic a line. */
+/** Returns the diagnostics of a failed task, one per line. */
 export function failureOf({ result }: Report): string {
   return result?.is === 'failed' ? result.diagnostics.map(diagnosticText).join('\n') : `it is ${result?.is}`
 }

@@ -9,22 +9,23 @@ import type { Writable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 
-/** Of a state, and of what a plan prints. */
+/** Size limit for a state file and for a plan's output. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024
 const POLL_MS = 50
-/** How long a program may take to save its state after SIGTERM. */
-const PATIENCE_MS = 60_000
-/** Without `/proc`, two starts of a machine are told apart by their time, which drifts a little. */
+/** Time that a program gets to save its state after SIGTERM. */
+const STOP_GRACE_MS = 60_000
+/** Without `/proc`, boots are distinguished by boot time, which drifts slightly. */
 const BOOT_DRIFT_S = 60
-/** A variable that all processes of a run inherit. Its value is the folder of the run. */
+/** A variable that all processes of a run inherit. Its value is the run's folder. */
 const RUN_MARK = 'KONOR_ENGINE_RUN'
 
 /**
- * Leads the session of an engine's program. It waits for a word on descriptor 3, so the program never starts before
- * its process id is on the disk. It passes SIGTERM on to the program alone, which stops its own children in good
- * order. It notes the exit code, and ends what is left of the group: all of that also while the agent is dead.
+ * The session leader script for an engine's program. It waits for a line on descriptor 3, so the program never starts
+ * before the leader's PID is on disk. It forwards SIGTERM only to the program, which stops its own children
+ * gracefully. It then records the exit code and kills the rest of the process group. All of this works while the agent
+ * is down.
  */
-const LEADER = `
+const SESSION_LEADER_SCRIPT = `
 folder=$1 input=$2; shift 2
 read -r _ <&3 || exit 1
 : >"$folder/begun"
@@ -41,31 +42,31 @@ export interface Program {
   readonly file: string
   readonly args: readonly string[]
   readonly cwd: string
-  /** Beside the agent's own; undefined takes one away. */
+  /** Added to the agent's environment. `undefined` removes a variable. */
   readonly env?: Readonly<Record<string, string | undefined>>
-  /** A file for its standard input. */
+  /** A file to use as stdin. */
   readonly input?: string
 }
 
-interface Leader {
+interface SessionLeader {
   readonly pid: number
-  /** Tells it from a later process with the same id. */
+  /** Guards against PID reuse. */
   readonly startedAt: string | null
   readonly boot: string | number
 }
 
-/** How a run has ended, as far as its folder tells. */
+/** How a run ended, according to its folder. */
 export type RunEnd =
   | { readonly is: 'not-started' }
-  /** Killed with its leader, so that it left no code. Its output is whole. */
+  /** Killed together with its leader, so there is no exit code. The output is complete. */
   | { readonly is: 'killed' }
-  /** The machine has restarted since: what the program wrote last may never have reached the disk. */
+  /** The machine has rebooted, so the program's last writes may be lost. */
   | { readonly is: 'lost' }
   | { readonly is: 'exited'; readonly code: number }
 
 /**
- * One run of an engine's program, kept in a folder: its output goes to files, not through the agent. So the program
- * goes on when the agent is killed, and the next agent finds it, waits for it, and reads how it ended.
+ * One run of an engine's program, persisted in a folder. Output goes directly to files, so the program survives if the
+ * agent is killed. The next agent finds the run, waits for it and reads its result.
  */
 export class EngineRun {
   readonly stdout: string
@@ -78,56 +79,64 @@ export class EngineRun {
     this.stderr = join(folder, 'stderr')
   }
 
-  /** With `isMerged`, all its output is in `stdout`, in the order it was written. */
+  /** With `isMerged`, stderr is interleaved into `stdout` in write order. */
   async start({ file, args, cwd, env, input = '/dev/null' }: Program, isMerged = false): Promise<void> {
     await this.forget()
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     const out = await open(this.stdout, 'a', 0o600)
     const err = await open(isMerged ? this.stdout : this.stderr, 'a', 0o600)
-    // The agent's own settings may hold its token.
+    // The agent's own variables may contain its token.
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('KONOR_'))
     try {
-      const child = spawn('/bin/sh', ['-c', LEADER, 'konor-engine', this.#folder, input, file, ...args], {
-        cwd,
-        env: { ...Object.fromEntries(inherited), ...env, [RUN_MARK]: this.#folder },
-        stdio: ['ignore', out.fd, err.fd, 'pipe'],
-        detached: true,
-      })
+      const child = spawn(
+        '/bin/sh',
+        ['-c', SESSION_LEADER_SCRIPT, 'konor-engine', this.#folder, input, file, ...args],
+        {
+          cwd,
+          env: { ...Object.fromEntries(inherited), ...env, [RUN_MARK]: this.#folder },
+          stdio: ['ignore', out.fd, err.fd, 'pipe'],
+          detached: true,
+        },
+      )
       await once(child, 'spawn')
-      const gate = (child.stdio[3] as Writable).on('error', () => undefined)
+      const latch = (child.stdio[3] as Writable).on('error', () => undefined)
       const pid = child.pid ?? 0
-      const leader: Leader = { pid, startedAt: startOf(pid), boot: thisBoot() }
+      const leader: SessionLeader = { pid, startedAt: startOf(pid), boot: thisBoot() }
       try {
         await nodeDisk.writeFileAtomic(
           join(this.#folder, 'leader'),
           Buffer.from(JSON.stringify(leader)),
           0o600,
         )
-        gate.write('\n')
+        latch.write('\n')
       } finally {
-        gate.end()
+        latch.end()
       }
     } finally {
       await Promise.all([out.close(), err.close()])
     }
   }
 
-  /** Waits until nothing of it runs any more. When `stop` aborts, it gets SIGTERM, and SIGKILL a minute later. */
+  /**
+   * Waits until all processes of the run have exited. When `stop` aborts, sends SIGTERM, and SIGKILL a minute later.
+   */
   async ended(stop: AbortSignal): Promise<RunEnd> {
-    const leader = await this.#read('leader').then(text => (text ? (JSON.parse(text) as Leader) : undefined))
+    const leader = await this.#read('leader').then(text =>
+      text ? (JSON.parse(text) as SessionLeader) : undefined,
+    )
     if (leader === undefined) return { is: 'not-started' }
     if (!isThisBoot(leader.boot)) return { is: 'lost' }
     let stoppedAtMs: number | undefined
-    while (lives(leader)) {
+    while (isAlive(leader)) {
       if (stop.aborted && stoppedAtMs === undefined) signal(leader.pid, 'SIGTERM')
       if (stop.aborted) stoppedAtMs ??= performance.now()
-      if (performance.now() - (stoppedAtMs ?? Infinity) > PATIENCE_MS) signal(-leader.pid, 'SIGKILL')
+      if (performance.now() - (stoppedAtMs ?? Infinity) > STOP_GRACE_MS) signal(-leader.pid, 'SIGKILL')
       await setTimeout(POLL_MS)
     }
     const code = await this.#read('code')
     if (code?.trim() !== '0') endSession(leader.pid, this.#folder)
     if (code) return { is: 'exited', code: Number(code) }
-    // The id of a group is not given to another process while the group has members.
+    // A process group ID is not reused while the group has members.
     if ([null, leader.startedAt].includes(startOf(leader.pid))) signal(-leader.pid, 'SIGKILL')
     return { is: (await this.#read('begun')) === undefined ? 'not-started' : 'killed' }
   }
@@ -160,13 +169,13 @@ function isProgram(file: string): boolean {
   }
 }
 
-function lives({ pid, startedAt }: Leader): boolean {
+function isAlive({ pid, startedAt }: SessionLeader): boolean {
   return startedAt === null ? signal(pid, 0) : startOf(pid) === startedAt
 }
 
 /**
- * Pulumi gives each provider a process group of its own, which would work on after a kill. The mark tells the
- * processes of this run from those of a later session with the same id.
+ * Kills the session's remaining processes. Pulumi starts each provider in its own process group, which would survive a
+ * group kill. `RUN_MARK` distinguishes this run from a later session with the same ID.
  */
 function endSession(session: number, folder: string): void {
   const pids = process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Boolean) : []
@@ -174,25 +183,25 @@ function endSession(session: number, folder: string): void {
     if (fromProc(`${pid}/environ`)?.split('\0').includes(`${RUN_MARK}=${folder}`)) signal(pid, 'SIGKILL')
 }
 
-/** The fields of `/proc/PID/stat` from the state on. */
+/** Returns the fields of `/proc/PID/stat`, starting at the state. */
 function statOf(pid: number): readonly string[] | undefined {
   return fromProc(`${pid}/stat`)
     ?.replace(/^.*\) /s, '')
     .split(' ')
 }
 
-/** Null for a process that has ended, and where there is no `/proc`. */
+/** Returns a process's start time, or null if it has exited or there is no `/proc`. */
 function startOf(pid: number): string | null {
   const fields = statOf(pid)
-  // In a container nobody may ever collect a process that has ended.
+  // In a container, a zombie process may never be reaped.
   return fields === undefined || fields[0] === 'Z' ? null : (fields[19] ?? null)
 }
 
-function thisBoot(): Leader['boot'] {
+function thisBoot(): SessionLeader['boot'] {
   return fromProc('sys/kernel/random/boot_id') ?? Date.now() / 1_000 - uptime()
 }
 
-function isThisBoot(boot: Leader['boot']): boolean {
+function isThisBoot(boot: SessionLeader['boot']): boolean {
   const now = thisBoot()
   return typeof boot === 'number' && typeof now === 'number'
     ? Math.abs(now - boot) < BOOT_DRIFT_S
@@ -207,7 +216,7 @@ function fromProc(name: string): string | undefined {
   }
 }
 
-/** False where there is no such process. */
+/** Returns false if the process does not exist. */
 function signal(pid: number, name: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, name)

@@ -12,96 +12,95 @@ import type { Target } from '../../runtime/network/links/runner-protocol.ts'
 import type { Program } from './engine-process.ts'
 
 /**
- * A program that makes infrastructure. An engine keeps nothing in memory: whatever it knows of a deployment is in the
- * files of its workplace, so any call may come from another start of the agent than the one before. `conformance.ts`
- * holds every engine to this.
+ * An adapter for a provisioning tool. An engine holds no state in memory. All data about a deployment is in its
+ * workplace files, so the agent may restart between any two calls. `conformance.test.kit.ts` tests this for every engine.
  */
 export interface Engine {
-  /** The name of the state file, where the program cannot be told one. Otherwise it is `state`. */
+  /** The state file's name, for a tool that requires a specific one. Default: `state`. */
   stateName?(path: string): string
-  /** Changes nothing in the world, nor in the state. Leaves in `scratch` what `applying` needs. */
+  /** Computes a plan without changing resources or state. Writes what `applying` needs to `scratch`. */
   plan(place: Workplace, isDestroy: boolean): Promise<EnginePlan>
-  /** The program that carries out exactly the plan that was made last. The runner starts it, once. */
+  /** Returns the command that applies exactly the last plan. The runner starts it at most once. */
   applying(place: Workplace, isDestroy: boolean): Program
-  /** What a line of that program means to people; undefined for nothing. */
+  /** Converts an output line of that command to a log line, or returns `undefined` to skip it. */
   readLine(line: string): LogLine | undefined
-  /** Whether that program came to its end by itself, with the state written, when it left this code and these lines. */
-  isOrderlyEnd(code: number, lines: readonly string[]): boolean
-  /** Why that program failed, from all its lines. */
+  /** Returns whether this exit code and output mean that the command finished normally and wrote its state. */
+  isCleanExit(code: number, lines: readonly string[]): boolean
+  /** Extracts the cause of a failure from the command's output. */
   diagnostics(place: Workplace, lines: readonly string[], code: number): readonly Diagnostic[]
-  /** The changes of the plan of which its lines and the state do not tell whether they happened. */
+  /** Returns the planned changes whose outcome neither the output nor the state shows. */
   unknownAfter(
     place: Workplace,
     lines: readonly string[],
     plan: EnginePlan,
   ): Promise<readonly ResourceChange[]>
   outputs(place: Workplace): Promise<Readonly<Record<string, Output>>>
-  /** Values that the engine knows to be secret now, beside its sensitive outputs. */
+  /** Returns the currently known secret values, in addition to sensitive outputs. */
   secrets(place: Workplace): Promise<readonly unknown[]>
-  /** False for a state file that was read, or left, in the middle of a write. */
-  isWhole(state: Uint8Array): boolean
-  /** Whether a file that a run wrote beside the module stays for the next run. Without this, no file stays. */
+  /** Returns false for a state file that is only partially written. */
+  isCompleteState(state: Uint8Array): boolean
+  /** Returns whether a file that a run wrote in the module folder is retained for the next run. By default, none is. */
   keeps?(name: string): boolean
-  /** Matches the parts of an address that can come from a value. Without this, the whole address is masked. */
+  /** Matches the parts of an address that can come from a value. By default, the whole address is masked. */
   readonly valuesInAddress?: RegExp
-  /** Of an engine that commits to Git: what its plan or its apply saw last. It asks nobody. */
+  /** For an engine that commits to Git: the last status that its plan or apply observed. Makes no remote call. */
   delivery?(place: Workplace): Promise<Delivery | undefined>
 }
 
-/** Makes an engine with the programs of this machine, when the agent starts. */
-export type EngineMaker = (machine: Machine) => Engine
+/** Creates an engine from this machine's programs at agent startup. */
+export type EngineFactory = (machine: Machine) => Engine
 
 export interface Machine {
-  /** Where a program is on the PATH. Without it the agent does not start. */
+  /** Returns a program's location on the PATH. Aborts agent startup if it is missing. */
   readonly need: (program: string) => string
-  /** Keeps the agent from starting, for this reason. */
+  /** Aborts agent startup with this reason. */
   readonly refuse: (why: string) => never
 }
 
-/** Where an engine works on one deployment. */
+/** An engine's files and inputs for one deployment. */
 export interface Workplace {
   readonly path: string
-  /** A copy of the module, made for this plan. */
+  /** A copy of the module for this plan. */
   readonly module: string
   /** Identifies the offer version and module. It is set during a plan. */
   readonly version: string
-  /** The absolute paths of the offer's files, without those that runs wrote. It is set during a plan. */
+  /** The absolute paths of the offer's files, excluding those that runs wrote. It is set during a plan. */
   readonly offered: readonly string[]
-  /** For an engine with `keeps`: files here stay, and central gets a copy after each apply. */
+  /** For an engine with `keeps`: a persistent folder that is copied to central after each apply. */
   readonly kept: string
   /** Shared by all deployments of this runner. It may be lost. */
   readonly shared: string
   /** Emptied before each plan. */
   readonly scratch: string
-  /** Stays between plans, and may be lost: downloads go here. */
+  /** A cache for downloads. It persists between plans, but may be lost. */
   readonly cache: string
-  /** Central gets a copy of each change of this file. */
+  /** Every change to this file is mirrored to central. */
   readonly stateFile: string
-  /** Holds what was ordered, as JSON. */
+  /** A JSON file with the requested input values. */
   readonly valuesFile: string
   readonly values: Readonly<Record<string, CborValue>>
   readonly options: EngineOptions
   readonly flags: OrderFlags
-  /** As in `Task`. */
+  /** See `Task`. */
   readonly isOfferUnused: boolean
   readonly target?: Target | undefined
-  /** Aborts when the task is to end. */
+  /** Aborts when the task must stop. */
   readonly stop: AbortSignal
-  /** Runs a program that changes nothing, to its end. It is ended when the task is. */
+  /** Runs a read-only command to completion. It is killed if the task stops. */
   run(program: Program): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }>
 }
 
 export interface EnginePlan {
   readonly changes: readonly ResourceChange[]
-  /** Nothing is to be applied. A plan without changes may still have new outputs. */
+  /** True if there is nothing to apply. A plan without resource changes may still have new outputs. */
   readonly isEmpty: boolean
   readonly text: string
   readonly notes?: readonly PlanNote[]
-  /** The outputs that exist after the apply. Left out when the engine cannot tell before it. */
+  /** The outputs that will exist after the apply. Omitted if the engine cannot know them in advance. */
   readonly outputNames?: readonly string[]
-  /** Values in it that must not leave the runner. */
+  /** Values in the plan that must not leave the runner. */
   readonly secrets: readonly unknown[]
-  /** The apply may make secrets that are not known yet. */
+  /** Whether the apply may create secrets that are not known yet. */
   readonly makesSecrets: boolean
 }
 
@@ -112,11 +111,11 @@ export interface Output {
 
 export interface LogLine {
   readonly text: string
-  /** A program wrote it in its own words: it could hold a secret that this very apply has made. */
+  /** Whether the line is free text from a program. It could contain a secret that this apply created. */
   readonly isFree: boolean
 }
 
-/** An engine has refused, or failed. */
+/** An engine rejected its input or failed. */
 export class EngineFailure extends Error {
   readonly diagnostics: readonly Diagnostic[]
 
@@ -126,13 +125,13 @@ export class EngineFailure extends Error {
   }
 }
 
-/** Where a program has no diagnostics of its own, its last lines say most. */
-export function lastWords(summary: string, output: string): Diagnostic {
+/** Builds a diagnostic from the last output lines, for a program without structured diagnostics. */
+export function tailDiagnostic(summary: string, output: string): Diagnostic {
   const detail = output.trim().split('\n').slice(-10).join('\n')
   return detail === '' ? { summary } : { summary, detail }
 }
 
-/** Undefined for text that is no JSON. */
+/** Returns `undefined` for invalid JSON. */
 export function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text)

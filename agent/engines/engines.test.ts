@@ -14,16 +14,16 @@ engineConformance(
   terraformEngine(terraform ?? ''),
 )
 
-test("a cloud's key, the password in an address and each line of a key are covered", t => {
+test('a cloud key, a password in a URL and each line of a multi-line key are redacted', t => {
   const secrets = new Secrets({ AWS_SECRET_ACCESS_KEY: 'wJalrXUtnFEMI', AWS_REGION: 'eu-central-1' })
   secrets.add({ url: 'postgres://app:hunter22@db/app', key: 'first line\nsecond "line"' })
   t.is(
-    secrets.cover('wJalrXUtnFEMI in eu-central-1: hunter22, second \\"line\\"'),
+    secrets.redact('wJalrXUtnFEMI in eu-central-1: hunter22, second \\"line\\"'),
     '(sensitive) in eu-central-1: (sensitive), (sensitive)',
   )
 })
 
-test('after a failed apply what is called a password is covered, and an error about one stays readable', t => {
+test('after a failed apply, likely passwords are redacted and errors about them stay readable', t => {
   const lines = [
     'DB_PASSWORD=s3cr3t-pass',
     'at pg://app:hunter22@db',
@@ -33,12 +33,12 @@ test('after a failed apply what is called a password is covered, and an error ab
   const secrets = new Secrets({})
   secrets.guessIn(lines)
   t.deepEqual(
-    lines.map(line => secrets.cover(line)),
+    lines.map(line => secrets.redact(line)),
     ['DB_PASSWORD=(sensitive)', 'at pg://app:(sensitive)@db', 'password is required', 'token: Expired'],
   )
 })
 
-test('a secret is covered as Python, Go, a shell and a URL write it', t => {
+test('a secret is redacted in its Python, Go, shell and URL encodings', t => {
   const secrets = new Secrets({})
   secrets.add(String.raw`é'x"y\w<&/-tail`)
   const printed = [
@@ -49,5 +49,5 @@ test('a secret is covered as Python, Go, a shell and a URL write it', t => {
     String.raw`é'"'"'x"y\w<&/-tail`,
     '%C3%A9%27x%22y%5Cw%3C%26/-tail',
   ]
-  for (const text of printed) t.is(secrets.cover(text), '(sensitive)')
+  for (const text of printed) t.is(secrets.redact(text), '(sensitive)')
 })

@@ -28,7 +28,7 @@ function runner(t: ExecutionContext, apply: string) {
   }
 }
 
-test('files arrive byte for byte and with their modes, and only a Windows script is converted', async t => {
+test('files keep their bytes and modes, and only a Windows script is converted', async t => {
   const { files, listed, inModule } = runner(t, '')
   const archive = Buffer.concat([Buffer.from('#!/usr/bin/env python3\r\nPK'), Buffer.from([0, 200, 13, 10])])
   const more = {
@@ -53,7 +53,7 @@ test('files arrive byte for byte and with their modes, and only a Windows script
   t.is(readFileSync(inModule('windows.sh'), 'utf8'), '#!/bin/sh\ntrue\n')
 })
 
-test('a file that a run wrote stays, also on another runner, and a file that the offer dropped goes', async t => {
+test('a file that a run wrote persists across runners, and a file dropped from the offer is removed', async t => {
   const { files, listed, apply, move, inModule } = runner(
     t,
     'mkdir -p made; echo pw >made/password; head -c 3000000 /dev/zero >large',
@@ -67,7 +67,7 @@ test('a file that a run wrote stays, also on another runner, and a file that the
   t.is(readFileSync(inModule('made/password'), 'utf8'), 'pw\n')
 })
 
-test('a module on the runner keeps what a run wrote, and loses what its folder lost', async t => {
+test('a runner-local module keeps generated files and loses files deleted from its source folder', async t => {
   const { files, listed, apply } = runner(t, 'touch made')
   const module = join(tempDir(t), 'db')
   mkdirSync(module)

@@ -6,14 +6,14 @@ import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.t
 import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
-import { OFFER_CLIMBS_MAX, type Task } from '../../runtime/network/links/runner-protocol.ts'
+import { OFFER_PARENT_DEPTH_MAX, type Task } from '../../runtime/network/links/runner-protocol.ts'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import { openPart, sealPart } from '../../runtime/lib/sealing/engine-state.ts'
 import { defaultMode } from '../../runtime/lib/module-files/file-modes.ts'
 import { readIfThere } from './engine-process.ts'
 import { type Engine, EngineFailure } from './engine.ts'
 
-/** Of the kept files that central gets a copy of. Sealed, they fit `KEPT_LENGTH_MAX`. */
+/** Size limit of the kept files that are copied to central. When sealed, they fit `KEPT_LENGTH_MAX`. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024
 const KEPT_OVERHEAD_BYTES = 32
 /** Downloads and caches. They stay on the runner, and central gets no copy. */
@@ -22,7 +22,7 @@ const WINDOWS_SCRIPT = /^(\uFEFF#!|#![^\n]*\r\n)/
 
 interface Layout {
   readonly lease: number
-  /** The files that came with the offer. */
+  /** The files from the offer. */
   readonly files: readonly string[]
 }
 
@@ -34,23 +34,23 @@ type KeptFile = readonly [path: string, mode: number, bytes: Uint8Array]
  */
 export class ModuleTree {
   readonly module: string
-  /** For files of the engine that are kept like those beside the module. */
+  /** A folder for engine files that are retained like those in the module folder. */
   readonly kept: string
   /** Identifies the code that `layOut` wrote. */
   version = ''
   /** The absolute paths of the offer's files that `layOut` wrote. */
   offered: readonly string[] = []
   readonly #top: string
-  /** The manifest's folder. It is so deep that every `..` of a file stays below `#top`. */
+  /** The manifest's folder. It is nested deeply enough that every `..` in a file path stays under `#top`. */
   readonly #root: string
   readonly #layoutFile: string
   readonly #task: Task
   readonly #engine: Engine
 
-  constructor(site: string, task: Task, engine: Engine) {
-    this.#top = join(site, 'files')
-    this.#root = join(this.#top, '_/'.repeat(OFFER_CLIMBS_MAX))
-    this.#layoutFile = join(site, 'layout.json')
+  constructor(workDir: string, task: Task, engine: Engine) {
+    this.#top = join(workDir, 'files')
+    this.#root = join(this.#top, '_/'.repeat(OFFER_PARENT_DEPTH_MAX))
+    this.#layoutFile = join(workDir, 'layout.json')
     this.module = isAbsolute(task.module) ? this.#root : join(this.#root, task.module)
     this.kept = join(this.#top, 'konor-kept')
     this.#task = task
@@ -67,7 +67,7 @@ export class ModuleTree {
     if (before?.lease !== lease) await this.#restoreKept()
     const local = isAbsolute(module) ? await stampsBelow(module) : []
     const names = [...local.map(([name]) => name), ...Object.keys(files)].map(name => join(this.#root, name))
-    // The list is durable first. After a crash, no file of the offer is mistaken for a kept one.
+    // Persist the list first, so that after a crash no offer file is mistaken for a kept file.
     const layout: Layout = { lease, files: names.map(file => relative(this.#top, file)) }
     await nodeDisk.writeFileAtomic(this.#layoutFile, Buffer.from(JSON.stringify(layout)), 0o600)
     for (const folder of [this.module, this.kept]) await mkdir(folder, { recursive: true })
@@ -83,7 +83,7 @@ export class ModuleTree {
     this.version = digestOf([offerDigest ?? digestOfBytes(encodeCanonical(files)), module, local])
   }
 
-  /** The kept files for central, the smallest first, and the names of those that did not fit. */
+  /** Seals the kept files for central, smallest first. Also returns the names of those that did not fit. */
   async sealKept(): Promise<{ readonly sealed: string; readonly leftOut: readonly string[] }> {
     const layout = await this.#layout()
     const paths = layout === undefined ? [] : await this.#written(layout, true)
@@ -92,10 +92,10 @@ export class ModuleTree {
     )
     const copied: KeptFile[] = []
     const leftOut: string[] = []
-    let room = KEPT_BYTES_MAX
+    let budget = KEPT_BYTES_MAX
     for (const { path, found } of sized.toSorted((one, other) => one.found.size - other.found.size)) {
-      room -= found.size + Buffer.byteLength(path) + KEPT_OVERHEAD_BYTES
-      if (room < 0 || !found.isFile()) leftOut.push(relative(this.module, join(this.#top, path)))
+      budget -= found.size + Buffer.byteLength(path) + KEPT_OVERHEAD_BYTES
+      if (budget < 0 || !found.isFile()) leftOut.push(relative(this.module, join(this.#top, path)))
       else copied.push([path, found.mode & 0o777, Uint8Array.from(await readFile(join(this.#top, path)))])
     }
     return {
@@ -109,7 +109,7 @@ export class ModuleTree {
     return bytes && (JSON.parse(bytes.toString()) as Layout)
   }
 
-  /** The files that runs have written, and that the engine keeps or does not keep. */
+  /** Returns the files that runs wrote, filtered by whether the engine keeps them. */
   async #written({ files }: Layout, isKept: boolean): Promise<readonly string[]> {
     const offered = new Set(files)
     const all = await filesBelow(this.#top)
@@ -138,7 +138,7 @@ export class ModuleTree {
       await this.#write(join(this.#top, join('/', path)), bytes, mode)
   }
 
-  /** Modes do not depend on the agent's umask. The site's own folder keeps other users out. */
+  /** Sets modes explicitly, regardless of the agent's umask. The work directory's own mode excludes other users. */
   async #write(file: string, bytes: Uint8Array, mode: number): Promise<void> {
     const first = await mkdir(dirname(file), { recursive: true })
     for (let folder = dirname(file); first && folder.length >= first.length; folder = dirname(folder))
@@ -149,7 +149,7 @@ export class ModuleTree {
   }
 }
 
-/** A script that was saved on Windows does not start. Every other file stays byte for byte. */
+/** Removes the BOM and CRLF from a script saved on Windows, which would not start. Other files are unchanged. */
 function runnable(bytes: Uint8Array): Uint8Array {
   const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   if (!WINDOWS_SCRIPT.test(all.toString('utf8', 0, 512)) || !isUtf8(all) || all.includes(0)) return bytes
@@ -171,7 +171,7 @@ async function filesBelow(top: string, folder = ''): Promise<readonly string[]> 
   return (await Promise.all(lists)).flat().sort()
 }
 
-/** The name, size and modification time of each file of a module on the runner. */
+/** Returns the name, size and modification time of each file of a runner-local module. */
 async function stampsBelow(
   top: string,
   folder = '',

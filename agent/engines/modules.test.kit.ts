@@ -5,10 +5,10 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 
-/** All modules make it in the apply, and print it there. */
+/** Every module creates and prints this password during the apply. */
 export const PASSWORD = 'correct-horse-battery'
 
-/** Notes the effect, and its parent for a test that wants to kill it; then waits or fails as the world says. */
+/** Records the effect and the PIDs for tests that kill it. It then waits or fails, depending on flag files. */
 export const MAKE = `echo made >>$W/effects; echo $PPID >$W/engine; echo $$ >$W/child; echo "password is ${PASSWORD}"
 while [ -e $W/hold ]; do sleep 0.05; done
 if [ -e $W/fail ]; then echo "no room in eu-1" >&2; exit 1; fi`
@@ -19,8 +19,8 @@ spec: { size: { $with: size }, note: { $with: note } }
 `
 
 /**
- * The same database for each engine: `size` cannot be changed in place, `note` can. Its world is a folder, in which
- * the file `tampered` is a change by hand. On a cluster it is `kubernetes/operator.test.kit.ts`.
+ * The same database for each engine. `note` can change in place, but `size` forces a replacement. Its environment is a
+ * folder, in which the file `tampered` simulates drift. For a cluster, see `kubernetes/operator.test.kit.ts`.
  */
 export const MODULES = {
   terraform: {
@@ -87,7 +87,7 @@ spec: { size: {{ .Values.size | toJson }}, note: {{ .Values.note | toJson }} }
   crossplane: { 'db/db.yaml': DATABASE },
 } satisfies Partial<Record<EngineName, TestModule['files']>>
 
-/** That database for an engine that keeps it in its own folder. Its files lie below `db/`. */
+/** The test database for an engine that defines it in its own folder. Its files are under `db/`. */
 export interface TestModule {
   readonly engine: EngineName
   readonly files: Readonly<Record<string, string>>
@@ -100,7 +100,7 @@ export function moduleOf(given: ModuleOrName): TestModule {
   return typeof given === 'string' ? { engine: given, files: MODULES[given] } : given
 }
 
-/** What the modules above work on. */
+/** The environment that the modules above act on. */
 export function worldOf(t: TeardownContext) {
   const folder = tempDir(t)
   const read = (name: string): string =>
@@ -110,7 +110,7 @@ export function worldOf(t: TeardownContext) {
     effects: (): readonly string[] => read('effects').split('\n').filter(Boolean),
     set: (name: 'hold' | 'fail' | 'tampered'): void => writeFileSync(join(folder, name), ''),
     unset: (name: 'hold' | 'fail' | 'tampered'): void => rmSync(join(folder, name)),
-    /** The process ids of the engine and of its child, once the effect is under way. */
+    /** Waits until the effect has started, and returns the PIDs of the engine and its child. */
     async inEffect(): Promise<{ readonly engine: number; readonly child: number }> {
       await pollUntil('the effect is under way', () => read('child').endsWith('\n'), { timeoutMs: 120_000 })
       const pids = { engine: Number(read('engine')), child: Number(read('child')) }

@@ -1,4 +1,4 @@
-import { countChanges, isLoss, type PlanNote } from '../../actors/vocabulary/engine-plan.ts'
+import { countChanges, isDestructive, type PlanNote } from '../../actors/vocabulary/engine-plan.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import {
   DIAGNOSTIC_LENGTH_MAX,
@@ -17,21 +17,21 @@ import type { Secrets } from './secrets.ts'
 const KEYWORD_FIELDS = new Set(['action', 'kind'])
 const OUTPUT_NAME_LENGTH_MAX = 1_024
 
-/** The plan as central gets it: masked for people, and sealed without masks for rules. */
+/** Builds the plan report for central: masked for users, and sealed without masks for rules. */
 export function planReport(
   plan: EnginePlan,
   engine: Engine,
   secrets: Secrets,
   keys: readonly ValueKey[],
 ): PlanResult {
-  const holdsFirst = (one: PlanNote, other: PlanNote): number =>
+  const approvalsFirst = (one: PlanNote, other: PlanNote): number =>
     Number(!one.needsApproval) - Number(!other.needsApproval)
   const real = {
-    changes: [...plan.changes.filter(isLoss), ...plan.changes.filter(one => !isLoss(one))].slice(
-      0,
-      PLAN_CHANGES_MAX,
-    ),
-    notes: (plan.notes ?? []).toSorted(holdsFirst).slice(0, PLAN_NOTES_MAX),
+    changes: [
+      ...plan.changes.filter(isDestructive),
+      ...plan.changes.filter(one => !isDestructive(one)),
+    ].slice(0, PLAN_CHANGES_MAX),
+    notes: (plan.notes ?? []).toSorted(approvalsFirst).slice(0, PLAN_NOTES_MAX),
   }
   const shown = { changes: masked(real.changes, engine, secrets), notes: masked(real.notes, engine, secrets) }
   const json = JSON.stringify(real)
@@ -44,7 +44,7 @@ export function planReport(
     is: 'planned',
     counts: countChanges(plan.changes),
     changes: shown.changes,
-    text: clipText(secrets.cover(plan.text), PLAN_TEXT_LENGTH_MAX),
+    text: clipText(secrets.redact(plan.text), PLAN_TEXT_LENGTH_MAX),
     ...(shown.notes.length > 0 && { notes: shown.notes }),
     ...(hasNames && { outputNames }),
     ...(json !== JSON.stringify(shown) && { unmasked: sealPart(keys, 'plan', Buffer.from(json)) }),
@@ -57,9 +57,9 @@ export function masked<Item extends object>(
   engine: Engine,
   secrets: Secrets,
 ): readonly Item[] {
-  const inName = (text: string): string => secrets.coverName(text)
+  const inName = (text: string): string => secrets.redactName(text)
   const mask = (name: string, text: string): string => {
-    if (name !== 'address') return secrets.cover(text)
+    if (name !== 'address') return secrets.redact(text)
     return engine.valuesInAddress === undefined
       ? inName(text)
       : text.replaceAll(engine.valuesInAddress, inName)

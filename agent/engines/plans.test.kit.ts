@@ -8,7 +8,7 @@ export interface RecordedPlans {
   readonly held: () => readonly (string | undefined)[]
 }
 
-/** Wraps an engine, so that a test can read the parts of a plan that a report leaves out or masks. */
+/** Wraps an engine, so that a test can read the parts of a plan that a report omits or masks. */
 export function recordingPlans(inner: Engine): RecordedPlans {
   let last: EnginePlan | Error = new Error('no plan was made')
   const lastPlan = (): EnginePlan => {

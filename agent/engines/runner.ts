@@ -12,15 +12,15 @@ import {
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
-import { endPlansIn, SHARED_FOLDER, Site } from './site.ts'
+import { endPlansIn, SHARED_FOLDER, WorkDir } from './work-dir.ts'
 import { type Report, TaskWork } from './task-work.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { findOnPath } from './engine-process.ts'
 
-/** Tasks at one time: each may be a Terraform with providers of some hundred megabytes. */
+/** Maximum number of concurrent tasks. Each may run Terraform with providers of several hundred megabytes. */
 export const TASKS_AT_ONCE_MAX = 8
-/** How long the record of a destroyed deployment stays, for a central that has not heard of it. */
-const GONE_KEPT_MS = 30 * 86_400_000
+/** Retention of a destroyed deployment's record, in case central has not received the result. */
+const DESTROYED_RETENTION_MS = 30 * 86_400_000
 const PREVIEW = 'preview-'
 
 export interface RunnerOptions {
@@ -29,22 +29,22 @@ export interface RunnerOptions {
   readonly logger: Logger
 }
 
-interface Working {
+interface ActiveTask {
   readonly task: Pick<Task, 'id' | 'path' | 'do'>
   readonly stop: AbortController
   ended: Promise<void>
   last?: Report
-  /** The state that central has heard on this link. */
+  /** The state that was last sent to central on this link. */
   sentState?: string | undefined
 }
 
-/** The part of an agent that plans and applies deployments, as central tells it to; one task at a time for each. */
+/** The part of an agent that plans and applies deployments for central. It runs one task at a time per deployment. */
 export class Runner {
   readonly #options: RunnerOptions
-  /** The newest task of each site. A plan stays when it has ended, since central may ask for it again. */
-  readonly #sites = new Map<string, Working>()
+  /** The latest task per work directory. A finished plan is retained, because central may request it again. */
+  readonly #tasksByDir = new Map<string, ActiveTask>()
   readonly #queue: (() => void)[] = []
-  /** Begun with the first link: only then is the data directory surely this agent's. */
+  /** Starts with the first link, because only then is the data directory certain to belong to this agent. */
   #swept: Promise<void> | undefined
   #running = 0
   #link: LongMessages | undefined
@@ -54,16 +54,16 @@ export class Runner {
     this.#options = options
   }
 
-  /** A link to central is up, and takes the place of the one before. */
+  /** Called when a new link to central replaces the previous one. */
   linked(link: LongMessages): void {
     this.#link = link
     this.#swept ??= this.#sweep().catch((err: unknown) =>
       this.#options.logger.warn({ err }, 'cannot remove old work directories'),
     )
-    for (const working of this.#sites.values()) {
-      working.sentState = undefined
-      // Central has given up on the previews of the link before, and may be another one that knows nothing of them.
-      if (working.task.do === 'preview') working.stop.abort()
+    for (const active of this.#tasksByDir.values()) {
+      active.sentState = undefined
+      // Central has abandoned the previews of the previous link, and a different central would not know them.
+      if (active.task.do === 'preview') active.stop.abort()
     }
     const features = ['flags', ...TERRAFORM_BINARIES.filter(name => findOnPath(name) !== undefined)] as const
     link.send('engines', () =>
@@ -76,20 +76,20 @@ export class Runner {
     )
   }
 
-  hear(bytes: Uint8Array): void {
+  receive(bytes: Uint8Array): void {
     const message = decodeToRunner(bytes)
-    if (message.t === 'task' && !this.#isStopping) this.#take(message.task)
+    if (message.t === 'task' && !this.#isStopping) this.#accept(message.task)
     if (message.t === 'stop')
-      for (const { task, stop } of this.#sites.values()) if (task.id === message.task) stop.abort()
+      for (const { task, stop } of this.#tasksByDir.values()) if (task.id === message.task) stop.abort()
   }
 
   /**
-   * Ends the plans, and waits for the applies: one that is interrupted leaves resources half made. An agent that is
-   * killed meanwhile loses nothing, since the apply goes on without it.
+   * Aborts plans and waits for applies, because an interrupted apply leaves half-created resources. Killing the agent
+   * meanwhile is safe, since the apply continues without it.
    */
   async stop(): Promise<void> {
     this.#isStopping = true
-    const all = [...this.#sites.values()]
+    const all = [...this.#tasksByDir.values()]
     for (const { task, stop, last } of all)
       if (task.do !== 'apply') stop.abort()
       else if (last?.result === undefined)
@@ -97,61 +97,62 @@ export class Runner {
     await Promise.all(all.map(({ ended }) => ended))
   }
 
-  #take(task: Task): void {
-    const name = task.do === 'preview' ? `${PREVIEW}${digestOf(task.id).slice(0, 26)}` : Site.nameOf(task)
-    const before = this.#sites.get(name)
+  #accept(task: Task): void {
+    const name = task.do === 'preview' ? `${PREVIEW}${digestOf(task.id).slice(0, 26)}` : WorkDir.nameOf(task)
+    const before = this.#tasksByDir.get(name)
     if (before?.task.id === task.id) return this.#send(before)
     if (before?.task.do === 'plan') before.stop.abort()
-    const working: Working = {
+    const active: ActiveTask = {
       task: { id: task.id, path: task.path, do: task.do },
       stop: new AbortController(),
       ended: Promise.resolve(),
     }
-    this.#sites.set(name, working)
-    const work = () => this.#work(name, task, working)
-    // Central bounds the looks, and stops them for other work. One that is slow to end must not hold a turn meanwhile.
-    working.ended = Promise.resolve(before?.ended ?? this.#swept)
-      .then(() => (task.isLook ? work() : this.#inTurn(work)))
+    this.#tasksByDir.set(name, active)
+    const work = () => this.#work(name, task, active)
+    // Drift checks bypass the limiter. Central limits and preempts them, and one that is slow to stop must not hold a
+    // slot.
+    active.ended = Promise.resolve(before?.ended ?? this.#swept)
+      .then(() => (task.isLook ? work() : this.#withSlot(work)))
       .catch((err: unknown) =>
         this.#options.logger.error({ err, path: task.path }, 'task failed unexpectedly'),
       )
   }
 
-  async #work(name: string, task: Task, working: Working): Promise<void> {
+  async #work(name: string, task: Task, active: ActiveTask): Promise<void> {
     const { folder, engines, logger } = this.#options
     const engine = engines.get(task.engine)
-    // Central keeps the task open, and says it again to the next start of this agent.
+    // Central keeps the task open and resends it after the agent restarts.
     if (engine === undefined || this.#isStopping) return
-    const site = new Site(join(folder, name), task, engine)
+    const workDir = new WorkDir(join(folder, name), task, engine)
     const about = { path: task.path, task: task.id, engine: task.engine }
     const report = (last: Report): void => {
-      // A plan that was ended for the agent's sake has not failed.
+      // A plan that was aborted by agent shutdown has not failed.
       if (this.#isStopping && task.do !== 'apply') return
-      working.last = last
-      this.#send(working)
+      active.last = last
+      this.#send(active)
     }
     const what = task.isLook ? 'drift check' : task.do
     logger.info(about, `${what} started`)
-    await new TaskWork({ task, engine, site, stop: working.stop.signal, report }).run()
-    logger.info({ ...about, result: working.last?.result?.is }, `${what} finished`)
-    // What an apply came to is on the disk, and its report holds a whole state.
-    if (task.do !== 'plan' && this.#sites.get(name) === working) this.#sites.delete(name)
-    if (task.do === 'preview') await rm(site.folder, { recursive: true, force: true })
+    await new TaskWork({ task, engine, workDir, stop: active.stop.signal, report }).run()
+    logger.info({ ...about, result: active.last?.result?.is }, `${what} finished`)
+    // An apply's result is on disk, and its report holds a full state, so release it from memory.
+    if (task.do !== 'plan' && this.#tasksByDir.get(name) === active) this.#tasksByDir.delete(name)
+    if (task.do === 'preview') await rm(workDir.folder, { recursive: true, force: true })
   }
 
-  #send(working: Working): void {
-    const { id, path } = working.task
-    if (working.last === undefined) return
+  #send(active: ActiveTask): void {
+    const { id, path } = active.task
+    if (active.last === undefined) return
     this.#link?.send(id, () => {
-      const { state, ...rest } = working.last ?? { log: [] }
-      const isNew = state !== undefined && (state !== working.sentState || rest.result !== undefined)
-      working.sentState = state
+      const { state, ...rest } = active.last ?? { log: [] }
+      const isNew = state !== undefined && (state !== active.sentState || rest.result !== undefined)
+      active.sentState = state
       const progress: Progress = { t: 'progress', task: id, path, ...rest, ...(isNew && { state }) }
       return encodeRunnerMessage(progress)
     })
   }
 
-  async #inTurn(work: () => Promise<void>): Promise<void> {
+  async #withSlot(work: () => Promise<void>): Promise<void> {
     if (this.#running < TASKS_AT_ONCE_MAX) this.#running++
     else await new Promise<void>(resolve => this.#queue.push(resolve))
     try {
@@ -163,20 +164,20 @@ export class Runner {
     }
   }
 
-  /** Removes what previews left at a crash, and the records of deployments that were destroyed long ago. */
+  /** Removes previews left by a crash, and the records of deployments that were destroyed long ago. */
   async #sweep(): Promise<void> {
     const { folder, logger } = this.#options
     await nodeDisk.ensureDir(folder, 0o700)
     for (const name of await nodeDisk.list(folder)) {
-      const site = join(folder, name)
-      const isGone = !existsSync(join(site, 'state')) && !existsSync(join(site, 'files'))
-      const isOld = Date.now() - (await stat(site)).mtimeMs > GONE_KEPT_MS
-      const remove = () => rm(site, { recursive: true, force: true })
-      // No task waits for the end of a plan that was left running.
+      const workDir = join(folder, name)
+      const isGone = !existsSync(join(workDir, 'state')) && !existsSync(join(workDir, 'files'))
+      const isOld = Date.now() - (await stat(workDir)).mtimeMs > DESTROYED_RETENTION_MS
+      const remove = () => rm(workDir, { recursive: true, force: true })
+      // Do not block tasks while a leftover plan stops.
       if (/^preview-[0-9a-z]{26}$/.test(name))
-        endPlansIn(site)
+        endPlansIn(workDir)
           .then(remove)
-          .catch((err: unknown) => logger.warn({ err, site }, 'cannot remove an old work directory'))
+          .catch((err: unknown) => logger.warn({ err, site: workDir }, 'cannot remove an old work directory'))
       else if (isGone && isOld && name !== SHARED_FOLDER) await remove()
     }
   }

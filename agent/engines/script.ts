@@ -3,11 +3,13 @@ import { basename, join } from 'node:path'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { CHANGE_ACTIONS, type ResourceChange, SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
 import type { Program } from './engine-process.ts'
-import { type Engine, EngineFailure, lastWords, type Output, type Workplace } from './engine.ts'
+import { type Engine, EngineFailure, tailDiagnostic, type Output, type Workplace } from './engine.ts'
 
-/** A line of `apply` or `destroy` that begins so is progress, and its author vouches that it holds no secret. */
+/**
+ * An `apply` or `destroy` line with this prefix is a progress message. The author guarantees that it holds no secret.
+ */
 const PROGRESS = '> '
-/** From here on a shell says that a signal ended the program. */
+/** Shells use exit codes from this value up for programs killed by a signal. */
 const SIGNALLED = 128
 
 /**
@@ -32,9 +34,9 @@ export const scriptEngine: Engine = {
       ? { text: line.slice(PROGRESS.length), isFree: false }
       : { text: line, isFree: true }
   },
-  isOrderlyEnd: code => code < SIGNALLED,
+  isCleanExit: code => code < SIGNALLED,
   diagnostics: (_, lines, code) => [
-    lastWords(
+    tailDiagnostic(
       `the program exited with code ${code}`,
       lines.filter(line => !line.startsWith(PROGRESS)).join('\n'),
     ),
@@ -43,7 +45,7 @@ export const scriptEngine: Engine = {
   outputs: async place => outputsIn(await run(place, 'outputs')),
   secrets: async () => [],
   keeps: () => true,
-  isWhole: () => true,
+  isCompleteState: () => true,
 }
 
 function program({ module, path, stateFile, valuesFile, values }: Workplace, name: string): Program {
@@ -63,10 +65,10 @@ function program({ module, path, stateFile, valuesFile, values }: Workplace, nam
 async function run(place: Workplace, name: string): Promise<string> {
   const { code, stdout, stderr } = await place.run(program(place, name))
   if (code === 0) return stdout
-  throw new EngineFailure([{ ...lastWords(`the program exited with code ${code}`, stderr), file: name }])
+  throw new EngineFailure([{ ...tailDiagnostic(`the program exited with code ${code}`, stderr), file: name }])
 }
 
-/** A line that is no change is an error: passed over, a misspelt `replace` would go through the gate unseen. */
+/** An invalid line is an error. If it were skipped, a misspelled `replace` would bypass the approval gate. */
 function changeIn(line: string, index: number): readonly ResourceChange[] {
   if (/^\s*(#|$)/.test(line)) return []
   const [, word, address, why] = /^\s*(\S+)\s+(\S+)(?:\s+(\S.*))?$/.exec(line.trimEnd()) ?? []
@@ -78,26 +80,28 @@ function changeIn(line: string, index: number): readonly ResourceChange[] {
   ])
 }
 
-/** The text is never quoted in an error: it holds the secrets. */
+/** Errors never quote the text, because it contains secrets. */
 function outputsIn(text: string): Readonly<Record<string, Output>> {
-  let said: unknown
+  let parsed: unknown
   try {
-    said = JSON.parse(text.trim() || '{}')
+    parsed = JSON.parse(text.trim() || '{}')
   } catch {
-    said = undefined
+    parsed = undefined
   }
-  if (typeof said !== 'object' || said === null || Array.isArray(said))
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw new EngineFailure([{ file: 'outputs', summary: 'expected a JSON object on its standard output' }])
-  const outputs = Object.entries(said as Record<string, CborValue>).map(([name, given]): [string, Output] => {
-    const { value, sensitive } = Object(given) as { value?: CborValue; sensitive?: CborValue }
-    const isWrapped = value !== undefined && sensitive !== undefined
-    return [
-      name,
-      isWrapped
-        ? { value, isSensitive: sensitive !== false }
-        : { value: given, isSensitive: holdsSensitive(given) },
-    ]
-  })
+  const outputs = Object.entries(parsed as Record<string, CborValue>).map(
+    ([name, given]): [string, Output] => {
+      const { value, sensitive } = Object(given) as { value?: CborValue; sensitive?: CborValue }
+      const isWrapped = value !== undefined && sensitive !== undefined
+      return [
+        name,
+        isWrapped
+          ? { value, isSensitive: sensitive !== false }
+          : { value: given, isSensitive: holdsSensitive(given) },
+      ]
+    },
+  )
   return Object.fromEntries(outputs)
 }
 

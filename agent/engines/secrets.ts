@@ -1,21 +1,21 @@
 import process from 'node:process'
 import { encodedForms } from '../groups/encoded-forms.ts'
 
-/** Shorter values would cover half of every line, and no password is so short. */
+/** Redacting shorter values would destroy most lines, and no password is that short. */
 const SECRET_LENGTH_MIN = 4
-/** Variables of the agent that hold a cloud's keys, as clouds name them. */
+/** Names of environment variables that typically hold cloud credentials. */
 const SECRET_NAME = /(SECRET|TOKEN|PASSWORD|PASSWD|CREDENTIALS?|(ACCESS|API|PRIVATE)_KEY)(_|$)/i
-/** Such a variable may also say `true`, or name a mode. */
+/** Such a variable may also hold `true` or a mode name. */
 const VARIABLE_LENGTH_MIN = 8
-/** `password is X`, `api_token=X` and `//user:X@host`; X is not a plain word such as `required`. */
-const LOOKS_SECRET =
+/** Matches `password is X`, `api_token=X` and `//user:X@host`, unless X is a plain word such as `required`. */
+const LIKELY_SECRET =
   /(?:password|passwd|secret|token|(?:access|api|private)[_ -]?key)["']?(?: is | ?[=:] ?)["']?(?![a-z]{1,12}\b(?![\w-]))([^\s"'\\,;()]{8,})|:\/\/[^\s:/@]*:([^\s@/]+)@/gi
-/** A user name, an engine or a port. Such a value is often one field of a sensitive object. */
+/** Matches a user name, engine name or port. Such a value is often one field of a sensitive object. */
 const COMMON_VALUE = /^([a-z]{1,12}|\d{1,5})$/
 const SECRET_FIELD = /pass|pwd|secret|token|key|pin|code|credential/i
-const COVER = '(sensitive)'
+const REDACTED = '(sensitive)'
 
-/** The secrets that a runner knows of a deployment, and text without them. */
+/** Collects a deployment's known secrets and redacts them from text. */
 export class Secrets {
   readonly #known = new Set<string>()
 
@@ -24,15 +24,15 @@ export class Secrets {
       if (SECRET_NAME.test(name) && value.length >= VARIABLE_LENGTH_MIN) this.add(value)
   }
 
-  /** Takes every text in a value, as it is and as programs quote it. */
+  /** Adds every string and number in a value, both verbatim and in its quoted forms. */
   add(value: unknown): void {
     if (typeof value === 'object' && value !== null) for (const inner of Object.values(value)) this.add(inner)
     if (typeof value !== 'string' && typeof value !== 'number') return
     const text = String(value)
     const password = /^[\w+.-]+:\/\/[^:/@]*:([^@/]+)@/.exec(text)?.[1] ?? ''
-    // A log has one line of a key at a time.
+    // Logs contain a multi-line key one line at a time.
     for (const part of [text, password, ...text.split('\n').map(line => line.trim())])
-      if (part.length >= SECRET_LENGTH_MIN) for (const one of spellingsOf(part)) this.#known.add(one)
+      if (part.length >= SECRET_LENGTH_MIN) for (const one of encodingsOf(part)) this.#known.add(one)
   }
 
   /** As `add`, but skips an object's fields that have a common value and a name such as `user` or `port`. */
@@ -43,38 +43,41 @@ export class Secrets {
       else if (typeof inner === 'object' || !COMMON_VALUE.test(String(inner))) this.addDistinctive(inner)
   }
 
-  /** An apply has ended before it had outputs: from here on, what is called a password is taken for one. */
+  /** Adds anything that looks like a password. Used when an apply ends before it has outputs. */
   guessIn(lines: readonly string[]): void {
     for (const line of lines)
-      for (const [, named, inAddress] of line.matchAll(LOOKS_SECRET)) this.add(named ?? inAddress)
+      for (const [, named, inAddress] of line.matchAll(LIKELY_SECRET)) this.add(named ?? inAddress)
   }
 
   isIn(text: string): boolean {
     return [...this.#known].some(secret => text.includes(secret))
   }
 
-  cover(text: string): string {
-    return covered(text, [...this.#known])
+  redact(text: string): string {
+    return redacted(text, [...this.#known])
   }
 
-  /** For the name of a resource. A reviewer has to read it, and `postgres` in it reveals nothing. */
-  coverName(text: string): string {
-    return covered(
+  /** Redacts a resource name, but keeps common values. Reviewers need to read it, and `postgres` reveals nothing. */
+  redactName(text: string): string {
+    return redacted(
       text,
       [...this.#known].filter(secret => !COMMON_VALUE.test(secret)),
     )
   }
 }
 
-function covered(text: string, secrets: readonly string[]): string {
+function redacted(text: string, secrets: readonly string[]): string {
   const longestFirst = secrets
     .filter(secret => text.includes(secret))
     .sort((one, other) => other.length - one.length)
-  return longestFirst.reduce((rest, secret) => rest.replaceAll(secret, COVER), text).toWellFormed()
+  return longestFirst.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), text).toWellFormed()
 }
 
-/** A text as it is, and as JSON (also Python's and Go's), Python's `repr`, a shell, a URL and base64 write it. */
-function spellingsOf(text: string): readonly string[] {
+/**
+ * Returns a text verbatim and as encoded by JSON (including Python's and Go's), Python's `repr`, a shell, a URL and
+ * base64.
+ */
+function encodingsOf(text: string): readonly string[] {
   const json = JSON.stringify(text).slice(1, -1)
   const repr = text.replaceAll('\\', '\\\\')
   const reprOfBytes = Buffer.from(repr)

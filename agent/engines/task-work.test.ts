@@ -14,18 +14,18 @@ function withScripts(t: ExecutionContext, programs: Readonly<Record<string, stri
   return runnerOf(t, 'script', scriptEngine, Object.fromEntries(files))
 }
 
-test('a plan that crashes has not found that all is as ordered', async t => {
+test('a plan that crashes is a failure, not an empty plan', async t => {
   t.like(await withScripts(t, { plan: 'if true; then' }).plan(), { result: { is: 'failed' } })
 })
 
-test('a password stays covered when the program that would mark it fails', async t => {
+test('a password stays redacted when the outputs program that would mark it fails', async t => {
   const { plan, apply, reports } = withScripts(t, { outputs: 'exit 1' })
   await plan()
   t.like(await apply(), { result: { is: 'failed' } })
   t.false(JSON.stringify(reports).includes(PASSWORD))
 })
 
-test('a secret of before is covered in the lines of the apply that replaces it', async t => {
+test('an old secret is redacted in the log of the apply that replaces it', async t => {
   const { plan, apply, reports } = withScripts(t, {
     apply: `echo "> drops ${PASSWORD}"; echo new >"$KONOR_STATE"`,
     outputs: `echo '{ "p": { "sensitive": true, "value": "'$(cat "$KONOR_STATE" || echo ${PASSWORD})'" } }'`,
@@ -35,7 +35,7 @@ test('a secret of before is covered in the lines of the apply that replaces it',
   t.false(JSON.stringify(reports).includes(PASSWORD))
 })
 
-test('an output with a secret inside is sealed whole, and one that is no value is named', async t => {
+test('an output that contains a secret is sealed whole, and an invalid output is named', async t => {
   const resultOf = async (json: string) => {
     const { plan, apply } = withScripts(t, { outputs: `echo '${json}'` })
     await plan()
@@ -60,7 +60,7 @@ while :; do sleep 1; done`,
   t.like(await apply(), { result: { is: 'done' } })
 })
 
-test('what a restored central has forgotten is not made a second time', async t => {
+test('a deployment that a restored central has forgotten is not created twice', async t => {
   const { plan, apply, world } = withScripts(t, {})
   await plan()
   await apply()

@@ -22,33 +22,33 @@ import { sealValue } from '../../runtime/lib/sealing/value-key.ts'
 import type { RunEnd } from './engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
 import { Secrets } from './secrets.ts'
-import type { Site, StoredResult } from './site.ts'
+import type { WorkDir, StoredResult } from './work-dir.ts'
 import { masked, planReport } from './plan-report.ts'
 
-/** How often the state and the log of an apply are looked at. */
+/** Polling interval for the state and log of an apply. */
 const WATCH_MS = 250
-/** Of an apply's own output so much is read for the log while it runs. */
+/** Maximum output to read for the log while an apply runs. */
 const WATCHED_BYTES_MAX = 4 * 1024 * 1024
-/** And so much, from its end, when it is over. */
+/** Maximum output to read, from the end, after an apply has finished. */
 const READ_BYTES_MAX = 64 * 1024 * 1024
-const HELD = 'output is withheld until the end, so that secrets in it can be redacted'
+const WITHHELD_NOTICE = 'output is withheld until the end, so that secrets in it can be redacted'
 
 export type Report = Pick<Progress, 'log' | 'state' | 'isStateTooLarge' | 'kept' | 'delivery' | 'result'>
 
 export interface TaskSetting {
   readonly task: Task
   readonly engine: Engine
-  readonly site: Site
-  /** Aborts when the task is to end early. */
+  readonly workDir: WorkDir
+  /** Aborts when the task must stop early. */
   readonly stop: AbortSignal
   report(report: Report): void
 }
 
 /**
- * One task on a runner, up to the report with its result. Nothing leaves here that is not covered or sealed.
+ * Executes one task on a runner and reports its result. Everything that it reports is redacted or sealed.
  *
- * An apply is started at most once. Whether it was is on the disk before it starts, so the same task after a crash
- * waits for the program that may still run, and then looks at what that left.
+ * An apply starts at most once, because the start is recorded on disk first (write-ahead). After a crash, the same
+ * task waits for any process that is still running, and then inspects the result.
  */
 export class TaskWork {
   readonly #setting: TaskSetting
@@ -70,7 +70,7 @@ export class TaskWork {
     const result = await (task.do === 'apply'
       ? this.#apply().catch((thrown: Error) => this.#unknown(thrown.message))
       : this.#plan().catch((thrown: unknown) => this.#failed(thrown)))
-    await this.#seeDelivery()
+    await this.#readDelivery()
     const [isStateTooLarge, kept] = [this.#isStateTooLarge && task.do !== 'preview', this.#kept]
     report({
       ...this.#soFar(),
@@ -85,168 +85,171 @@ export class TaskWork {
     return { log, ...(state !== undefined && { state }), ...(delivery && { delivery }) }
   }
 
-  async #seeDelivery(): Promise<void> {
-    const { engine, site, stop } = this.#setting
-    const seen = await engine.delivery?.(site.workplace(stop)).catch(() => undefined)
+  async #readDelivery(): Promise<void> {
+    const { engine, workDir, stop } = this.#setting
+    const seen = await engine.delivery?.(workDir.workplace(stop)).catch(() => undefined)
     if (seen === undefined) return
-    const [argocd] = this.#covered(seen.argocd ? [seen.argocd] : [])
+    const [argocd] = this.#redacted(seen.argocd ? [seen.argocd] : [])
     this.#delivery = { ...seen, ...(argocd && { argocd }) }
   }
 
   async #plan(): Promise<TaskResult> {
-    const { task, engine, site, stop } = this.#setting
-    // Central gave up on an apply here, and it may still run: its state is the one to plan on.
-    await site.apply.ended(stop)
-    await site.endLeftPlans()
-    await site.takeState()
-    // A state that is too large for central must not keep anybody from making it smaller.
+    const { task, engine, workDir, stop } = this.#setting
+    // An apply that central abandoned may still be running. The plan must use its final state.
+    await workDir.apply.ended(stop)
+    await workDir.stopLeftoverPlans()
+    await workDir.adoptState()
+    // A state that is too large for central must not block a change that shrinks it.
     if (task.do === 'plan') await this.#mirrorOrWarn()
-    await site.note({ lease: task.lease })
-    await site.refuseForgottenState()
-    await site.apply.forget()
-    await site.layOut()
-    const place = site.workplace(AbortSignal.any([stop, AbortSignal.timeout(PLAN_TIMEOUT_MS)]))
+    await workDir.saveRecord({ lease: task.lease })
+    await workDir.refuseForgottenState()
+    await workDir.apply.forget()
+    await workDir.layOut()
+    const place = workDir.workplace(AbortSignal.any([stop, AbortSignal.timeout(PLAN_TIMEOUT_MS)]))
     const known = await this.#learnSecrets(place)
     const made = await engine.plan(place, task.isDestroy)
-    // The apply may be watched by another start of the agent, which cannot ask the engine meanwhile.
+    // Store the secrets with the plan. A restarted agent may watch the apply, and cannot query the engine meanwhile.
     const plan = { ...made, secrets: [...made.secrets, ...known.secrets] }
     this.#secrets.add(plan.secrets)
-    const text = this.#secrets.cover(plan.text)
-    this.#say([...(text === '' ? ['nothing to do'] : text.split('\n')), ...(plan.notes ?? []).map(noteText)])
-    await site.note({ lease: task.lease, planned: { task: task.id, plan } })
+    const text = this.#secrets.redact(plan.text)
+    this.#appendLog([
+      ...(text === '' ? ['nothing to do'] : text.split('\n')),
+      ...(plan.notes ?? []).map(noteText),
+    ])
+    await workDir.saveRecord({ lease: task.lease, planned: { task: task.id, plan } })
     return planReport(plan, engine, this.#secrets, task.stateKeys)
   }
 
   async #apply(): Promise<TaskResult> {
-    const { task, site } = this.#setting
-    const record = await site.record()
+    const { task, workDir } = this.#setting
+    const record = await workDir.record()
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
       this.#log = applied.log ?? []
       this.#delivery = applied.delivery
       await this.#mirrorOrWarn()
-      this.#kept = (await site.tree.sealKept()).sealed
+      this.#kept = (await workDir.tree.sealKept()).sealed
       return fromStored(applied.result)
     }
     if (lease !== task.lease || planned?.task !== task.planTask)
       return this.#unknown('this runner no longer has the plan, so the progress of the apply is unknown')
-    await site.note({ ...record, applied: { task: task.id } })
-    const result = await this.#carryOut(planned.plan).catch((thrown: unknown) => {
+    await workDir.saveRecord({ ...record, applied: { task: task.id } })
+    const result = await this.#execute(planned.plan).catch((thrown: unknown) => {
       if (thrown instanceof EngineFailure) return this.#failed(thrown)
       throw thrown
     })
-    await this.#seeDelivery()
+    await this.#readDelivery()
     if (!task.isDestroy)
-      await this.#copyKept().catch((thrown: Error) => this.#say([`warning: ${thrown.message}`]))
+      await this.#copyKept().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
     const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
-    await site.note({ lease, applied: { task: task.id, ...ended } })
-    await (task.isDestroy && result.is === 'done' ? site.clear() : site.apply.forget())
+    await workDir.saveRecord({ lease, applied: { task: task.id, ...ended } })
+    await (task.isDestroy && result.is === 'done' ? workDir.clear() : workDir.apply.forget())
     return result
   }
 
-  async #carryOut(plan: EnginePlan): Promise<TaskResult> {
-    const { task, engine, site, stop } = this.#setting
+  async #execute(plan: EnginePlan): Promise<TaskResult> {
+    const { task, engine, workDir, stop } = this.#setting
     this.#secrets.add(plan.secrets)
-    const lookingAt = (): Workplace => site.workplace(AbortSignal.timeout(PLAN_TIMEOUT_MS))
-    if (plan.isEmpty) return this.#mirror().then(() => this.#done(lookingAt()))
-    let end = await this.#watched(plan)
+    const newWorkplace = (): Workplace => workDir.workplace(AbortSignal.timeout(PLAN_TIMEOUT_MS))
+    if (plan.isEmpty) return this.#mirror().then(() => this.#done(newWorkplace()))
+    let end = await this.#watch(plan)
     if (end.is === 'not-started' && !stop.aborted) {
-      await site.apply.start(engine.applying(lookingAt(), task.isDestroy), true)
-      end = await this.#watched(plan)
+      await workDir.apply.start(engine.applying(newWorkplace(), task.isDestroy), true)
+      end = await this.#watch(plan)
     }
-    const place = lookingAt()
-    await site.mendState()
+    const place = newWorkplace()
+    await workDir.repairState()
     const { hasOutputs } = await this.#learnSecrets(place)
-    const { lines, isWhole } = await lastLinesOf(site.apply.stdout)
-    const isThrough = end.is === 'exited' && end.code === 0
-    if (!isThrough || !hasOutputs) this.#secrets.guessIn(lines)
+    const { lines, isWhole } = await lastLinesOf(workDir.apply.stdout)
+    const succeeded = end.is === 'exited' && end.code === 0
+    if (!succeeded || !hasOutputs) this.#secrets.guessIn(lines)
     this.#showApply(lines, plan, true)
-    // A state that cannot be copied must not hide how the apply has ended.
-    await (isThrough ? this.#mirror() : this.#mirrorOrWarn())
+    // A failure to mirror the state must not hide the apply's outcome.
+    await (succeeded ? this.#mirror() : this.#mirrorOrWarn())
     if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
-    if (end.is === 'lost') return { is: 'cut-off', unknown: this.#covered(plan.changes) }
-    if (isThrough) return this.#done(place)
-    if (end.is === 'exited' && engine.isOrderlyEnd(end.code, lines))
+    if (end.is === 'lost') return { is: 'cut-off', unknown: this.#redacted(plan.changes) }
+    if (succeeded) return this.#done(place)
+    if (end.is === 'exited' && engine.isCleanExit(end.code, lines))
       throw new EngineFailure(engine.diagnostics(place, lines, end.code))
-    this.#say([`${task.engine} was stopped before it finished`])
+    this.#appendLog([`${task.engine} was stopped before it finished`])
     const unknown = isWhole ? await engine.unknownAfter(place, lines, plan) : plan.changes
-    return { is: 'cut-off', unknown: this.#covered(unknown) }
+    return { is: 'cut-off', unknown: this.#redacted(unknown) }
   }
 
-  /** Waits for the apply, and reports each new state and line meanwhile. */
-  async #watched(plan: EnginePlan): Promise<RunEnd> {
-    const { site, stop, report } = this.#setting
-    const ending = site.apply.ended(stop)
+  /** Waits for the apply, and meanwhile reports each new state and log line. */
+  async #watch(plan: EnginePlan): Promise<RunEnd> {
+    const { workDir, stop, report } = this.#setting
+    const ending = workDir.apply.ended(stop)
     for (;;) {
       const end = await Promise.race([ending, setTimeout(WATCH_MS)])
       if (end !== undefined) return end
-      const before = this.#news()
-      // A full disk must not end the wait: the apply goes on, and the last copy says what is wrong.
+      const before = this.#progressKey()
+      // A full disk must not end the wait. The apply continues, and the final mirror reports the error.
       await this.#mirror().catch(() => undefined)
-      this.#showApply(await linesOf(site.apply.stdout, { end: WATCHED_BYTES_MAX }), plan, false)
-      await this.#seeDelivery()
-      if (this.#news().some((now, at) => now !== before[at])) report(this.#soFar())
+      this.#showApply(await linesOf(workDir.apply.stdout, { end: WATCHED_BYTES_MAX }), plan, false)
+      await this.#readDelivery()
+      if (this.#progressKey().some((now, at) => now !== before[at])) report(this.#soFar())
     }
   }
 
-  /** What is worth a report when it changes. A later look that finds the same is not. */
-  #news(): readonly unknown[] {
+  /** Returns the values whose change triggers a report. Excludes the observation time. */
+  #progressKey(): readonly unknown[] {
     const { commit, argocd } = this.#delivery ?? {}
-    const said = JSON.stringify({ ...argocd, seenAtMs: 0 })
-    return [this.#state, this.#log.length, this.#log.at(-1), commit, said]
+    const status = JSON.stringify({ ...argocd, seenAtMs: 0 })
+    return [this.#state, this.#log.length, this.#log.at(-1), commit, status]
   }
 
-  /** Lines only ever come after those that were reported: people follow them. */
+  /** The log is append-only, because users follow it live. */
   #showApply(lines: readonly string[], { makesSecrets }: EnginePlan, isOver: boolean): void {
     const read = (isOver ? lines : lines.slice(0, -1)).flatMap(
       line => this.#setting.engine.readLine(line) ?? [],
     )
     const held = makesSecrets ? read.filter(({ isFree }) => isFree) : []
     const atOnce = read.flatMap(line =>
-      !makesSecrets || !line.isFree ? line.text : line === held[0] ? HELD : [],
+      !makesSecrets || !line.isFree ? line.text : line === held[0] ? WITHHELD_NOTICE : [],
     )
     this.#log = []
-    this.#say([...atOnce, ...(isOver ? held.map(({ text }) => text) : [])])
+    this.#appendLog([...atOnce, ...(isOver ? held.map(({ text }) => text) : [])])
   }
 
-  #say(lines: readonly string[]): void {
+  #appendLog(lines: readonly string[]): void {
     const all = [...this.#log, ...lines]
     const half = LOG_LINES_MAX / 2
     const kept =
       all.length <= LOG_LINES_MAX
         ? all
         : [...all.slice(0, half), `(${all.length - LOG_LINES_MAX + 1} lines omitted)`, ...all.slice(1 - half)]
-    this.#log = kept.map(line => clipText(this.#secrets.cover(line), LOG_LINE_LENGTH_MAX))
+    this.#log = kept.map(line => clipText(this.#secrets.redact(line), LOG_LINE_LENGTH_MAX))
   }
 
   async #mirror(): Promise<void> {
-    const { site } = this.#setting
-    const state = await site.wholeState()
+    const { workDir } = this.#setting
+    const state = await workDir.completeState()
     if (state === undefined || digestOfBytes(state) === this.#stateDigest) return
-    const sealed = site.sealed(state)
+    const sealed = workDir.sealed(state)
     this.#isStateTooLarge = sealed.length > STATE_LENGTH_MAX
     if (this.#isStateTooLarge)
       throw new EngineFailure([
-        { summary: `the state is too large for central and is stored only in ${site.stateFile}` },
+        { summary: `the state is too large for central and is stored only in ${workDir.stateFile}` },
       ])
     this.#state = sealed
     this.#stateDigest = digestOfBytes(state)
   }
 
   async #copyKept(): Promise<void> {
-    const { sealed, leftOut } = await this.#setting.site.tree.sealKept()
+    const { sealed, leftOut } = await this.#setting.workDir.tree.sealKept()
     this.#kept = sealed
     if (leftOut.length > 0)
-      this.#say([
+      this.#appendLog([
         `warning: central has no copy of these files, so they exist only on this runner: ${leftOut.join(', ')}`,
       ])
   }
 
   async #mirrorOrWarn(): Promise<void> {
-    await this.#mirror().catch((thrown: Error) => this.#say([`warning: ${thrown.message}`]))
+    await this.#mirror().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
   }
 
-  /** Before the first apply, and after one that failed, an engine may have no outputs to tell. */
+  /** An engine may have no outputs before the first apply or after a failed one. */
   async #learnSecrets(place: Workplace) {
     const { engine } = this.#setting
     const outputs = await engine.outputs(place).catch(() => undefined)
@@ -259,7 +262,7 @@ export class TaskWork {
   async #done(place: Workplace): Promise<TaskResult> {
     const { engine, task } = this.#setting
     const found = task.isDestroy ? {} : await engine.outputs(place)
-    // An engine does not know that a value was sealed when it came, and may pass it on as a plain output.
+    // An engine does not know that an input was sealed, and may return it as a plain output.
     const given = new Secrets({})
     for (const secret of task.secrets ?? []) given.addDistinctive(secret)
     const entries = Object.entries(found).map(([output, { value, isSensitive }]) => {
@@ -277,12 +280,12 @@ export class TaskWork {
     ])
   }
 
-  /** The runner itself is in trouble, as with a full disk: it cannot say what the apply did. */
+  /** The result when the runner itself fails, as with a full disk, and cannot determine what the apply did. */
   #unknown(why: string): TaskResult {
     const { path, isDestroy } = this.#setting.task
     return {
       is: 'cut-off',
-      unknown: this.#covered([{ address: path, action: isDestroy ? 'destroy' : 'change', why }]),
+      unknown: this.#redacted([{ address: path, action: isDestroy ? 'destroy' : 'change', why }]),
     }
   }
 
@@ -290,17 +293,17 @@ export class TaskWork {
     const { name, message } = thrown as Error
     const summary = name === 'TimeoutError' ? `timed out after ${PLAN_TIMEOUT_MS / 60_000} minutes` : message
     const all: readonly Diagnostic[] = thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary }]
-    const diagnostics = this.#covered(all.slice(0, DIAGNOSTICS_MAX))
-    this.#say(diagnostics.map(one => `error: ${diagnosticText(one)}`))
+    const diagnostics = this.#redacted(all.slice(0, DIAGNOSTICS_MAX))
+    this.#appendLog(diagnostics.map(one => `error: ${diagnosticText(one)}`))
     return { is: 'failed', diagnostics }
   }
 
-  #covered<Item extends object>(items: readonly Item[]): readonly Item[] {
+  #redacted<Item extends object>(items: readonly Item[]): readonly Item[] {
     return masked(items, this.#setting.engine, this.#secrets)
   }
 }
 
-/** The last one is the line that is not ended yet, and mostly empty. */
+/** The last element is the unterminated line, which is usually empty. */
 async function linesOf(file: string, range: { start: number } | { end: number }): Promise<readonly string[]> {
   if (!existsSync(file)) return []
   const lines: string[] = []
@@ -316,7 +319,7 @@ async function lastLinesOf(file: string) {
   return { lines: await linesOf(file, { start }), isWhole: start === 0 }
 }
 
-/** The value is not quoted: it may be a secret. */
+/** The error does not quote the value, which may be a secret. */
 function refuseUnfit(name: string, value: CborValue): void {
   try {
     encodeCanonical({ [name]: value })

@@ -1,9 +1,9 @@
 import test from 'ava'
-import { owedBy } from '../../actors/vocabulary/counts.ts'
+import { outstandingOf } from '../../actors/vocabulary/counts.ts'
 import { ONE_OFF_MS } from './bake.ts'
 import { wakeAtMs } from './group-core.ts'
 import type { Registration } from './group-service.ts'
-import { GONE_AFTER_MS } from './programs.ts'
+import { GONE_AFTER_MS } from './process-table.ts'
 import { RECONNECT_MS, RESTART_MS } from './round.ts'
 import { APPLY_TIMEOUT_MS, candidate, generation, GroupDriver, process } from './group-driver.test.kit.ts'
 
@@ -15,7 +15,7 @@ const wanted = (bakeMs = BAKE_MS, maxRestarts = 1) => ({
   candidate: { ...candidate(two, true), bake: { bakeMs, maxRestarts } },
 })
 
-/** A node whose processes have just applied revision 2 as a candidate. */
+/** Creates a node whose processes have just applied revision 2 as a candidate. */
 function baking(running: readonly Registration[] = [shop(1)], maxRestarts = 1): GroupDriver {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
@@ -34,10 +34,10 @@ const crash = (driver: GroupDriver, registration: Registration) =>
   driver.send({ type: 'DISCONNECTED', registration })
 const stop = (driver: GroupDriver, registration: Registration) => driver.send({ type: 'BYE', registration })
 
-/** By the last report that the core asked to send, so a missing report fails the test too. */
+/** Checks the last report that the core sent, so a missing report also fails the test. */
 function isBaked(driver: GroupDriver): boolean {
   const report = driver.reports.at(-1)
-  return report?.progress?.phase === 'applied' && owedBy(report) === undefined
+  return report?.progress?.phase === 'applied' && outstandingOf(report) === undefined
 }
 
 test('a node reports its bake as complete when the process has been up for all of it', t => {
@@ -51,7 +51,7 @@ test('a node reports its bake as complete when the process has been up for all o
   t.is(driver.turns, turns + 1, 'the report is sent at once')
 })
 
-test('a clean restart starts the bake again when the process is back, and never fails the node', t => {
+test('a clean restart resets the bake when the process reconnects, and never fails the node', t => {
   const driver = baking()
   for (let instance = 1; instance <= 4; instance++) {
     driver.pass(BAKE_MS - 1)
@@ -96,7 +96,7 @@ test('a process that restarts and never acknowledges fails the node', t => {
   t.regex(driver.report.progress?.reason ?? '', /shop started and did not acknowledge/)
 })
 
-test('a pool may replace its workers while a sibling lives', t => {
+test('a pool may replace its workers while a sibling is running', t => {
   const driver = baking([shop(1), shop(2)], 0)
   for (let instance = 1; instance <= 6; instance++) {
     driver.pass(BAKE_MS / 6)
@@ -128,7 +128,7 @@ test('a replacement that acknowledges after its predecessor has left keeps the u
   t.true(isBaked(driver))
 })
 
-test('an instance that only reconnects has not restarted', t => {
+test('a reconnect of the same instance does not count as a restart', t => {
   const driver = baking([shop(1)], 0)
   driver.pass(BAKE_MS - 100)
   crash(driver, shop(1))
@@ -137,7 +137,7 @@ test('an instance that only reconnects has not restarted', t => {
   t.true(isBaked(driver))
 })
 
-test('one-off commands do not restart the bake, however long or frequent they are', t => {
+test('one-off commands do not reset the bake, however long or frequent they are', t => {
   const driver = baking()
   for (const [index, runMs] of [10, 10, 10, 10 * ONE_OFF_MS].entries()) {
     const job = process('backup', String(index))
@@ -150,7 +150,7 @@ test('one-off commands do not restart the bake, however long or frequent they ar
   t.like(driver.report.programs, { length: 1 })
 })
 
-test('a new process that has not acknowledged holds the bake until it exits, and fails no node', t => {
+test('an unacknowledged new process blocks the bake until it exits, and does not fail the node', t => {
   const driver = baking()
   driver.register(process('mail'))
   driver.pass(BAKE_MS)
@@ -183,7 +183,7 @@ test('an agent restart keeps the uptime of a process that kept running', t => {
   t.true(isBaked(driver))
 })
 
-test('an agent restart forgives no crash, and counts none that it did not see', t => {
+test('an agent restart retains crash counts and does not count exits that it did not observe', t => {
   const driver = baking()
   crash(driver, shop(1))
   start(driver, shop(2))
@@ -196,7 +196,7 @@ test('an agent restart forgives no crash, and counts none that it did not see', 
   t.is(driver.report.progress?.phase, 'rejected')
 })
 
-test('the next policy of a rollout may ask for a longer bake', t => {
+test('the next policy of a rollout may require a longer bake', t => {
   const driver = baking()
   driver.pass(BAKE_MS)
   driver.desire(wanted(2 * BAKE_MS))
@@ -205,7 +205,7 @@ test('the next policy of a rollout may ask for a longer bake', t => {
   t.true(isBaked(driver))
 })
 
-test('after the commit a stopped process is not missed, and slow crashes reject nothing', t => {
+test('after the commit, neither a stopped process nor infrequent crashes fail the node', t => {
   const driver = baking([shop(1), process('mail')])
   stop(driver, process('mail'))
   driver.desire({ committed: two })

@@ -1,15 +1,15 @@
 // Tracks how long each process has run a candidate without interruption, and how often it crashed.
 // A policy waits for this evidence, so a crash loop cannot pass a bake by being up at the right moment.
 
-import type { ProgramReport } from '../../actors/vocabulary/report.ts'
+import type { ProcessReport } from '../../actors/vocabulary/report.ts'
 import type { StoredBake } from '../store/group-record.ts'
 import type { Now } from './group-input.ts'
-import { GONE_AFTER_MS } from './programs.ts'
+import { GONE_AFTER_MS } from './process-table.ts'
 import { RECONNECT_MS, RESTART_MS } from './round.ts'
 
 /** A process that starts during the bake and exits cleanly within this time is a one-off command. */
 export const ONE_OFF_MS = 5_000
-/** Process names that one bake tracks. It bounds the stored record. */
+/** Maximum number of process names per bake. Bounds the stored record. */
 const TRACKED_MAX = 64
 
 /** The bake of one activation. All times are monotonic milliseconds unless they are named `wall`. */
@@ -38,10 +38,10 @@ type Run =
       readonly instance: string
       readonly upSinceMs: number | null
       readonly dueMs: number
-      /** False after an agent restart: the agent did not see how the process ended. */
+      /** False after an agent restart, because the agent did not see how the process exited. */
       readonly isCrash: boolean
     }
-  /** Not running. A process that is no service is dropped at `dueMs`. */
+  /** Not running. A process that is not a service is dropped at `dueMs`. */
   | { readonly is: 'down'; readonly instance: string; readonly wallMs: number; readonly dueMs: number }
 
 interface Instance {
@@ -49,8 +49,11 @@ interface Instance {
   readonly instance: string
 }
 
-/** @param connected the processes that run when the bake begins, and whether each has acknowledged the candidate. */
-export function beginBake(
+/**
+ * @param connected the processes that are running when the bake starts, and whether each has acknowledged the
+ * candidate.
+ */
+export function startBake(
   activation: number,
   rules: Bake['rules'],
   connected: readonly { readonly process: string; readonly hasAcknowledged: boolean }[],
@@ -76,8 +79,7 @@ export function withRules(bake: Bake, rules: Bake['rules']): Bake {
 }
 
 /**
- * An instance connected.
- *
+ * Records that an instance connected.
  * @param isReconnect the instance already holds this activation.
  * @param isAwaited the process is expected on this node, or has crashed here before.
  */
@@ -103,7 +105,10 @@ export function withConnect(
   return withProcess(bake, process, { ...service(starting(bake, now)), restarts: restarts + 1, crashes })
 }
 
-/** An instance answered for the candidate. The first answer of a run starts its uptime. A rejection fails the node. */
+/**
+ * Records an instance's response to the candidate. The first response of a run starts its uptime. A rejection fails
+ * the node.
+ */
 export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake {
   const known = bake.processes.get(process)
   if (known !== undefined && known.run.is !== 'starting') return bake
@@ -112,7 +117,7 @@ export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake
   return withProcess(bake, process, { ...UNKNOWN, ...known, run })
 }
 
-/** An instance left, and none of its remaining siblings has acknowledged the candidate. One of them has to. */
+/** An instance left, and no remaining sibling has acknowledged the candidate. One of them must now do so. */
 export function withHandover(bake: Bake, process: string, now: Now): Bake {
   const known = bake.processes.get(process)
   if (known?.run.is !== 'baking' && known?.run.is !== 'baked') return bake
@@ -126,7 +131,7 @@ export function withStop(bake: Bake, { process, instance }: Instance, now: Now):
   if (known === undefined) return bake
   const upMs = now.monotonicMs - (upSince(known.run) ?? now.monotonicMs)
   if (!known.isService && upMs < ONE_OFF_MS) return withProcess(bake, process, undefined)
-  // A supervisor restarts a service within `RESTART_MS`. That tells it from a long one-off command.
+  // A supervisor restarts a service within `RESTART_MS`, which distinguishes it from a long one-off command.
   const dueMs = known.isService ? Infinity : now.monotonicMs + RESTART_MS
   return withProcess(bake, process, { ...known, run: { is: 'down', instance, wallMs: now.wallMs, dueMs } })
 }
@@ -140,7 +145,7 @@ export function withDisconnect(bake: Bake, { process, instance }: Instance, now:
   return withProcess(bake, process, { ...UNKNOWN, ...known, run })
 }
 
-/** Applies what time alone changes. Returns the same object when nothing is due. */
+/** Applies the transitions that are due. Returns the same object if there are none. */
 export function withBakeTime(bake: Bake, now: Now): Bake {
   let next = bake
   for (const [process, known] of bake.processes) {
@@ -156,7 +161,7 @@ export function withBakeTime(bake: Bake, now: Now): Bake {
   return next
 }
 
-/** The next time at which `withBakeTime` or `bakeFailure` gives another result. */
+/** Returns the next time at which the result of `withBakeTime` or `bakeFailure` changes. */
 export function bakeDueAtMs(bake: Bake): number {
   return Math.min(Infinity, ...[...bake.processes.values()].map(({ run }) => dueMsOf(bake, run)))
 }
@@ -170,7 +175,7 @@ export type BakeFailure =
   | { readonly process: string; readonly is: 'crash-loop'; readonly crashes: number }
   | { readonly process: string; readonly is: 'unacknowledged' }
 
-/** The first process that fails the node: it crashed too often, or it restarted and hangs. */
+/** Returns the first process that fails the node, because it crashed too often or hangs after a restart. */
 export function bakeFailure({ processes, rules }: Bake, now: Now): BakeFailure | undefined {
   for (const [process, { crashes, run }] of processes) {
     if (crashes > rules.maxRestarts) return { process, is: 'crash-loop', crashes }
@@ -181,12 +186,12 @@ export function bakeFailure({ processes, rules }: Bake, now: Now): BakeFailure |
 
 /** Adds the bake to the process list of a report. A tracked process is listed even after a clean stop. */
 export function withBakeStatus(
-  listed: readonly ProgramReport[],
+  listed: readonly ProcessReport[],
   bake: Bake | null,
-): readonly ProgramReport[] {
+): readonly ProcessReport[] {
   if (bake === null) return listed
   const names = new Set(listed.map(({ process }) => process))
-  const stopped = [...bake.processes].flatMap(([process, { isService, run }]): ProgramReport[] => {
+  const stopped = [...bake.processes].flatMap(([process, { isService, run }]): ProcessReport[] => {
     if (names.has(process) || run.is !== 'down') return []
     const state = isService ? 'gone' : 'running'
     return [{ process, instance: run.instance, revision: null, state, sinceMs: Math.trunc(run.wallMs) }]
@@ -200,7 +205,7 @@ export function withBakeStatus(
   })
 }
 
-/** The bake as the agent stores it, so that an agent restart neither resets uptime nor forgives crashes. */
+/** Serializes the bake, so that an agent restart resets neither uptime nor crash counts. */
 export function storedBake({ activation, rules, processes }: Bake, now: Now): StoredBake {
   const stored = [...processes].map(([process, { run, ...counters }]) => {
     const upSinceMs = upSince(run)
@@ -223,7 +228,7 @@ export function restoredBake({ activation, rules, processes }: StoredBake, now: 
 }
 
 /** Whether two bakes store the same services, uptimes and counters. */
-export function isStoredAlike(one: Bake, other: Bake): boolean {
+export function isSameStoredBake(one: Bake, other: Bake): boolean {
   const facts = ({ rules, processes }: Bake): string =>
     JSON.stringify([
       rules,
@@ -235,7 +240,10 @@ export function isStoredAlike(one: Bake, other: Bake): boolean {
 }
 
 const UNKNOWN = { isService: false, restarts: 0, crashes: 0 } as const
-/** A new process holds the bake from its start. It has no deadline, because it may be a busy one-off command. */
+/**
+ * A new process blocks the bake from the moment it starts. It has no deadline, because it may be a busy one-off
+ * command.
+ */
 const NEWCOMER: TrackedProcess = { ...UNKNOWN, run: { is: 'starting', dueMs: Infinity } }
 const UNKNOWN_INSTANCE = 'unknown'
 

@@ -1,12 +1,15 @@
-/** How soon after an activation a death counts against it. */
+/** Crashes within this time after an activation count against the revision. */
 export const BOOT_LOOP_WINDOW_MS = 30_000
-/** How many instances of one process must die for the revision to be blamed. */
-export const BOOT_LOOP_DEATHS = 3
+/** The number of instances of one process that must crash before the revision is blamed. */
+export const BOOT_LOOP_CRASHES = 3
 
-/** Deaths since the last activation that central asked for; null when none may be blamed (a restart, a fallback). */
+/**
+ * Tracks crashes since the last activation that central requested. Null after a restart or a fallback, when no
+ * revision can be blamed.
+ */
 export interface BootLoopGuard {
   readonly activatedAtMs: number
-  /** Instances that died and when, by process. */
+  /** Crash times, by process and instance. */
   readonly dead: ReadonlyMap<string, ReadonlyMap<string, number>>
 }
 
@@ -14,8 +17,8 @@ export function guardFrom(activatedAtMs: number): BootLoopGuard {
   return { activatedAtMs, dead: new Map() }
 }
 
-/** One instance died: it ended abnormally, or broke off without `bye`. */
-export function withDeath(
+/** Records that an instance exited abnormally or disconnected without `bye`. */
+export function withCrash(
   guard: BootLoopGuard,
   process: string,
   instance: string,
@@ -23,46 +26,46 @@ export function withDeath(
 ): BootLoopGuard {
   if (nowMs - guard.activatedAtMs > BOOT_LOOP_WINDOW_MS) return guard
   const instances = guard.dead.get(process) ?? new Map()
-  // Past the number that trips the guard there is nothing to count: this keeps it bounded.
-  if (instances.size >= BOOT_LOOP_DEATHS) return guard
+  // Stop counting at the threshold to bound memory.
+  if (instances.size >= BOOT_LOOP_CRASHES) return guard
   return { ...guard, dead: new Map(guard.dead).set(process, new Map(instances).set(instance, nowMs)) }
 }
 
-/** The same instance is back: its connection broke, it did not die. */
-export function withReturn(guard: BootLoopGuard, process: string, instance: string): BootLoopGuard {
-  return withoutDeaths(guard, process, one => one === instance)
+/** The same instance reconnected, so its disconnect was not a crash. */
+export function withReconnect(guard: BootLoopGuard, process: string, instance: string): BootLoopGuard {
+  return withoutCrashes(guard, process, one => one === instance)
 }
 
 /**
- * An instance that was here since `cameMs` lives with the revision, or ended in good order: those of its process that
- * died meanwhile did not die of the values. A pool ends its own workers like that.
+ * An instance that connected at `connectedAtMs` accepted the revision or exited cleanly. The configuration therefore
+ * did not cause the crashes of its siblings since then. A worker pool terminates its own workers in this way.
  */
-export function withSurvivor(guard: BootLoopGuard, process: string, cameMs: number): BootLoopGuard {
-  return withoutDeaths(guard, process, (_, diedMs) => diedMs >= cameMs)
+export function withSurvivor(guard: BootLoopGuard, process: string, connectedAtMs: number): BootLoopGuard {
+  return withoutCrashes(guard, process, (_, diedMs) => diedMs >= connectedAtMs)
 }
 
 /**
- * The process that dies again and again, if one does. While one of its instances is here (`isHere`), that one has
- * yet to say what it thinks of the values.
+ * Returns the process that is in a crash loop, if any. Skips a process with a connected instance, which has yet to
+ * acknowledge or reject the revision.
  */
 export function loopingProcess(
   { dead, activatedAtMs }: BootLoopGuard,
   nowMs: number,
-  isHere: (process: string) => boolean,
+  isConnected: (process: string) => boolean,
 ): string | undefined {
   if (nowMs - activatedAtMs > BOOT_LOOP_WINDOW_MS) return undefined
   for (const [process, instances] of dead)
-    if (instances.size >= BOOT_LOOP_DEATHS && !isHere(process)) return process
+    if (instances.size >= BOOT_LOOP_CRASHES && !isConnected(process)) return process
   return undefined
 }
 
-function withoutDeaths(
+function withoutCrashes(
   guard: BootLoopGuard,
   process: string,
-  isNone: (instance: string, diedMs: number) => boolean,
+  isExcused: (instance: string, diedMs: number) => boolean,
 ): BootLoopGuard {
   const instances = [...(guard.dead.get(process) ?? [])]
-  const rest = instances.filter(([instance, diedMs]) => !isNone(instance, diedMs))
+  const rest = instances.filter(([instance, diedMs]) => !isExcused(instance, diedMs))
   return rest.length === instances.length
     ? guard
     : { ...guard, dead: new Map(guard.dead).set(process, new Map(rest)) }

@@ -16,7 +16,7 @@ const KEY = valueKeyOf(new Uint8Array(32), '/shop')
 const BUNDLE = encodeCanonical({ limit: 1, password: sealValue(KEY, 'password', 'of the shop') as CborValue })
 const GENERATION = { revision: 1, digest: digestOfBytes(BUNDLE), sizeBytes: BUNDLE.length }
 
-function world() {
+function setup() {
   let state: NodeState = emptyNodeState
   const given: { keys: ValueKey[] | undefined; asked: number } = { keys: [KEY], asked: 0 }
   const store = {
@@ -30,11 +30,15 @@ function world() {
     given.asked++
     return given.keys
   }
-  return { given, store, bundles: openBundles(source, { store, askValueKeys, logger: silentLogger }) }
+  return {
+    given,
+    store,
+    bundles: openBundles(source, { store, requestValueKeys: askValueKeys, logger: silentLogger }),
+  }
 }
 
-test('a bundle is opened with keys that last, and says which bytes it is now', async t => {
-  const { given, bundles } = world()
+test('a bundle is decrypted with persisted keys and reports its new digest and size', async t => {
+  const { given, bundles } = setup()
   const bytes = await bundles.obtain('shop', GENERATION, false)
   if (!(bytes instanceof Uint8Array)) return t.fail(bytes.reason)
   t.deepEqual(decodeCbor(bytes), { limit: 1, password: 'of the shop' })
@@ -44,8 +48,8 @@ test('a bundle is opened with keys that last, and says which bytes it is now', a
   t.is(given.asked, 1)
 })
 
-test('without a key there is no bundle, and no sealed text in the place of a value', async t => {
-  const { given, bundles } = world()
+test('without a key the bundle is unavailable, and ciphertext is never served as a value', async t => {
+  const { given, bundles } = setup()
   given.keys = []
   t.like(await bundles.obtain('shop', GENERATION, false), { kind: 'passing' })
   t.like(await bundles.obtain('shop', GENERATION, true), { kind: 'offline' })
@@ -57,15 +61,15 @@ test('without a key there is no bundle, and no sealed text in the place of a val
   )
 })
 
-test('of two groups that layer one ConfigSet, each keeps its keys when the node leaves the other', async t => {
-  const { store, bundles } = world()
+test('two groups that share a ConfigSet each retain their keys when the node leaves the other', async t => {
+  const { store, bundles } = setup()
   for (const group of ['one', 'other']) await bundles.obtain(group, GENERATION, false)
   await store.update(state => withRecord(state, { ...emptyRecord('one'), member: false }))
   t.true((await bundles.obtain('other', GENERATION, true)) instanceof Uint8Array)
   t.like(await bundles.obtain('one', GENERATION, true), { kind: 'offline' })
 })
 
-test('groups that ask at once share one collection, and one that asks during it gets another', async t => {
+test('concurrent collect calls share one collection, and a call during it starts another', async t => {
   let collections = 0
   let during: Promise<void> | undefined
   const collect = async () => {

@@ -1,4 +1,4 @@
-// Where bundles come from: the store, else central or a peer. `openBundles` then opens their sealed values.
+// Loads bundles from the local store, or else from central or a peer. `openBundles` then decrypts their sealed values.
 
 import { decodeCanonical, decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
@@ -20,31 +20,31 @@ import { openValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts
 import type { ObtainFailure } from './group-input.ts'
 import { textsOf } from './without-secrets.ts'
 
-/** Bundles that the state carries get their files when no new one has come for so long. */
-export const FILE_CARRIED_AFTER_MS = 1_000
+/** Bundles that are inlined in the agent state are written to files once no new one has arrived for this long. */
+export const FLUSH_INLINED_AFTER_MS = 1_000
 
 /**
- * Gives bundles: those that are stored, and others from central or a peer. What it gives is durable, or is carried by
- * the next write of the state.
+ * Loads bundles from the store, central or a peer. A returned bundle is durable, or becomes durable with the next
+ * state write.
  */
 export interface BundleSource {
   obtain(group: string, generation: Generation, localOnly: boolean): Promise<Uint8Array | ObtainFailure>
-  /** Removes stored bundles that nobody needs any more. */
+  /** Garbage-collects unused bundles. */
   collect(isNeeded: (digest: Digest) => boolean): Promise<void>
-  /** Gives every bundle its file: an agent of an earlier release reads no others. */
+  /** Writes every inlined bundle to a file, because older agent releases read only files. */
   stop(): Promise<void>
 }
 
 export interface BundleSourceOptions {
   readonly store: AgentStore
-  /** Fetches from elsewhere: waits until somebody has it, rejects with a coded error when central does not. */
+  /** Waits until central or a peer supplies the bundle. Rejects with a coded error if central does not have it. */
   readonly fetchBundle: (group: string, generation: Generation) => Promise<Uint8Array>
   readonly clock: Clock
   readonly faults: Faults
   readonly logger: Logger
 }
 
-function takingTurns(): <T>(work: () => Promise<T>) => Promise<T> {
+function createMutex(): <T>(work: () => Promise<T>) => Promise<T> {
   let turn: Promise<unknown> = Promise.resolve()
   return work => {
     const done = turn.then(work)
@@ -55,25 +55,27 @@ function takingTurns(): <T>(work: () => Promise<T>) => Promise<T> {
 
 export function createBundleSource(options: BundleSourceOptions): BundleSource {
   const { store, clock, faults, logger } = options
-  // Storing and collecting take turns: what is being stored must not be collected between two looks.
-  const inTurn = takingTurns()
+  // Serializes writes and garbage collection, so that a bundle is not collected while it is being stored.
+  const withLock = createMutex()
 
-  let cancelFiling: CancelTimer = () => {}
+  let cancelFlush: CancelTimer = () => {}
   let isStopped = false
-  function fileLater(): void {
-    cancelFiling()
-    if (!isStopped) cancelFiling = clock.startTimer(FILE_CARRIED_AFTER_MS, () => void fileCarried())
+  function scheduleFlush(): void {
+    cancelFlush()
+    if (!isStopped) cancelFlush = clock.startTimer(FLUSH_INLINED_AFTER_MS, () => void fileCarried())
   }
 
   async function fileCarried(): Promise<void> {
     try {
-      await inTurn(() => store.generations.fileCarried())
+      await withLock(() => store.generations.fileCarried())
     } catch (error) {
       logger.warn({ err: error }, 'cannot write a bundle file; the bundle stays in the agent state')
     }
   }
 
-  /** The collection that has not begun: it will see what every group needs by then, so one is enough for all. */
+  /**
+   * The queued collection. It reads the needs of all groups when it starts, so concurrent requests coalesce into it.
+   */
   let nextCollection: Promise<void> | undefined
   async function collect(isNeeded: (digest: Digest) => boolean): Promise<void> {
     nextCollection = undefined
@@ -81,7 +83,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
       const removed = await store.collect(isNeeded)
       if (removed.length > 0) logger.debug({ removed }, 'removed unused bundles')
     } catch (error) {
-      // What could not be removed is tried again with the next collection; it takes only room.
+      // The next collection retries. Until then the bundle only uses disk space.
       logger.warn({ err: error }, 'cannot remove unused bundles')
     }
   }
@@ -91,7 +93,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
       return await store.generations.get(digest)
     } catch (error) {
       logger.error({ err: error, digest }, 'cannot read a stored bundle; ignoring it')
-      // Damaged bytes never get better; removed, they are fetched anew.
+      // Remove the corrupt file so that the bundle is fetched again.
       if (isKonorError(error, 'KONOR_AGENT_GENERATION_CORRUPT')) await store.generations.remove(digest)
       return undefined
     }
@@ -102,8 +104,8 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     verify(generation, bytes)
     faults.hit('agent.before-store')
     const { digest } = generation
-    if (store.generations.carry(digest, bytes)) fileLater()
-    else await inTurn(() => store.generations.put(digest, bytes))
+    if (store.generations.carry(digest, bytes)) scheduleFlush()
+    else await withLock(() => store.generations.put(digest, bytes))
     faults.hit('agent.after-store')
     return bytes
   }
@@ -112,7 +114,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     async obtain(group, generation, localOnly) {
       try {
         const stored = await readStored(generation.digest)
-        if (store.generations.isCarried(generation.digest)) fileLater()
+        if (store.generations.isCarried(generation.digest)) scheduleFlush()
         if (stored !== undefined) return stored
         if (localOnly) return { kind: 'offline', reason: 'cannot read it from the local store' }
         return await fetchAndStore(group, generation)
@@ -123,17 +125,17 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
       }
     },
 
-    collect: isNeeded => (nextCollection ??= inTurn(() => collect(isNeeded))),
+    collect: isNeeded => (nextCollection ??= withLock(() => collect(isNeeded))),
 
     stop() {
       isStopped = true
-      cancelFiling()
+      cancelFlush()
       return fileCarried()
     },
   }
 }
 
-/** Throws unless the bytes are the canonical map that the revision names. */
+/** Throws unless the bytes are a canonical CBOR map with the revision's digest and size. */
 function verify(generation: Generation, bytes: Uint8Array): void {
   const { digest, revision } = generation
   const isNamed = bytes.length === generation.sizeBytes && digestOfBytes(bytes) === digest
@@ -149,26 +151,30 @@ function verify(generation: Generation, bytes: Uint8Array): void {
   )
 }
 
-const WRONG = ['KONOR_AGENT_BAD_BUNDLE', 'KONOR_CBOR_MALFORMED', 'KONOR_LINK_BLOB_DAMAGED'] as const
+const INVALID_BUNDLE_CODES = [
+  'KONOR_AGENT_BAD_BUNDLE',
+  'KONOR_CBOR_MALFORMED',
+  'KONOR_LINK_BLOB_DAMAGED',
+] as const
 
 function failureOf(error: unknown): ObtainFailure {
   const reason = isKonorError(error) ? error.code : String(error)
-  return { kind: WRONG.some(code => isKonorError(error, code)) ? 'wrong' : 'passing', reason }
+  return { kind: INVALID_BUNDLE_CODES.some(code => isKonorError(error, code)) ? 'wrong' : 'passing', reason }
 }
 
-/** What a bundle is called once it is open: processes check what they get against it. */
+/** The digest and size of a decrypted bundle. Processes verify the bytes that they receive against these. */
 export type OpenedForm = Pick<Generation, 'digest' | 'sizeBytes'>
 
 const opened = new WeakMap<Uint8Array, OpenedForm & { readonly sealed: readonly string[] }>()
 const secrets = new WeakMap<Uint8Array, readonly string[]>()
 
-/** Undefined for a bundle in which nothing was sealed: it is what its revision says. */
+/** Undefined for a bundle without sealed values, where the revision's own digest applies. */
 export function openedForm(bytes: Uint8Array | undefined): OpenedForm | undefined {
   const form = bytes && opened.get(bytes)
   return form && { digest: form.digest, sizeBytes: form.sizeBytes }
 }
 
-/** The texts of a bundle that nobody but its processes may read. */
+/** Returns the strings in a bundle that only its processes may read. */
 export function secretsIn(bytes: Uint8Array): readonly string[] {
   const known = secrets.get(bytes)
   if (known !== undefined) return known
@@ -181,19 +187,25 @@ export function secretsIn(bytes: Uint8Array): readonly string[] {
 
 export interface OpenBundlesOptions {
   readonly store: AgentStore
-  /** Asks central for value keys. It may have fewer, or none; undefined when it did not hear the question. */
-  readonly askValueKeys: (group: string, ids: readonly string[]) => Promise<readonly ValueKey[] | undefined>
+  /**
+   * Requests value keys from central, which may return only some or none. Undefined if the request did not reach
+   * central.
+   */
+  readonly requestValueKeys: (
+    group: string,
+    ids: readonly string[],
+  ) => Promise<readonly ValueKey[] | undefined>
   readonly logger: Logger
 }
 
 /**
- * Gives bundles as processes read them, with the values behind the sealed ones. What is stored, and what peers get,
- * stays sealed. A bundle that cannot be opened is as good as none: nobody gets sealed text for a value.
+ * Wraps `source` to decrypt sealed values for processes. Stored bundles and those sent to peers stay sealed. A bundle
+ * that cannot be decrypted counts as unavailable, so a process never receives ciphertext as a value.
  */
 export function openBundles(source: BundleSource, options: OpenBundlesOptions): BundleSource {
   const { store, logger } = options
 
-  /** The keys of this group alone: a node that leaves another group with the same ConfigSet keeps these. */
+  /** Keys are stored per group, so leaving another group with the same ConfigSet does not remove them. */
   const keysOf = (group: string) => store.state.valueKeys.filter(one => one.group === group)
 
   async function open(
@@ -204,7 +216,7 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
   ): Promise<Uint8Array | ObtainFailure> {
     const entries = inWrittenOrder(decodeCbor(bytes) as Entries)
     const missing = missingIn(entries, keysOf(group))
-    const isAway = localOnly || (missing.length > 0 && !(await learn(group, missing)))
+    const isUnreachable = localOnly || (missing.length > 0 && !(await fetchKeys(group, missing)))
     const keys = new Map(keysOf(group).map(key => [key.id, key]))
     const plain = Object.create(null) as Record<string, CborValue>
     for (const [entry, value] of Object.entries(entries)) {
@@ -213,10 +225,10 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
       if (found === undefined) {
         const { revision } = generation
         logger.warn({ group, revision, entry, hasKey: key !== undefined }, 'cannot decrypt a sealed value')
-        const why = isAway ? 'cannot request its key from central' : 'central returned no key for it'
+        const why = isUnreachable ? 'cannot request its key from central' : 'central returned no key for it'
         const reason = `cannot decrypt the sealed value of ${entry}: ${why}`
-        // Tried again with the next link: a central that is away has refused nothing.
-        return { kind: isAway ? 'offline' : 'passing', reason }
+        // An unreachable central has not denied the key, so retry on the next link.
+        return { kind: isUnreachable ? 'offline' : 'passing', reason }
       }
       plain[entry] = found
     }
@@ -227,11 +239,11 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
   }
 
   /**
-   * Durable before anything is served with them, so that it is served after a restart, too. False when central could
-   * not be asked.
+   * Fetches keys and persists them before use, so that the bundle can also be served after a restart. Returns false if
+   * central is unreachable.
    */
-  async function learn(group: string, ids: readonly string[]): Promise<boolean> {
-    const found = await options.askValueKeys(group, ids)
+  async function fetchKeys(group: string, ids: readonly string[]): Promise<boolean> {
+    const found = await options.requestValueKeys(group, ids)
     if (found === undefined) return false
     if (found.length === 0) return true
     const given = found.map(({ id, key }) => ({ group, id, key }))

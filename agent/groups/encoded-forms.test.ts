@@ -7,7 +7,7 @@ const SECRET = 'tr0ub4dor >>>???&3 (horse)'
 function maskers(secret: string): readonly ((text: string) => string)[] {
   const secrets = new Secrets({})
   secrets.add(secret)
-  return [text => secrets.cover(text), text => withoutSecrets(text, textsOf(secret))]
+  return [text => secrets.redact(text), text => withoutSecrets(text, textsOf(secret))]
 }
 
 test('a secret is masked in base64 at each alignment and in both alphabets', t => {

@@ -1,16 +1,16 @@
-/** A shorter part of a base64 text would match unrelated text. */
+/** A shorter base64 fragment would match unrelated text. */
 const BASE64_LENGTH_MIN = 5
 /** Line widths of `base64` (MIME) and of `openssl base64` (PEM). */
 const WRAP_WIDTHS = [76, 64]
 
-/** The base64 and URL-encoded forms in which a secret can appear in a program's output. */
+/** Returns the base64 and URL-encoded forms in which a secret can appear in a program's output. */
 export function encodedForms(secret: string): readonly string[] {
   return [...new Set([...base64Forms(Buffer.from(secret)), ...urlForms(secret.toWellFormed())])]
 }
 
 /**
- * Base64 encodes three bytes at a time, so a secret inside a longer text has one of three encodings. Each form holds
- * just the characters that the surrounding text cannot change.
+ * Base64 encodes three bytes at a time, so a secret inside a longer text has one of three encodings. Each form
+ * contains only the characters that do not depend on the surrounding text.
  */
 function base64Forms(bytes: Buffer): readonly string[] {
   const embedded = [0, 1, 2].map(offset =>
@@ -26,7 +26,7 @@ function base64Forms(bytes: Buffer): readonly string[] {
     .flatMap(form => [form, form.replaceAll('+', '-').replaceAll('/', '_'), encodeURIComponent(form)])
 }
 
-/** Encoders differ in the characters that they keep, in how they write a space, and in the case of hex digits. */
+/** Encoders differ in the characters that they escape, in how they encode a space, and in the case of hex digits. */
 function urlForms(secret: string): readonly string[] {
   const component = encodeURIComponent(secret)
   const strict = component.replaceAll(/[!'()*]/g, one => `%${one.charCodeAt(0).toString(16).toUpperCase()}`)

@@ -6,17 +6,17 @@ import { emptyRecord, generationsOf, type GroupRecord } from '../store/group-rec
 import { LEFT_GROUPS_MAX } from '../store/node-state.ts'
 import { stepGroup, wakeAtMs } from './group-core.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
-import type { GroupEvent, Owed, Registration, ServedState } from './group-service.ts'
+import type { GroupEvent, PendingAck, Registration, ServedState } from './group-service.ts'
 import { openedForm, secretsIn } from './bundle-source.ts'
 import { type GroupState, instanceKey, newGroupState } from './group-state.ts'
 import { withoutSecrets } from './without-secrets.ts'
 
-/** One group's core with what it needs to live: its timer, its bundles in memory, its processes' listeners. */
+/** Runs one group's core, and owns its timer, its in-memory bundles and its processes' listeners. */
 export class GroupCell {
   readonly group: string
-  /** Bundles in memory, by digest: what the core calls ready. Never modified. */
+  /** The bundles that the core considers `ready`, by digest. The bytes are never modified. */
   readonly bundles = new Map<Digest, Uint8Array>()
-  /** The trace of central's last desire, to be seen in the report that answers it. */
+  /** The trace context of central's last desired state. The report that responds to it includes this. */
   traceparent: string | undefined
   #state: GroupState
   readonly #clock: Clock
@@ -39,17 +39,17 @@ export class GroupCell {
     return this.#state
   }
 
-  /** Whether the core waits for nothing but the world: no write, no bundle, no way back is under way. */
+  /** Whether no write, bundle fetch or fallback is in progress. */
   get isSettled(): boolean {
     const { writing, falling, bundles } = this.#state
     return writing === null && falling === null && [...bundles.values()].every(({ at }) => at !== 'obtaining')
   }
 
   /**
-   * Gives the core an input and carries out what it says, in order. An input that comes out of that (a listener that
-   * breaks while it is told) waits until it is done, so that everybody hears things in one order.
+   * Feeds an input to the core and performs the resulting actions in order. Reentrant inputs, such as a listener that
+   * disconnects during a notification, are queued so that all listeners see events in the same order.
    */
-  take(input: GroupInput): void {
+  dispatch(input: GroupInput): void {
     this.#inputs.push(input)
     if (this.#stepping) return
     this.#stepping = true
@@ -69,8 +69,8 @@ export class GroupCell {
     this.#listeners.delete(instanceKey(registration))
   }
 
-  /** What an instance has still to say of what is served. */
-  owedBy(registration: Registration): Owed {
+  /** Returns whether an instance still has to acknowledge the active generation, and its deadline. */
+  owedBy(registration: Registration): PendingAck {
     const { record, programs, applying } = this.#state
     const key = instanceKey(registration)
     const isSettled = programs.here.get(key)?.answered === record.active?.activation
@@ -80,18 +80,18 @@ export class GroupCell {
     return { owesAck: true, deadlineMs: Math.max(0, applying.deadlineMs - this.#clock.monotonicMs()) }
   }
 
-  tell(event: GroupEvent, to: readonly string[]): void {
+  notify(event: GroupEvent, to: readonly string[]): void {
     const opened = 'state' in event ? { ...event, state: this.asOpened(event.state) } : event
     for (const key of to) this.#listeners.get(key)?.(opened)
   }
 
-  /** A state with digest and size of the bytes that processes get: they are others where values were sealed. */
+  /** Returns `state` with the digest and size of the decrypted bundle, which differ if it has sealed values. */
   asOpened(state: ServedState): ServedState {
     const form = openedForm(this.bundles.get(state.digest))
     return form === undefined ? state : { ...state, ...form }
   }
 
-  /** The active generation's entries, decoded once. */
+  /** Returns the active generation's entries, decoded once and cached. */
   values(): ReadonlyMap<string, unknown> | undefined {
     const digest = this.#state.record.active?.digest
     const bytes = digest === undefined ? undefined : this.bundles.get(digest)
@@ -104,7 +104,7 @@ export class GroupCell {
     return this.#decoded.values
   }
 
-  /** Texts that stand for secrets in the bundles that are held. */
+  /** Returns the secret strings of the bundles in memory. */
   secrets(): readonly string[] {
     return [...this.bundles.values()].flatMap(secretsIn)
   }
@@ -130,12 +130,12 @@ export class GroupCell {
     if (atMs === undefined) return
     this.#cancelTimer = this.#clock.startTimer(Math.max(0, atMs - this.#clock.monotonicMs()), () => {
       this.#wakeAtMs = undefined
-      this.take({ type: 'WOKEN' })
+      this.dispatch({ type: 'WOKEN' })
     })
   }
 }
 
-/** Groups that one node serves at a time. */
+/** Maximum number of groups that a node serves at once. */
 export const GROUPS_MAX = 1_024
 
 /** The groups that a node serves, and some that it has left, by name. */
@@ -159,12 +159,12 @@ export class GroupCells {
     return this.values().filter(cell => cell.state.record.member)
   }
 
-  /** Whether a group holds, names or wants the bundle: it must not be collected. */
+  /** Whether any group holds, references or wants the bundle, which protects it from garbage collection. */
   needs(digest: Digest): boolean {
     return this.values().some(({ state, bundles }) => bundles.has(digest) || digestsOf(state).has(digest))
   }
 
-  /** Programs write their values into errors, also those of another group: what was sealed is told to nobody. */
+  /** Redacts the sealed values of all groups, because a process may quote another group's value in an error. */
   withoutSecrets(text: string): string {
     return withoutSecrets(
       text,
@@ -176,7 +176,7 @@ export class GroupCells {
     this.#cells.set(record.group, this.#make(record))
   }
 
-  /** Whether the group is served, or has its place now. `stored`: what is known of it from an earlier time. */
+  /** Ensures that the group has a cell, and returns false at the limit. `stored` returns its earlier record, if any. */
   join(group: string, stored: () => GroupRecord | undefined): boolean {
     const cell = this.#cells.get(group)
     if (cell?.state.record.member === true) return true
@@ -195,7 +195,7 @@ export class GroupCells {
   }
 }
 
-/** A collection asks every group about every stored bundle, so the answer is worked out once for a state. */
+/** Cached per state, because garbage collection checks every stored bundle against every group. */
 const DIGESTS = new WeakMap<GroupState, ReadonlySet<Digest>>()
 
 function digestsOf(state: GroupState): ReadonlySet<Digest> {

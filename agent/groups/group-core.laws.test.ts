@@ -7,14 +7,14 @@ import type { GroupState } from './group-state.ts'
 import { GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 /**
- * A group's core under any interleaving of desires, processes, a slow disk and link, crashes and time. The watcher
- * keeps its own books and shares nothing with the core but its inputs and what it tells.
+ * Property tests of a group's core under any interleaving of desired states, processes, a slow disk and link, crashes
+ * and time. The observer keeps an independent model and sees only the core's inputs and outputs.
  */
 const PROCESSES = ['a', 'b'] as const
 const INSTANCES = ['1', '2', '3', '4'] as const
 
-/** The long sweep tries so many times as many interleavings. */
-const MORE = env['KONOR_TEST'] === 'full' ? 20 : 1
+/** Multiplies the number of interleavings in the full test run. */
+const RUNS_FACTOR = env['KONOR_TEST'] === 'full' ? 20 : 1
 
 const revision = fc.integer({ min: 1, max: 8 })
 const name = fc.constantFrom(...PROCESSES)
@@ -31,7 +31,7 @@ const command = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('damage'), revision }) },
   { weight: 2, arbitrary: fc.record({ do: fc.constant('pass'), ms: fc.integer({ min: 1, max: 12_000 }) }) },
 )
-/** Mostly processes that come, answer and go while one revision after the other is offered. */
+/** Mostly processes that connect, acknowledge and disconnect while successive revisions are offered. */
 const ok = fc.integer({ min: 0, max: 9 }).map(draw => draw > 0)
 const conversation = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant('offer'), revision, activate: fc.constant(true) }) },
@@ -45,21 +45,21 @@ const conversation = fc.oneof(
 )
 type Command = typeof command extends fc.Arbitrary<infer T> ? T : never
 
-/** What an observer outside knows. */
-class Watcher {
+/** A black-box model of the group. */
+class Observer {
   readonly driver = new GroupDriver()
-  /** What central ever allowed to be active. */
+  /** The digests that central has ever allowed to be active. */
   readonly allowed = new Set<Digest>()
-  /** What each activation number ever named. */
+  /** The generation that each activation number has identified. */
   readonly named = new Map<number, string>()
-  /** What was on disk as applied. */
+  /** The digests that were persisted as applied. */
   readonly applied = new Set<Digest>()
   readonly connected = new Map<string, { name: string; instance: string; prepare: boolean; acked: number }>()
-  /** Deaths minus successors since the activation, by process. */
+  /** Crashes minus replacements since the activation, by process. */
   dead = new Map<string, number>()
-  /** The same, whenever they died: no time passes in which they would be given up. */
+  /** The same count, including crashes before the activation. No time passes that would expire them. */
   readonly away = new Map<string, number>()
-  /** The agent was started again, and no time has passed since. */
+  /** The agent restarted, and no time has passed since. */
   restarted = false
   activation = 0
   revision = 0
@@ -159,20 +159,20 @@ class Watcher {
   }
 }
 
-/** Why what is to be seen now breaks a law; undefined when it does not. */
-function broken(watcher: Watcher, wasPending: number | undefined): string | undefined {
-  const { driver } = watcher
+/** Returns the property that the observable state violates, if any. */
+function findViolation(observer: Observer, wasPending: number | undefined): string | undefined {
+  const { driver } = observer
   const { served, report } = driver
   const invariant = brokenInvariant(driver.state)
   if (invariant !== undefined) return `it does not hold that ${invariant}`
-  for (const { event } of driver.heard.splice(0))
+  for (const { event } of driver.pushed.splice(0))
     if ('state' in event) {
       const { activation, digest, revision: of } = event.state
-      const said = `${of} ${digest}`
-      if ((watcher.named.get(activation) ?? said) !== said)
+      const description = `${of} ${digest}`
+      if ((observer.named.get(activation) ?? description) !== description)
         return `activation ${activation} names two generations`
-      watcher.named.set(activation, said)
-      if (event.event === 'change' && activation < watcher.activation)
+      observer.named.set(activation, description)
+      if (event.event === 'change' && activation < observer.activation)
         return 'a change with a lower activation'
     }
   const { progress } = report
@@ -180,27 +180,28 @@ function broken(watcher: Watcher, wasPending: number | undefined): string | unde
     return 'staged, but its bundle is not on disk'
   if (served === undefined) return undefined
   if (!driver.stored.has(served.digest)) return 'served, but its bundle is not on disk'
-  const said = `${served.revision} ${served.digest}`
-  if ((watcher.named.get(served.activation) ?? said) !== said) return 'one activation, two generations'
-  watcher.named.set(served.activation, said)
+  const description = `${served.revision} ${served.digest}`
+  if ((observer.named.get(served.activation) ?? description) !== description)
+    return 'one activation, two generations'
+  observer.named.set(served.activation, description)
   if (served.digest !== generation(served.revision).digest) return 'a mix of two revisions is served'
-  if (served.activation < watcher.activation) return 'the activation number fell'
-  if (!watcher.allowed.has(served.digest)) return 'a generation that was never to be activated is served'
+  if (served.activation < observer.activation) return 'the activation number fell'
+  if (!observer.allowed.has(served.digest)) return 'a generation that was never to be activated is served'
   if (driver.disk.active?.activation !== served.activation) return 'what is served is not what is on disk'
-  const isNew = served.activation > watcher.activation
-  if (isNew && served.revision < watcher.revision && report.fallback === null)
+  const isNew = served.activation > observer.activation
+  if (isNew && served.revision < observer.revision && report.fallback === null)
     return 'backward without a word'
-  if (isNew) watcher.dead = new Map(watcher.away)
-  watcher.activation = served.activation
-  watcher.revision = served.revision
+  if (isNew) observer.dead = new Map(observer.away)
+  observer.activation = served.activation
+  observer.revision = served.revision
   const { active } = driver.state.record
   if (active?.outcome !== 'applied') return undefined
-  watcher.applied.add(active.digest)
+  observer.applied.add(active.digest)
   if (wasPending !== active.activation) return undefined
-  return owing(watcher, active.activation)
+  return missingAcknowledgement(observer, active.activation)
 }
 
-/** The first of the invariants above `GroupState` and `GroupRecord` that does not hold. */
+/** Returns the first violated invariant of those documented on `GroupState` and `GroupRecord`. */
 function brokenInvariant(state: GroupState): string | undefined {
   const { record, writing, preparing, prepared, applying, guard, desire } = state
   const { activation, active, good, previous, pinned, refused } = record
@@ -223,65 +224,65 @@ function brokenInvariant(state: GroupState): string | undefined {
   return Object.entries(invariants).find(([, holds]) => !holds)?.[0]
 }
 
-/** What is wrong when the node says applied: a process that still owes its acknowledgement. */
-function owing(watcher: Watcher, activation: number): string | undefined {
-  // While the verdict is on its way to the disk, a process that registers is not asked any more.
-  if (watcher.driver.holding) return undefined
-  for (const [key, connection] of watcher.connected)
+/** Returns a violation if the node reports applied while a process has yet to acknowledge. */
+function missingAcknowledgement(observer: Observer, activation: number): string | undefined {
+  // A process that registers while the outcome is being written does not have to acknowledge.
+  if (observer.driver.holding) return undefined
+  for (const [key, connection] of observer.connected)
     if (connection.acked !== activation) return `applied, but ${key} owes`
-  if (watcher.restarted) return 'applied before anybody could be back after a restart'
-  for (const [process, count] of watcher.dead) if (count > 0) return `applied, but ${process} may be back`
+  if (observer.restarted) return 'applied before anybody could be back after a restart'
+  for (const [process, count] of observer.dead) if (count > 0) return `applied, but ${process} may be back`
   return undefined
 }
 
-test('any interleaving keeps the laws of activation', t => {
+test('the activation invariants hold under any interleaving', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.array(command, { maxLength: 80 }), fc.boolean(), (commands, carries) => {
-        const watcher = new Watcher()
-        watcher.driver.carries = carries
+        const observer = new Observer()
+        observer.driver.carries = carries
         for (const step of commands) {
-          watcher.take(step)
-          const reason = broken(watcher, undefined)
+          observer.take(step)
+          const reason = findViolation(observer, undefined)
           if (reason !== undefined) throw new Error(reason)
         }
       }),
-      { numRuns: 375 * MORE, seed: 1 },
+      { numRuns: 375 * RUNS_FACTOR, seed: 1 },
     ),
   )
 })
 
-test('with a disk that answers at once, applied means that every debt ended well', t => {
+test('with an instant disk, applied implies that every required acknowledgement was resolved', t => {
   let seen = 0
   fc.assert(
     fc.property(fc.array(conversation, { minLength: 40, maxLength: 120 }), commands => {
-      const watcher = new Watcher()
-      while (watcher.driver.held.length > 0) watcher.driver.release()
-      watcher.driver.holding = false
+      const observer = new Observer()
+      while (observer.driver.held.length > 0) observer.driver.release()
+      observer.driver.holding = false
       for (const step of commands as Command[]) {
-        const { active } = watcher.driver.state.record
+        const { active } = observer.driver.state.record
         const pending = active?.outcome === 'pending' ? active.activation : undefined
-        watcher.take(step)
-        const now = watcher.driver.state.record.active
+        observer.take(step)
+        const now = observer.driver.state.record.active
         if (pending !== undefined && now?.activation === pending && now.outcome === 'applied') seen++
-        const reason = broken(watcher, pending)
+        const reason = findViolation(observer, pending)
         if (reason !== undefined) throw new Error(reason)
       }
     }),
-    { numRuns: 150 * MORE, seed: 1 },
+    { numRuns: 150 * RUNS_FACTOR, seed: 1 },
   )
   t.true(seen > 25, 'the law was hardly tested')
 })
 
-test('a crash at any moment restarts from one truth: what was applied before, under a number never used', t => {
+test('after a crash at any point the node serves what was applied, and never reuses an activation number', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.array(command, { minLength: 10, maxLength: 60 }), commands => {
-        const watcher = new Watcher()
+        const observer = new Observer()
         for (const step of commands) {
-          watcher.take(step)
-          broken(watcher, undefined)
-          const { driver } = watcher
+          observer.take(step)
+          findViolation(observer, undefined)
+          const { driver } = observer
           const restarted = new GroupDriver()
           restarted.disk = driver.disk
           for (const digest of driver.stored) restarted.stored.add(digest)
@@ -289,39 +290,39 @@ test('a crash at any moment restarts from one truth: what was applied before, un
           restarted.crash()
           const { served, report } = restarted
           if (served === undefined) continue
-          if (!watcher.applied.has(served.digest)) throw new Error('a restart serves what was never applied')
+          if (!observer.applied.has(served.digest)) throw new Error('a restart serves what was never applied')
           const before = driver.disk.active
           if (before?.activation === served.activation) {
             if (before.digest !== served.digest) throw new Error('a number with two generations')
-          } else if (watcher.named.has(served.activation)) throw new Error('a number was used again')
+          } else if (observer.named.has(served.activation)) throw new Error('a number was used again')
           else if (report.fallback === null) throw new Error('a fallback without a word')
         }
       }),
-      { numRuns: 100 * MORE, seed: 1 },
+      { numRuns: 100 * RUNS_FACTOR, seed: 1 },
     ),
   )
 })
 
-test('once faults end and central stays, the node runs what is committed or says why not', t => {
+test('once faults stop and central is reachable, the node runs the committed revision or reports why not', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), commands => {
-        const watcher = new Watcher()
-        for (const step of commands) watcher.take(step)
-        const { driver } = watcher
+        const observer = new Observer()
+        for (const step of commands) observer.take(step)
+        const { driver } = observer
         while (driver.held.length > 0) driver.release()
         driver.holding = false
         driver.damaged.clear()
         driver.send({ type: 'LINK_UP' })
-        watcher.take({ do: 'commit', revision: watcher.committed } as Command)
+        observer.take({ do: 'commit', revision: observer.committed } as Command)
         for (let rounds = 0; rounds < 20; rounds++) driver.pass(30_000)
         const { progress, active, digest } = driver.report
-        const wanted = generation(watcher.committed)
+        const wanted = generation(observer.committed)
         if (progress?.phase === 'applied' && active === wanted.revision && digest === wanted.digest) return
         if (progress?.phase === 'rejected' && (progress.reason ?? '') !== '') return
         throw new Error(`neither there nor a reason: ${JSON.stringify(driver.report)}`)
       }),
-      { numRuns: 200 * MORE, seed: 1 },
+      { numRuns: 200 * RUNS_FACTOR, seed: 1 },
     ),
   )
 })

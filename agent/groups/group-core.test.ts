@@ -14,27 +14,27 @@ import {
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 
-/** A node that serves revision 1, applied. */
+/** Creates a node that has applied revision 1. */
 function steady(): GroupDriver {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
   return driver
 }
 
-/** As `steady`, with revision 2 applied as well. */
+/** Like `steady`, with revision 2 applied as well. */
 function steadyOnTwo(): GroupDriver {
   const driver = steady()
   driver.desire({ committed: two })
   return driver
 }
 
-/** An instance of a process that comes and breaks off without `bye`. */
-function die(driver: GroupDriver, name: string, instance: string): void {
+/** Connects an instance of a process and disconnects it without `bye`. */
+function crashInstance(driver: GroupDriver, name: string, instance: string): void {
   driver.register(process(name, instance))
   driver.send({ type: 'DISCONNECTED', registration: process(name, instance) })
 }
 
-test('what is committed is fetched, activated and applied when there is no process', t => {
+test('the committed revision is fetched, activated and applied when no process is connected', t => {
   const driver = steady()
   t.like(driver.served, { revision: 1, activation: 1, stale: false })
   t.deepEqual(driver.report.progress, { revision: 1, phase: 'applied' })
@@ -42,7 +42,7 @@ test('what is committed is fetched, activated and applied when there is no proce
   t.is(wakeAtMs(driver.state), undefined)
 })
 
-test('a staged candidate never activates by itself', t => {
+test("a staged candidate is never activated without central's command", t => {
   const driver = steady()
   driver.desire({ committed: one, candidate: candidate(two, false) })
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'staged' })
@@ -51,13 +51,13 @@ test('a staged candidate never activates by itself', t => {
   t.like(driver.served, { revision: 1, activation: 1 })
 })
 
-test('preparing processes are asked, and staged means that each said ok', t => {
+test('a candidate is staged only after every preparing process accepts it', t => {
   const driver = steady()
   const [billing, web, plain] = [process('billing', '1', true), process('web', '1', true), process('plain')]
   driver.register(billing, web, plain)
   driver.desire({ committed: one, candidate: candidate(two, false) })
-  t.deepEqual(driver.heardBy(billing), ['prepare 2'])
-  t.deepEqual(driver.heardBy(plain), [])
+  t.deepEqual(driver.receivedBy(billing), ['prepare 2'])
+  t.deepEqual(driver.receivedBy(plain), [])
   t.is(digestOfActivation(driver.state, 2), two.digest)
   driver.acknowledge(billing, { phase: 'prepare' })
   t.is(driver.report.progress?.phase, 'staging')
@@ -65,10 +65,10 @@ test('preparing processes are asked, and staged means that each said ok', t => {
   t.is(driver.report.progress?.phase, 'staged')
   driver.desire({ committed: one, candidate: candidate(two, true) })
   t.like(driver.served, { revision: 2, activation: 2 })
-  t.deepEqual(driver.heardBy(plain), ['change 2'])
+  t.deepEqual(driver.receivedBy(plain), ['change 2'])
 })
 
-test('a refused or silent preparation is a rejection, and nothing is activated', t => {
+test('a rejected or timed-out prepare rejects the candidate, and nothing is activated', t => {
   for (const refuse of [true, false]) {
     const driver = steady()
     const billing = process('billing', '1', true)
@@ -82,17 +82,17 @@ test('a refused or silent preparation is a rejection, and nothing is activated',
   }
 })
 
-test('the number that processes prepare is never used for another generation', t => {
+test('an activation number that processes prepare is never used for another generation', t => {
   const driver = steady()
   const billing = process('billing', '1', true)
   driver.register(billing)
   driver.desire({ committed: one, candidate: candidate(two, false) })
-  t.deepEqual(driver.heardBy(billing), ['prepare 2'])
+  t.deepEqual(driver.receivedBy(billing), ['prepare 2'])
   driver.desire({ committed: three })
   t.like(driver.served, { revision: 3, activation: 3 })
 })
 
-test('applied is what every pinned process acknowledged', t => {
+test('a revision is applied once every pinned process has acknowledged it', t => {
   const driver = steady()
   const [billing, web] = [process('billing'), process('web')]
   driver.register(billing, web)
@@ -105,7 +105,7 @@ test('applied is what every pinned process acknowledged', t => {
   t.is(driver.report.progress?.phase, 'applied')
 })
 
-test('an acknowledgement of another activation counts for nothing', t => {
+test('an acknowledgement of another activation is ignored', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -114,7 +114,7 @@ test('an acknowledgement of another activation counts for nothing', t => {
   t.is(driver.report.progress?.phase, 'activated')
 })
 
-test('a rejection and silence are reported, and the node waits for the word of central', t => {
+test("a rejection or a timeout is reported, and the node waits for central's decision", t => {
   for (const silent of [true, false]) {
     const driver = steady()
     driver.register(process('billing'))
@@ -126,14 +126,14 @@ test('a rejection and silence are reported, and the node waits for the word of c
     t.is(driver.served?.revision, 2)
     driver.desire({ committed: one, candidate: candidate(two, true) })
     t.is(driver.served?.activation, 2)
-    // Central decides: a rollback is a newer revision.
+    // Central decides. A rollback is a newer revision.
     driver.desire({ committed: generation(3, 'contents of 1') })
     t.like(driver.served, { revision: 3, activation: 3, digest: generation(3, 'contents of 1').digest })
     t.is(driver.report.fallback, null)
   }
 })
 
-test('a candidate that is withdrawn while it runs is left, as a reported fallback', t => {
+test('withdrawing an active candidate causes a reported fallback', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -142,14 +142,14 @@ test('a candidate that is withdrawn while it runs is left, as a reported fallbac
   t.deepEqual(driver.report.fallback, { from: 2, reason: 'candidate-withdrawn' })
 })
 
-test('a candidate that runs becomes the committed revision without another activation', t => {
+test('an active candidate becomes the committed revision without another activation', t => {
   const driver = steady()
   driver.desire({ committed: one, candidate: candidate(two, true) })
   driver.desire({ committed: two })
   t.like(driver.served, { revision: 2, activation: 2, stale: false })
 })
 
-test('bye ends a debt; a broken connection does not, and its successor takes it over', t => {
+test('bye cancels a pending acknowledgement, but a disconnect passes it to the replacement', t => {
   const driver = steady()
   driver.register(process('billing'), process('web'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -162,7 +162,7 @@ test('bye ends a debt; a broken connection does not, and its successor takes it 
   t.is(driver.report.progress?.phase, 'applied')
 })
 
-test('a process that dies on the candidate and stays away is no applied', t => {
+test('a candidate is not applied if a process crashes on it and does not reconnect', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -177,7 +177,7 @@ test('a process that dies on the candidate and stays away is no applied', t => {
   })
 })
 
-test('a process that first meets an unresolved candidate in hello owes an acknowledgement', t => {
+test('a process that connects during an unresolved candidate must acknowledge it', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -188,7 +188,7 @@ test('a process that first meets an unresolved candidate in hello owes an acknow
   t.is(driver.report.progress?.phase, 'applied')
 })
 
-test('an instance that comes back owes, unless it answered and still holds what it answered for', t => {
+test('a reconnecting instance must acknowledge again unless it still holds what it acknowledged', t => {
   for (const heldActivation of [undefined, 1, 2]) {
     const driver = steady()
     driver.register(process('billing'), process('web'))
@@ -201,15 +201,15 @@ test('an instance that comes back owes, unless it answered and still holds what 
   }
 })
 
-test('three deaths soon after an activation, none from before it: back, quarantined, until a retry', t => {
+test('three crashes soon after an activation cause a fallback and a quarantine until a retry', t => {
   const driver = steady()
-  for (const instance of ['of one', 'of one, too']) die(driver, 'billing', instance)
+  for (const instance of ['of one', 'of one, too']) crashInstance(driver, 'billing', instance)
   driver.desire({ committed: one, candidate: candidate(two, true) })
   driver.pass(APPLY_TIMEOUT_MS)
   t.is(driver.report.progress?.phase, 'applied')
   for (const instance of ['1', '2', '3']) {
     t.is(driver.served?.revision, 2)
-    die(driver, 'billing', instance)
+    crashInstance(driver, 'billing', instance)
   }
   t.like(driver.served, { revision: 1, activation: 3, stale: false })
   t.regex(driver.report.progress?.reason ?? '', /^crash-loop: billing: /)
@@ -225,27 +225,27 @@ test('three deaths soon after an activation, none from before it: back, quaranti
   t.is(driver.report.fallback, null)
 })
 
-test('deaths that are late, of different processes, or of connections that came back, blame nobody', t => {
+test('late crashes, crashes of different processes and reconnects do not trip the boot-loop guard', t => {
   const late = steadyOnTwo()
   late.pass(BOOT_LOOP_WINDOW_MS + 1)
-  for (const instance of ['1', '2', '3']) die(late, 'billing', instance)
+  for (const instance of ['1', '2', '3']) crashInstance(late, 'billing', instance)
   const different = steadyOnTwo()
-  for (const name of ['a', 'b', 'c']) die(different, name, '1')
+  for (const name of ['a', 'b', 'c']) crashInstance(different, name, '1')
   const back = steadyOnTwo()
-  for (let times = 0; times < 5; times++) die(back, 'billing', '1')
+  for (let times = 0; times < 5; times++) crashInstance(back, 'billing', '1')
   for (const driver of [late, different, back]) t.is(driver.served?.revision, 2)
 })
 
-test('a crash-loop with nothing older keeps what runs, with the verdict, also after a restart', t => {
+test('a crash loop with no older revision is reported and the revision stays active, also after a restart', t => {
   const driver = steady()
-  for (const instance of ['1', '2', '3']) die(driver, 'billing', instance)
+  for (const instance of ['1', '2', '3']) crashInstance(driver, 'billing', instance)
   t.like(driver.served, { revision: 1, activation: 1 })
   t.regex(driver.report.progress?.reason ?? '', /^crash-loop: billing: /)
   driver.crash()
   t.like(driver.served, { revision: 1, activation: 1 })
 })
 
-test('a restart serves what was applied, stale until central speaks', t => {
+test('after a restart the applied revision is served as stale until the link is up', t => {
   const driver = steadyOnTwo()
   driver.crash()
   t.like(driver.served, { revision: 2, activation: 2, stale: true })
@@ -254,10 +254,10 @@ test('a restart serves what was applied, stale until central speaks', t => {
   driver.send({ type: 'LINK_UP' })
   t.false(driver.served?.stale)
   driver.send({ type: 'LINK_DOWN' })
-  t.deepEqual(driver.heardBy(process('billing')), ['fresh', 'stale'])
+  t.deepEqual(driver.receivedBy(process('billing')), ['fresh', 'stale'])
 })
 
-test('a restart before applied goes back, and the desire drives it forward again', t => {
+test('a restart before applied falls back, and the desired state activates the candidate again', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -270,7 +270,7 @@ test('a restart before applied goes back, and the desire drives it forward again
   t.is(driver.report.fallback, null)
 })
 
-test('a damaged generation is not served: the one before it is, and the damaged one is fetched again', t => {
+test('a corrupt generation falls back to the previous one and is fetched again', t => {
   const driver = steadyOnTwo()
   driver.damaged.add(two.digest)
   driver.crash()
@@ -281,7 +281,7 @@ test('a damaged generation is not served: the one before it is, and the damaged 
   t.like(driver.served, { revision: 2, activation: 4 })
 })
 
-test('with every stored generation damaged nothing is served until it is fetched', t => {
+test('if every stored generation is corrupt, nothing is served until a fetch succeeds', t => {
   const driver = steadyOnTwo()
   for (const { digest } of [one, two]) driver.damaged.add(digest)
   driver.crash()
@@ -292,14 +292,14 @@ test('with every stored generation damaged nothing is served until it is fetched
   t.is(driver.served?.revision, 2)
 })
 
-test('a lost newest state is told and numbered anew', t => {
+test('losing the newest state is reported and causes a new activation number', t => {
   const driver = steadyOnTwo()
   driver.crash(true)
   t.like(driver.served, { revision: 2, activation: 3 })
   t.deepEqual(driver.report.fallback, { from: 2, reason: 'corrupt-state' })
 })
 
-test('nobody hears of an activation before it is durable', t => {
+test('no process is notified of an activation before it is durable', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.holding = true
@@ -307,18 +307,18 @@ test('nobody hears of an activation before it is durable', t => {
   driver.release()
   t.is(driver.held[0]?.do, 'persist')
   t.is(driver.served?.revision, 1)
-  t.deepEqual(driver.heardBy(process('billing')), [])
-  // A process that registers meanwhile is told with the others, and owes as they do.
+  t.deepEqual(driver.receivedBy(process('billing')), [])
+  // A process that registers meanwhile is notified with the others and must also acknowledge.
   driver.register(process('late'))
   driver.release()
   t.is(driver.served?.revision, 2)
-  t.deepEqual(driver.heardBy(process('late')), ['change 2'])
+  t.deepEqual(driver.receivedBy(process('late')), ['change 2'])
   driver.holding = false
   driver.acknowledge(process('billing'))
   t.is(driver.report.progress?.phase, 'activated')
 })
 
-test('a revision with two contents is refused, but a restored timeline may use its number again', t => {
+test('a revision with conflicting content is rejected, but a restored timeline may reuse its number', t => {
   const driver = steadyOnTwo()
   driver.desire({ committed: generation(2, 'else') })
   t.deepEqual(driver.warnings, ['KONOR_AGENT_REVISION_CONFLICT'])
@@ -328,18 +328,18 @@ test('a revision with two contents is refused, but a restored timeline may use i
   t.deepEqual(driver.report.fallback, { from: 2, reason: 'restored-timeline' })
 })
 
-test('a retry asks again about a revision that was rejected while it runs', t => {
+test('a retry notifies processes again of an active revision that they rejected', t => {
   const driver = steady()
   driver.register(process('billing'))
   driver.desire({ committed: one, candidate: candidate(two, true) })
   driver.acknowledge(process('billing'), { outcome: 'rejected', reason: 'not yet' })
   driver.desire({ committed: one, candidate: candidate(two, true), retry: 1 })
-  t.deepEqual(driver.heardBy(process('billing')), ['change 2', 'change 3'])
+  t.deepEqual(driver.receivedBy(process('billing')), ['change 2', 'change 3'])
   driver.acknowledge(process('billing'))
   t.is(driver.report.progress?.phase, 'applied')
 })
 
-test('a fetch is tried again, a bounded number of times, then refused until a retry', t => {
+test('a fetch is retried a bounded number of times, then the revision is rejected until a retry', t => {
   const driver = steady()
   driver.missing.add(two.digest)
   driver.desire({ committed: two })
@@ -360,7 +360,7 @@ test('a fetch is tried again, a bounded number of times, then refused until a re
   t.like(driver.served, { revision: 2, stale: false })
 })
 
-test('what could not be fetched for one revision is tried again for another with the same content', t => {
+test('a bundle that failed to fetch is tried again for another revision with the same content', t => {
   const driver = steady()
   driver.missing.add(two.digest)
   driver.desire({ committed: two })
@@ -373,7 +373,7 @@ test('what could not be fetched for one revision is tried again for another with
   t.is(driver.served?.revision, 3)
 })
 
-test('a fetch that a broken link ended goes on when central is back', t => {
+test('a fetch interrupted by a broken link resumes when the link is up again', t => {
   const driver = steady()
   driver.send({ type: 'LINK_DOWN' })
   driver.desire({ committed: two })
@@ -382,18 +382,18 @@ test('a fetch that a broken link ended goes on when central is back', t => {
   t.is(driver.served?.revision, 2)
 })
 
-test('a removed node serves nothing, and its numbers rise on when it is back', t => {
+test('a removed node serves nothing, and its activation numbers continue when it rejoins', t => {
   const driver = steadyOnTwo()
   driver.register(process('billing'))
   driver.send({ type: 'REMOVED' })
   t.is(driver.served, undefined)
-  t.deepEqual(driver.heardBy(process('billing')), ['stale'])
+  t.deepEqual(driver.receivedBy(process('billing')), ['stale'])
   t.false(driver.disk.member)
   driver.desire({ committed: three })
   t.like(driver.served, { revision: 3, activation: 3 })
 })
 
-test('an empty desire deletes nothing', t => {
+test('an empty desired state deletes nothing', t => {
   const driver = steadyOnTwo()
   driver.desire({})
   t.is(driver.served?.revision, 2)

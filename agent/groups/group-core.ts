@@ -3,9 +3,9 @@ import { sameGeneration } from '../store/group-record.ts'
 import {
   type Bake,
   bakeDueAtMs,
-  beginBake,
+  startBake,
   isBaking,
-  isStoredAlike,
+  isSameStoredBake,
   withBakeTime,
   withRules,
 } from './bake.ts'
@@ -20,17 +20,17 @@ import {
 } from './group-state.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import {
-  areAlike,
-  isRemembered,
-  type Programs,
-  programsDueAtMs,
-  refusingProgram,
+  haveSameStates,
+  isPersisted,
+  type ProcessTable,
+  processesDueAtMs,
+  rejectionReason,
   withTime,
-} from './programs.ts'
+} from './process-table.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './round.ts'
-import { takeInput } from './take-input.ts'
+import { applyInput } from './apply-input.ts'
 
 export interface GroupStep {
   readonly state: GroupState
@@ -38,48 +38,51 @@ export interface GroupStep {
 }
 
 /**
- * One step of a group on this node: takes an input, moves towards what central wants, and says what the host is to do,
- * in order. Pure: no clock, no disk, no link. `README.md` tells the way of a revision through it.
+ * Runs one step of a group's state machine: applies an input, reconciles toward the desired state, and returns the
+ * ordered actions for `GroupHost`. Pure, with no access to the clock, disk or link. `README.md` describes the
+ * lifecycle of a revision.
  */
 export function stepGroup(state: GroupState, input: GroupInput, now: Now): GroupStep {
   const draft: Draft = { state, now, actions: [] }
-  takeInput(draft, input)
-  watchPrograms(draft, state.programs)
+  applyInput(draft, input)
+  watchProcesses(draft, state.programs)
   watchBake(draft, state.bake)
   reconcile(draft)
   dropUnneededBundles(draft)
-  noteOverdue(draft)
-  noteStaleness(draft)
+  markOverdueFetches(draft)
+  updateStaleness(draft)
   if (draft.state === state) return { state, actions: draft.actions }
-  const isTurn = hasTurned(state, draft.state) || isBaking(state.bake) !== isBaking(draft.state.bake)
-  if (isTurn || draft.state.programs !== state.programs || draft.state.bake !== state.bake)
-    draft.actions.push({ do: 'report', isDetail: !isTurn })
-  if (servesAnother(state, draft.state)) draft.actions.push({ do: 'announce' })
+  const isSignificant =
+    hasReportChanged(state, draft.state) || isBaking(state.bake) !== isBaking(draft.state.bake)
+  if (isSignificant || draft.state.programs !== state.programs || draft.state.bake !== state.bake)
+    draft.actions.push({ do: 'report', isDetail: !isSignificant })
+  if (hasServedChanged(state, draft.state)) draft.actions.push({ do: 'announce' })
   return { state: draft.state, actions: draft.actions }
 }
 
-/** The next time at which the core must look at the clock, in monotonic milliseconds; undefined for none. */
+/** Returns the core's next deadline in monotonic milliseconds, or undefined if it has none. */
 export function wakeAtMs(state: GroupState): number | undefined {
   const rounds = [state.applying, state.preparing?.round ?? null]
   const deadlines = rounds.map(round => (round === null ? Infinity : dueAtMs(round)))
   const retries = [...state.bundles.values()].map(bundle =>
     bundle.at === 'waiting' && bundle.retryAtMs !== OVERDUE_MS ? bundle.retryAtMs : Infinity,
   )
-  // `watchPrograms` and `keepPrograms` ignore a group that the node has left, so their deadlines would never clear.
+  // `watchProcesses` and the write of process names skip a group that the node has left, so their deadlines would
+  // never clear.
   const { member } = state.record
-  const programs = member ? programsDueAtMs(state.programs) : Infinity
+  const programs = member ? processesDueAtMs(state.programs) : Infinity
   const names = member ? state.namesDueMs : Infinity
-  // A write postpones every decision. Its end is the next input, so no timer is needed meanwhile.
+  // A write postpones every decision. Its completion is the next input, so no timer is needed until then.
   const postponed = state.writing === null ? [names, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
   const soonest = Math.min(...deadlines, ...retries, programs, ...postponed)
   return soonest === Infinity ? undefined : soonest
 }
 
 /**
- * A fetch may be due while nothing may be begun, or while nobody wants the bundle: what comes next begins it, and no
- * clock has to be looked at for that again.
+ * Marks a fetch as overdue if it is due but cannot start, or if the bundle is not wanted. A later input starts it, so
+ * it needs no timer.
  */
-function noteOverdue(draft: Draft): void {
+function markOverdueFetches(draft: Draft): void {
   const { bundles } = draft.state
   const isOverdue = ({ at, retryAtMs }: BundleProgress): boolean =>
     at === 'waiting' && retryAtMs !== OVERDUE_MS && retryAtMs <= draft.now.monotonicMs
@@ -91,7 +94,7 @@ function noteOverdue(draft: Draft): void {
   change(draft, { bundles: new Map(noted) })
 }
 
-/** Memory holds what is served, what was just served, and what comes next; the rest stays on disk. */
+/** Retains in memory only the active, the superseded and the upcoming bundles. The rest stay on disk. */
 function dropUnneededBundles(draft: Draft): void {
   const { state } = draft
   if (state.bundles.size === 0) return
@@ -102,7 +105,7 @@ function dropUnneededBundles(draft: Draft): void {
   const needed = new Set<Digest | undefined>(
     [record.active, superseded, ...next, ...back].map(generation => generation?.digest),
   )
-  // A refused fetch is remembered for as long as the revision is wanted, or it would be tried without end.
+  // Remember a failed fetch while the revision is wanted. Otherwise it would be retried forever.
   const remembered = new Set(wanted.map(generation => generation?.digest))
   const kept = [...state.bundles].filter(
     ([digest, bundle]) =>
@@ -111,8 +114,8 @@ function dropUnneededBundles(draft: Draft): void {
   if (kept.length < state.bundles.size) change(draft, { bundles: new Map(kept) })
 }
 
-/** Keeps `stale` true to the link and to divergence, and tells the processes when it turns. */
-function noteStaleness(draft: Draft): void {
+/** Updates staleness from the link and from divergence, and notifies processes when it changes. */
+function updateStaleness(draft: Draft): void {
   const { state, now } = draft
   const stale = !state.linked || isDiverged(state)
   if (stale === (state.staleSinceMs !== null)) return
@@ -125,17 +128,17 @@ function noteStaleness(draft: Draft): void {
   draft.actions.push({ do: 'push', event, to: [...state.registrations.keys()] })
 }
 
-/** Most steps are one process's answer, which changes none of what a report is made of. */
-function hasTurned(before: GroupState, after: GroupState): boolean {
+/** Most steps handle one process's acknowledgement, which changes none of the report's inputs. */
+function hasReportChanged(before: GroupState, after: GroupState): boolean {
   const isSame =
     before.record === after.record &&
     before.desire === after.desire &&
     before.prepared === after.prepared &&
-    refusingProgram(before.programs) === refusingProgram(after.programs)
+    rejectionReason(before.programs) === rejectionReason(after.programs)
   return !isSame && differs(revisionReportOf(before), revisionReportOf(after))
 }
 
-function servesAnother(before: GroupState, after: GroupState): boolean {
+function hasServedChanged(before: GroupState, after: GroupState): boolean {
   const isSame =
     before.record === after.record &&
     before.bundles === after.bundles &&
@@ -147,28 +150,31 @@ function differs(before: unknown, after: unknown): boolean {
   return JSON.stringify(before) !== JSON.stringify(after)
 }
 
-/** The names of programs that came or went are on disk by then: later than a program that is there for a moment. */
-const NAMES_WRITTEN_MS = 2_000
+/** Delay before changed process names are persisted, so that short-lived processes cause no write. */
+const NAMES_WRITE_DELAY_MS = 2_000
 
-/** Time passes for programs that are missed; and what a later life of the agent has to know of them is written. */
-export function watchPrograms(draft: Draft, before: Programs): void {
+/** Advances the timers of missing processes, and schedules a write of what the agent needs after a restart. */
+export function watchProcesses(draft: Draft, before: ProcessTable): void {
   const { state, now } = draft
   if (!state.record.member) return
-  const programs = withTime(state.programs, expectedPrograms(state), now)
-  if (programs === state.programs && areAlike(programs, before)) return
+  const programs = withTime(state.programs, expectedProcesses(state), now)
+  if (programs === state.programs && haveSameStates(programs, before)) return
   const known = (state.writing?.record ?? state.record).programs
-  const isWritten = isRemembered(programs, known)
-  const namesDueMs = isWritten ? Infinity : Math.min(state.namesDueMs, now.monotonicMs + NAMES_WRITTEN_MS)
+  const isWritten = isPersisted(programs, known)
+  const namesDueMs = isWritten ? Infinity : Math.min(state.namesDueMs, now.monotonicMs + NAMES_WRITE_DELAY_MS)
   change(draft, { programs, namesDueMs })
 }
 
-/** Programs that should run on this node; until central has spoken, those that were missed without ever having come. */
-function expectedPrograms({ desire, programs }: GroupState): readonly string[] {
+/**
+ * Returns the processes that should run on this node. Until a desired state arrives, these are the missing processes
+ * that never connected.
+ */
+function expectedProcesses({ desire, programs }: GroupState): readonly string[] {
   if (desire !== null) return desire.processes ?? []
   return [...programs.missed.values()].filter(({ instance }) => instance === '').map(({ process }) => process)
 }
 
-/** Begins, advances or ends the bake, and schedules a write when it changed. */
+/** Starts, advances or ends the bake, and schedules a write if it changed. */
 function watchBake(draft: Draft, before: Bake | null): void {
   const { state, now } = draft
   const wanted = wantedBake(draft)
@@ -176,10 +182,10 @@ function watchBake(draft: Draft, before: Bake | null): void {
   if (bake !== state.bake) change(draft, { bake })
   // While acknowledgements are pending, the record of their outcome stores the bake.
   if (bake === null || state.record.active?.outcome !== 'applied') return
-  if (before === null || !isStoredAlike(before, bake)) change(draft, { namesDueMs: now.monotonicMs })
+  if (before === null || !isSameStoredBake(before, bake)) change(draft, { namesDueMs: now.monotonicMs })
 }
 
-/** The bake runs while central wants the active generation as a candidate with a bake, and the node has not failed. */
+/** The bake runs while the active generation is a candidate with a bake and the node has not failed. */
 function wantedBake({ state, now }: Draft): Bake | null {
   const { desire, record, bake, programs, falling } = state
   const { active } = record
@@ -194,5 +200,5 @@ function wantedBake({ state, now }: Draft): Bake | null {
     process,
     hasAcknowledged: answered === active.activation,
   }))
-  return beginBake(active.activation, rules, connected, now)
+  return startBake(active.activation, rules, connected, now)
 }

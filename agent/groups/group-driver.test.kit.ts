@@ -1,5 +1,5 @@
 import { type Digest, digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Candidate, Desire } from '../../actors/vocabulary/desire.ts'
+import type { Candidate, DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { stepGroup } from './group-core.ts'
@@ -12,7 +12,7 @@ import { reportOfGroup, servedState } from './group-views.ts'
 export const APPLY_TIMEOUT_MS = 10_000
 export const PREPARE_TIMEOUT_MS = 5_000
 
-/** Revision `revision` with contents of its own, or with those of `contents`. */
+/** Creates a generation with content unique to `revision`, or with `contents`. */
 export function generation(revision: number, contents = `contents of ${revision}`): Generation {
   return { revision, digest: digestOf(contents), sizeBytes: contents.length }
 }
@@ -21,12 +21,12 @@ export function candidate(of: Generation, activate: boolean): Candidate {
   return { ...of, activate, prepareTimeoutMs: PREPARE_TIMEOUT_MS, applyTimeoutMs: APPLY_TIMEOUT_MS }
 }
 
-export function desire(fields: Partial<Desire>): Desire {
+export function desire(fields: Partial<DesiredState>): DesiredState {
   const order = { timeline: 1, epoch: 1 }
   return { group: 'web', ...order, committed: null, candidate: null, retry: 0, removed: false, ...fields }
 }
 
-/** Central's word for a generation; the core never looks at the signature. */
+/** Creates a signed revision with a dummy signature, which the core never checks. */
 export function proofOf(of: Generation, order: Partial<CommittedProof> = {}): CommittedProof {
   return { ...of, timeline: 1, epoch: 1, signature: new Uint8Array(64), ...order }
 }
@@ -35,37 +35,39 @@ export function process(name: string, instance = '1', prepare = false): Registra
   return { group: 'web', process: name, instance, pid: 1, prepare }
 }
 
-/** What a process heard, and when the core said so. */
-export interface Heard {
+/** An event that the core pushed, and its recipients. */
+export interface PushedEvent {
   readonly event: GroupEvent
   readonly to: readonly string[]
 }
 
 /**
- * Runs one group's core as a host would, with a disk and a central that a test commands: records and bundles are
- * durable when the test says so, or at once.
+ * Runs one group's core as `GroupHost` would, with a fake disk and central. Records and bundles become durable at
+ * once, or when the test releases them.
  */
 export class GroupDriver {
   state: GroupState
-  /** What survives a crash. */
+  /** The record that survives a crash. */
   disk: GroupRecord = emptyRecord('web')
   readonly stored = new Set<Digest>()
-  /** When set, a bundle that is fetched is `carried`: it is `stored` by a record that is begun after it came. */
+  /**
+   * If set, a fetched bundle is inlined in the state. It is `stored` by the first write that starts after its arrival.
+   */
   carries = false
   readonly #carried = new Set<Digest>()
   #inWrite: readonly Digest[] = []
-  /** Bundles that central cannot give. */
+  /** Bundles that central cannot supply. */
   readonly missing = new Set<Digest>()
   readonly damaged = new Set<Digest>()
-  /** Bundles that a peer can give while the link is down. */
+  /** Bundles that a peer can supply while the link is down. */
   readonly withPeers = new Set<Digest>()
-  readonly heard: Heard[] = []
+  readonly pushed: PushedEvent[] = []
   readonly warnings: string[] = []
   readonly reports: GroupReport[] = []
-  /** Reports that had to go at once. */
+  /** The number of reports that had to be sent immediately. */
   turns = 0
   nowMs = 1000
-  /** When set, what the host would do with disk and link waits in `held` for `release`. */
+  /** If set, disk and link actions wait in `held` until `release`. */
   holding = false
   readonly held: (GroupAction & { readonly do: 'persist' | 'obtain' })[] = []
 
@@ -90,7 +92,7 @@ export class GroupDriver {
     this.#run(inputs)
   }
 
-  desire(fields: Partial<Desire>): void {
+  desire(fields: Partial<DesiredState>): void {
     this.send({ type: 'DESIRED', desire: desire(fields) })
   }
 
@@ -111,13 +113,13 @@ export class GroupDriver {
     this.send({ type: 'WOKEN' })
   }
 
-  /** Lets the oldest held action happen. */
+  /** Performs the oldest held action. */
   release(): void {
     const action = this.held.shift()
     if (action !== undefined) this.#run(this.#perform(action))
   }
 
-  /** The machine dies: what was not durable is gone. Then it starts again, without a link. */
+  /** Simulates a machine crash, which loses all non-durable state, and a restart without a link. */
   crash(recovered = false): void {
     this.held.length = 0
     this.#carried.clear()
@@ -126,10 +128,10 @@ export class GroupDriver {
     this.send({ type: 'BOOTED', recovered, restarted: true })
   }
 
-  /** The events that the instance heard, as `event activation`. */
-  heardBy(registration: Registration): string[] {
+  /** Returns the events that the instance received, as `event activation`. */
+  receivedBy(registration: Registration): string[] {
     const key = `${registration.process}\0${registration.instance}`
-    return this.heard
+    return this.pushed
       .filter(({ to }) => to.includes(key))
       .map(({ event }) => ('state' in event ? `${event.event} ${event.state.activation}` : event.event))
   }
@@ -144,7 +146,7 @@ export class GroupDriver {
   }
 
   #take(action: GroupAction): GroupInput[] {
-    if (action.do === 'push') this.heard.push(action)
+    if (action.do === 'push') this.pushed.push(action)
     if (action.do === 'warn') this.warnings.push(action.code)
     if (action.do === 'report') this.reports.push(this.report)
     if (action.do === 'report' && !action.isDetail) this.turns++

@@ -10,7 +10,7 @@ import { emptyRecord } from '../store/group-record.ts'
 import { GROUPS_MAX } from './group-cell.ts'
 import { GroupHost } from './group-host.ts'
 
-test('a node that has left as many groups as it may serve joins further ones, up to the bound', async t => {
+test('a node that has left the maximum number of groups can join new ones up to the limit', async t => {
   const store = await openAgentStore({
     disk: nodeDisk,
     dataDir: tempDir(t),

@@ -1,12 +1,12 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { type CommandOrder, compareOrder } from '../../actors/vocabulary/command-order.ts'
-import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupReport, ProgramReport } from '../../actors/vocabulary/report.ts'
+import type { GroupReport, ProcessReport } from '../../actors/vocabulary/report.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
-import { type AgentStore, PatientWrites } from '../store/agent-store.ts'
+import { type AgentStore, RetryingWriter } from '../store/agent-store.ts'
 import type { BundleSource } from './bundle-source.ts'
 import { GroupCell, GroupCells, GROUPS_MAX } from './group-cell.ts'
 import type { GroupAction, WriteCause } from './group-input.ts'
@@ -15,7 +15,7 @@ import type {
   Acknowledgement,
   GroupEvent,
   GroupService,
-  Owed,
+  PendingAck,
   ProgramStatus,
   Registration,
   ServedState,
@@ -25,37 +25,36 @@ import { readProof, verifyProof } from './group-proofs.ts'
 import {
   countProcesses,
   digestOfActivation,
-  type News,
-  newsOf,
+  type UpdateKind,
+  updateKindOf,
   reportOfGroup,
   servedState,
 } from './group-views.ts'
-import { listPrograms } from './programs.ts'
+import { listProcesses } from './process-table.ts'
 import { withRecord } from '../store/node-state.ts'
 
 export interface GroupHostOptions {
   readonly store: AgentStore
   readonly bundles: BundleSource
-  /** The node's name until one is stored. */
+  /** The node's name until a name is stored. */
   readonly name: string
-  /** The report of a group changed and is to reach central. */
-  readonly onReport: (group: string, news: News) => void
+  /** Called when a group's report changed and must be sent to central. */
+  readonly onReport: (group: string, news: UpdateKind) => void
   readonly clock: Clock
   readonly logger: Logger
   readonly faults: Faults
 }
 
-/** What central says at the beginning of a link. */
-export interface Welcomed extends CommandOrder {
+/** Central's message at the start of a link. */
+export interface WelcomeMessage extends CommandOrder {
   readonly groups: readonly string[]
-  /** Groups that stay as they are, and stale, though central does not name them. */
+  /** Groups that stay unchanged and stale although central does not list them. */
   readonly orphaned?: readonly string[]
 }
 
 /**
- * Runs the cores of all groups of a node: carries their actions out, keeps the fence against older commands, and is
- * the `GroupService` of local processes. Central's words are taken one after the other, each after what it needs is
- * durable.
+ * Runs the cores of all groups on a node, performs their actions and fences stale commands. Implements `GroupService`
+ * for local processes. Central's commands run serially, each after its timeline and epoch are durable.
  */
 export class GroupHost implements GroupService {
   readonly #options: GroupHostOptions
@@ -65,35 +64,35 @@ export class GroupHost implements GroupService {
   readonly #servedListeners = new Set<(group: string) => void>()
   #order: CommandOrder
   #commands: Promise<void> = Promise.resolve()
-  readonly #writes: PatientWrites
+  readonly #writes: RetryingWriter
   #stopped = false
-  /** Called when a cell may have settled: wakes `start` and `settled`. */
+  /** Called when a cell may have settled. Wakes `start`. */
   #onProgress: () => void = () => {}
 
   constructor(options: GroupHostOptions) {
     this.#options = options
     const { clock, logger } = options
-    this.#writes = new PatientWrites({ clock, logger, onBlocked: () => this.#onProgress() })
+    this.#writes = new RetryingWriter({ clock, logger, onBlocked: () => this.#onProgress() })
     const { timeline, epoch } = options.store.state
     this.#order = { timeline, epoch }
   }
 
-  /** Loads what is stored; resolves when every group serves what it can without central. */
+  /** Loads the stored groups. Resolves when every group serves what it can without central. */
   async start(): Promise<void> {
     const { store, logger } = this.#options
     for (const record of store.state.groups) {
       this.#cells.open(record)
       const { group, active, fallback } = record
       const { revision, activation } = active ?? {}
-      // Told at each start: somebody who reads the log of this life alone must learn why the group is behind.
+      // Logged at every start, so that the log of this run explains why the group is behind.
       if (fallback !== null)
         logger.info({ group, revision, activation, fallback }, 'serving a fallback revision')
     }
     for (const { state, group } of store.state.tokens)
       if (state === 'redeemed' && group !== undefined) this.joined(group)
     const booted = { type: 'BOOTED', recovered: store.recovered, restarted: true } as const
-    for (const cell of this.#cells.values()) cell.take(booted)
-    // A group whose way back cannot be written is not waited for: the others are, until they are served.
+    for (const cell of this.#cells.values()) cell.dispatch(booted)
+    // Do not wait for a group whose fallback cannot be written. Wait for all others until they are served.
     await this.#until(() =>
       this.#cells
         .values()
@@ -105,12 +104,12 @@ export class GroupHost implements GroupService {
     return this.#options.store.state.name ?? this.#options.name
   }
 
-  /** The node became a member of a group; it may hold no generation of it yet. False past the bound. */
+  /** Adds the node to a group, of which it may hold no generation yet. Returns false at `GROUPS_MAX`. */
   joined(group: string): boolean {
     const stored = (): GroupRecord | undefined =>
       this.#options.store.state.groups.find(one => one.group === group)
     if (this.#cells.join(group, stored)) return true
-    // Refusing the one group, and not the link that named it, keeps all the others served.
+    // Rejecting only this group, and not the link, keeps the other groups served.
     const error = new KonorError(
       'KONOR_AGENT_TOO_MANY_GROUPS',
       `this node already serves the maximum of ${GROUPS_MAX} groups`,
@@ -119,33 +118,33 @@ export class GroupHost implements GroupService {
     return false
   }
 
-  /** Takes the beginning of a link. Rejects with `KONOR_AGENT_FENCED` when its sender is not the newest central. */
-  welcomed(welcome: Welcomed): Promise<void> {
+  /** Handles the start of a link. Rejects with `KONOR_AGENT_FENCED` if the sender is not the newest central. */
+  welcomed(welcome: WelcomeMessage): Promise<void> {
     return this.#command(welcome, () => {
       for (const group of welcome.groups) this.joined(group)
       for (const cell of this.#cells.values()) {
         if (welcome.orphaned?.includes(cell.group) === true) continue
-        if (!welcome.groups.includes(cell.group)) cell.take({ type: 'REMOVED' })
-        cell.take({ type: 'LINK_UP' })
+        if (!welcome.groups.includes(cell.group)) cell.dispatch({ type: 'REMOVED' })
+        cell.dispatch({ type: 'LINK_UP' })
       }
     })
   }
 
-  /** Takes a desire. Rejects with `KONOR_AGENT_FENCED` when it is of an older epoch than one that was accepted. */
-  desired(desire: Desire, traceparent?: string, signature?: Uint8Array): Promise<void> {
+  /** Handles a desired state. Rejects with `KONOR_AGENT_FENCED` if its epoch is older than an accepted one. */
+  desired(desire: DesiredState, traceparent?: string, signature?: Uint8Array): Promise<void> {
     return this.#command(desire, () => {
       const isServed = this.joined(desire.group)
       const cell = this.#cells.get(desire.group)
       if (!isServed || cell === undefined) return
       cell.traceparent = traceparent
-      cell.take({ type: 'DESIRED', desire, proof: this.#proofOf(cell, desire, signature) })
+      cell.dispatch({ type: 'DESIRED', desire, proof: this.#proofOf(cell, desire, signature) })
     })
   }
 
   /**
-   * Takes what a peer passed on as central's word; whether this node goes after something new now. Central's signature
-   * counts as its command: the order of it is the highest from then on. Rejects with `KONOR_AGENT_BAD_PROOF`, and
-   * with `KONOR_AGENT_FENCED` when a later central was heard already.
+   * Handles a signed revision from a peer, and returns whether the desired state changed. Central's signature counts
+   * as a command from central, so it advances the fence. Rejects with `KONOR_AGENT_BAD_PROOF`, or with
+   * `KONOR_AGENT_FENCED` if a newer central was already seen.
    */
   async peerCommitted(group: string, proof: CommittedProof): Promise<boolean> {
     verifyProof(this.#options.store.state.cluster, group, proof)
@@ -153,13 +152,13 @@ export class GroupHost implements GroupService {
     let isNew = false
     await this.#command(proof, () => {
       const before = cell.state.desire
-      cell.take({ type: 'PEER_COMMITTED', proof })
+      cell.dispatch({ type: 'PEER_COMMITTED', proof })
       isNew = cell.state.desire !== before
     })
     return isNew
   }
 
-  /** The newest proof of what a group committed, as it is on disk; undefined while there is none. */
+  /** Returns the group's newest signed revision on disk, if any. */
   proofOf(group: string): CommittedProof | undefined {
     const { member, proof } = this.#cells.get(group)?.state.record ?? {}
     return member === true ? (proof ?? undefined) : undefined
@@ -167,11 +166,11 @@ export class GroupHost implements GroupService {
 
   linkDown(): void {
     this.#commands = this.#commands.then(() => {
-      for (const cell of this.#cells.values()) cell.take({ type: 'LINK_DOWN' })
+      for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_DOWN' })
     })
   }
 
-  /** Groups that have something to report. */
+  /** Returns the groups that the node reports on. */
   groups(): readonly string[] {
     return this.#cells.members().map(cell => cell.group)
   }
@@ -181,10 +180,10 @@ export class GroupHost implements GroupService {
     return cell?.state.record.member === true ? reportOfGroup(cell.state) : undefined
   }
 
-  /** All of them, where a report holds only so many. */
-  programs(group: string): readonly ProgramReport[] {
+  /** Returns all processes of a group. A report holds only a limited number. */
+  programs(group: string): readonly ProcessReport[] {
     const cell = this.#cells.get(group)
-    return cell === undefined ? [] : listPrograms(cell.state.programs)
+    return cell === undefined ? [] : listProcesses(cell.state.programs)
   }
 
   traceparent(group: string): string | undefined {
@@ -208,7 +207,7 @@ export class GroupHost implements GroupService {
     return this.state(group) === undefined ? undefined : this.#cells.get(group)?.values()
   }
 
-  /** Registrations of local processes, over all groups. */
+  /** The number of registrations of local processes, across all groups. */
   get processes(): number {
     return this.#cells.values().reduce((sum, { state }) => sum + state.registrations.size, 0)
   }
@@ -221,7 +220,7 @@ export class GroupHost implements GroupService {
     registration: Registration,
     heldActivation: number | undefined,
     notify: (event: GroupEvent) => void,
-  ): Owed {
+  ): PendingAck {
     const cell = this.#member(registration.group)
     const key = instanceKey(registration)
     const { registrations } = cell.state
@@ -231,7 +230,7 @@ export class GroupHost implements GroupService {
         `${registration.group} already has the maximum of ${REGISTRATIONS_MAX} registered processes`,
       )
     cell.listen(registration, notify)
-    cell.take({ type: 'REGISTERED', registration, heldActivation })
+    cell.dispatch({ type: 'REGISTERED', registration, heldActivation })
     return cell.owedBy(registration)
   }
 
@@ -249,24 +248,24 @@ export class GroupHost implements GroupService {
       )
     const { reason } = acknowledgement
     const cleaned = reason === undefined ? {} : { reason: this.#cells.withoutSecrets(reason) }
-    cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...cleaned } })
+    cell.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...cleaned } })
   }
 
   status(registration: Registration, { state, said }: ProgramStatus): void {
     const status = { state, said: said && this.#cells.withoutSecrets(said) }
-    this.#cells.get(registration.group)?.take({ type: 'STATUS', registration, status })
+    this.#cells.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }
 
   bye(registration: Registration): void {
     const cell = this.#cells.get(registration.group)
     cell?.unlisten(registration)
-    cell?.take({ type: 'BYE', registration })
+    cell?.dispatch({ type: 'BYE', registration })
   }
 
   disconnected(registration: Registration): void {
     const cell = this.#cells.get(registration.group)
     cell?.unlisten(registration)
-    cell?.take({ type: 'DISCONNECTED', registration })
+    cell?.dispatch({ type: 'DISCONNECTED', registration })
   }
 
   registered(group: string): number {
@@ -279,7 +278,7 @@ export class GroupHost implements GroupService {
     return () => this.#servedListeners.delete(listener)
   }
 
-  /** No timer fires and nothing is written any more; what is being written still ends. */
+  /** Stops all timers and new writes. Writes in progress still complete. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#writes.stop()
@@ -296,10 +295,14 @@ export class GroupHost implements GroupService {
   }
 
   /**
-   * The proof that peers are shown. Without a good signature there is none, and the desire holds all the same: it came
-   * over the link to central.
+   * Returns the signed revision to share with peers, or undefined without a valid signature. The desired state applies
+   * either way, because it arrived over the link to central.
    */
-  #proofOf(cell: GroupCell, desire: Desire, signature: Uint8Array | undefined): CommittedProof | undefined {
+  #proofOf(
+    cell: GroupCell,
+    desire: DesiredState,
+    signature: Uint8Array | undefined,
+  ): CommittedProof | undefined {
     try {
       return readProof(this.#options.store.state.cluster, desire, signature, cell.state.record.proof)
     } catch (error) {
@@ -319,9 +322,9 @@ export class GroupHost implements GroupService {
       case 'persist':
         return void this.#persist(cell, action.record, action.cause)
       case 'push':
-        return cell.tell(action.event, action.to)
+        return cell.notify(action.event, action.to)
       case 'report':
-        return this.#options.onReport(cell.group, action.isDetail ? 'detail' : newsOf(cell.state))
+        return this.#options.onReport(cell.group, action.isDetail ? 'detail' : updateKindOf(cell.state))
       case 'announce':
         for (const listener of this.#servedListeners) listener(cell.group)
         return
@@ -339,8 +342,12 @@ export class GroupHost implements GroupService {
     if (this.#stopped) return
     if (bytes instanceof Uint8Array) {
       cell.bundles.set(digest, bytes)
-      cell.take({ type: 'OBTAINED', digest, isCarried: this.#options.store.generations.isCarried(digest) })
-    } else cell.take({ type: 'OBTAIN_FAILED', digest, failure: bytes })
+      cell.dispatch({
+        type: 'OBTAINED',
+        digest,
+        isCarried: this.#options.store.generations.isCarried(digest),
+      })
+    } else cell.dispatch({ type: 'OBTAIN_FAILED', digest, failure: bytes })
     this.#onProgress()
   }
 
@@ -355,7 +362,7 @@ export class GroupHost implements GroupService {
     const { traceparent } = cell
     const { revision, activation } = active ?? {}
     const fields = { group, cause, revision, activation, fallback, traceparent }
-    // Bookkeeping changes nothing that a process sees.
+    // Bookkeeping writes change nothing that a process sees.
     const level = ['reserve', 'staged', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
     logger[level](fields, 'group state changed')
     try {
@@ -363,11 +370,14 @@ export class GroupHost implements GroupService {
     } catch (error) {
       logger.error({ err: error, group }, 'fault after a durable activation')
     }
-    cell.take({ type: 'PERSISTED' })
+    cell.dispatch({ type: 'PERSISTED' })
     this.#onProgress()
   }
 
-  /** Takes one word of central after the one before it, once its order is durable as the highest. */
+  /**
+   * Runs central's commands serially and fences stale ones. A higher timeline or epoch is persisted before its command
+   * runs.
+   */
   #command(order: CommandOrder, take: () => void): Promise<void> {
     const { timeline, epoch } = order
     const done = this.#commands.then(async () => {

@@ -1,36 +1,39 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import type { CommittedProof, GroupRecord } from '../store/group-record.ts'
 import type { Acknowledgement, GroupEvent, ProgramStatus, Registration } from './group-service.ts'
 
-/** Time as the host reads it once for an input: monotonic for deadlines, wall for what people read. */
+/** The time of an input, read once: monotonic for deadlines, wall clock for display. */
 export interface Now {
   readonly monotonicMs: number
   readonly wallMs: number
 }
 
-/** What can happen to a group on this node. */
+/** The inputs of a group's state machine. */
 export type GroupInput =
   /**
-   * First input of every life: the host has opened the store. `recovered`: its newest write may be lost. `restarted`:
-   * processes that were connected before may not be back yet.
+   * The first input after each agent start, once the store is open. `recovered`: the store's newest write may be lost.
+   * `restarted`: previously connected processes may not have reconnected yet.
    */
   | { readonly type: 'BOOTED'; readonly recovered: boolean; readonly restarted: boolean }
-  /** A desire that passed the fence; `proof`: central's word for what it says is committed, verified. */
-  | { readonly type: 'DESIRED'; readonly desire: Desire; readonly proof?: CommittedProof | undefined }
-  /** A peer passed on what central signed; verified, and at or above the fence. */
+  /** A desired state that passed the fence. `proof` is the verified signed revision for its `committed`. */
+  | { readonly type: 'DESIRED'; readonly desire: DesiredState; readonly proof?: CommittedProof | undefined }
+  /** A signed revision from a peer. It is verified and has passed the fence. */
   | { readonly type: 'PEER_COMMITTED'; readonly proof: CommittedProof }
-  /** Central no longer counts the node to the group. */
+  /** Central removed the node from the group. */
   | { readonly type: 'REMOVED' }
   | { readonly type: 'LINK_UP' }
   | { readonly type: 'LINK_DOWN' }
-  /** The generation's verified bytes are in memory, and durable; with `isCarried` only once the next record is. */
+  /**
+   * The generation's verified bytes are in memory and durable. With `isCarried`, they become durable with the next
+   * record.
+   */
   | { readonly type: 'OBTAINED'; readonly digest: Digest; readonly isCarried?: boolean }
   | { readonly type: 'OBTAIN_FAILED'; readonly digest: Digest; readonly failure: ObtainFailure }
   /** The record of the last `persist` is durable. */
   | { readonly type: 'PERSISTED' }
-  /** `heldActivation`: what the instance says it holds already. */
+  /** `heldActivation` is the activation that the instance reports it already holds. */
   | {
       readonly type: 'REGISTERED'
       readonly registration: Registration
@@ -44,16 +47,19 @@ export type GroupInput =
   | { readonly type: 'STATUS'; readonly registration: Registration; readonly status: ProgramStatus }
   | { readonly type: 'BYE'; readonly registration: Registration }
   | { readonly type: 'DISCONNECTED'; readonly registration: Registration }
-  /** The time that `wakeAtMs` named has come. Early or late, it only makes the core look at the clock. */
+  /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */
   | { readonly type: 'WOKEN' }
 
-/** `offline`: no link, or not stored locally; the next desire tries again. `wrong`: the bytes are not the revision. */
+/**
+ * `offline`: no link, or not stored locally, and the next desired state retries. `wrong`: the bytes do not match the
+ * revision.
+ */
 export interface ObtainFailure {
   readonly kind: 'offline' | 'passing' | 'wrong'
   readonly reason: string
 }
 
-/** Why a record is written: what follows once it is durable. */
+/** The reason for a write, which determines what follows once the record is durable. */
 export type WriteCause =
   | 'activate'
   | 'fall-back'
@@ -67,17 +73,23 @@ export type WriteCause =
   | 'removed'
   | 'joined'
 
-/** What the host does for a group, in the order given. Each is durable, or sent, before the next begins. */
+/** The actions that `GroupHost` performs, in order. Each is durable or sent before the next starts. */
 export type GroupAction =
-  /** Read the generation from the store, or fetch and store it unless `localOnly`; answer OBTAINED or OBTAIN_FAILED. */
+  /**
+   * Read the generation from the store, or fetch and store it unless `localOnly`. Respond with OBTAINED or
+   * OBTAIN_FAILED.
+   */
   | { readonly do: 'obtain'; readonly generation: Generation; readonly localOnly: boolean }
-  /** Write the record; answer PERSISTED when it is durable, however long that takes. One at a time. */
+  /** Write the record, one at a time. Respond with PERSISTED when it is durable, however long that takes. */
   | { readonly do: 'persist'; readonly record: GroupRecord; readonly cause: WriteCause }
   | { readonly do: 'push'; readonly event: GroupEvent; readonly to: readonly string[] }
-  /** The report changed: it is to reach central. `isDetail`: only what it says of programs, which has a second. */
+  /**
+   * Send the changed report to central. With `isDetail`, only process details changed, which may be delayed by a
+   * second.
+   */
   | { readonly do: 'report'; readonly isDetail: boolean }
-  /** What is served changed: local listeners look again. */
+  /** Notify local listeners that the served state changed. */
   | { readonly do: 'announce' }
-  /** Generations may have become free. */
+  /** Garbage-collect generations that may now be unused. */
   | { readonly do: 'collect' }
   | { readonly do: 'warn'; readonly code: string; readonly message: string; readonly fields: object }

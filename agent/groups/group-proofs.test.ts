@@ -3,20 +3,20 @@ import test from 'ava'
 import fc from 'fast-check'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { compareGenerations } from '../store/group-record.ts'
-import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { createCommittedSigner } from '../../runtime/network/links/committed-proof.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
 import { GroupDriver, candidate, generation, process, proofOf } from './group-driver.test.kit.ts'
 import { readProof } from './group-proofs.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = env['KONOR_TEST'] === 'full' ? 10 : 1
+/** A regular run uses a tenth of the inputs of the full run. */
+const RUNS_FACTOR = env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 
-/** A node that serves revision 1, applied, whose link went down; peers have the other bundles. */
-function alone(): GroupDriver {
+/** Creates a node that has applied revision 1 and lost its link. Peers have the other bundles. */
+function disconnectedNode(): GroupDriver {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
   for (const { digest } of [two, three]) driver.withPeers.add(digest)
@@ -28,8 +28,8 @@ const offer = (driver: GroupDriver, ...proofs: readonly ReturnType<typeof proofO
   for (const proof of proofs) driver.send({ type: 'PEER_COMMITTED', proof })
 }
 
-test('what a peer has central’s word for is activated, stale since the link was lost', t => {
-  const driver = alone()
+test('a signed revision from a peer is activated, and is stale since the link was lost', t => {
+  const driver = disconnectedNode()
   const billing = process('billing')
   driver.register(billing)
   const staleSinceMs = driver.served?.stale === true ? driver.served.sinceMs : undefined
@@ -41,14 +41,14 @@ test('what a peer has central’s word for is activated, stale since the link wa
   driver.acknowledge(billing)
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'applied' })
   t.deepEqual(driver.disk.proof, proofOf(two))
-  // A restart serves it, and still has the word to pass on.
+  // After a restart the node serves it and can still share the signed revision.
   driver.crash()
   t.like(driver.served, { revision: 2, activation: 2, stale: true })
   t.deepEqual(driver.state.proof, proofOf(two))
 })
 
-test('the same from central is nothing new, and something else of central’s wins', t => {
-  const driver = alone()
+test('the same revision from central changes nothing, and a different one from central wins', t => {
+  const driver = disconnectedNode()
   offer(driver, proofOf(two))
   driver.send({ type: 'LINK_UP' })
   driver.desire({ committed: two })
@@ -57,7 +57,7 @@ test('the same from central is nothing new, and something else of central’s wi
   t.like(driver.served, { revision: 3, activation: 3, stale: false })
 })
 
-test('with a link, outside of the group, or below what was held, a proof changes nothing', t => {
+test('a signed revision is ignored while linked, outside the group, or below a held revision', t => {
   const linked = new GroupDriver()
   linked.desire({ committed: two })
   offer(linked, proofOf(three))
@@ -65,14 +65,14 @@ test('with a link, outside of the group, or below what was held, a proof changes
   linked.send({ type: 'LINK_DOWN' })
   offer(linked, proofOf(one))
   t.like(linked.served, { revision: 2, activation: 1 })
-  const removed = alone()
+  const removed = disconnectedNode()
   removed.send({ type: 'LINK_UP' }, { type: 'REMOVED' }, { type: 'LINK_DOWN' })
   offer(removed, proofOf(two))
   t.is(removed.served, undefined)
   t.is(removed.disk.proof, null)
 })
 
-test('a candidate that was staged becomes what is committed once a peer has the word for it', t => {
+test('a staged candidate is activated once a peer supplies its signed revision', t => {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
   driver.desire({ committed: one, candidate: candidate(two, false) })
@@ -85,7 +85,7 @@ test('a candidate that was staged becomes what is committed once a peer has the 
   t.like(driver.served, { revision: 2 })
 })
 
-test('what was refused here stays refused, also if it comes from a peer again', t => {
+test('a rejected revision stays rejected when a peer offers it again', t => {
   const driver = new GroupDriver()
   const billing = process('billing')
   driver.desire({ committed: one })
@@ -104,7 +104,7 @@ test('what was refused here stays refused, also if it comes from a peer again', 
   t.like(driver.served, { revision: 3 })
 })
 
-test('a retry of a later timeline is honoured although a peer brought that timeline first', t => {
+test('a retry in a later timeline is honored even if a peer supplied that timeline first', t => {
   const driver = new GroupDriver()
   driver.desire({ committed: one, retry: 5 })
   driver.desire({ committed: two, retry: 5 })
@@ -120,17 +120,17 @@ test('a retry of a later timeline is honoured although a peer brought that timel
   t.is(driver.disk.refused.length, 0)
 })
 
-test('the newest word of central is kept, also when nothing else changes', t => {
+test('the newest signed revision is stored even if nothing else changes', t => {
   const driver = new GroupDriver()
-  const said = (epoch: number): void =>
+  const desired = (epoch: number): void =>
     driver.send({
       type: 'DESIRED',
       desire: { ...DESIRE, epoch, committed: one },
       proof: proofOf(one, { epoch }),
     })
-  said(1)
+  desired(1)
   t.deepEqual(driver.disk.proof, proofOf(one))
-  said(2)
+  desired(2)
   t.deepEqual(driver.disk.proof, proofOf(one, { epoch: 2 }))
   driver.desire({ committed: two })
   t.deepEqual(driver.disk.proof, proofOf(one, { epoch: 2 }), 'an older central signs nothing')
@@ -159,10 +159,10 @@ const step = fc.oneof(
 )
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
-/** Contents differ by timeline: a number alone names nothing across a restore. */
+/** Content differs by timeline, because revision numbers are not unique across a restore. */
 const of = (at: number, time: number) => generation(at, `contents of ${at} in ${time}`)
 
-/** Runs a story; answers how often a peer's word was followed, and throws where a law is broken. */
+/** Runs a scenario and returns how often the node followed a peer. Throws if an invariant is violated. */
 function run(steps: readonly Step[]): number {
   const driver = new GroupDriver()
   const billing = process('billing')
@@ -230,21 +230,21 @@ function run(steps: readonly Step[]): number {
   }
 }
 
-test('no sequence of peers takes a node back, nor makes it run what central never signed', t => {
+test('no sequence of peer offers makes a node regress or run a revision that central never signed', t => {
   let taken = 0
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       taken += run(steps)
     }),
-    { numRuns: 150 * MORE },
+    { numRuns: 150 * RUNS_FACTOR },
   )
-  t.true(taken > 50 * MORE, `the law was hardly tested: ${taken}`)
+  t.true(taken > 50 * RUNS_FACTOR, `the law was hardly tested: ${taken}`)
 })
 
 const central = keyPairOfSeed(new Uint8Array(32).fill(3))
 const cluster = { id: 'c1', address: 'central:7601', key: central.publicKey }
 const committed = { revision: 4, digest: digestOfBytes(Buffer.from('a bundle')), sizeBytes: 8 }
-const desire: Desire = {
+const desire: DesiredState = {
   group: 'web',
   timeline: 1,
   epoch: 2,
@@ -261,13 +261,13 @@ const signature = createCommittedSigner(central.secretKey)({
   ...committed,
 })
 
-test('a proof that is held is taken again, and nothing that differs from it in a word', t => {
+test('a held signed revision is accepted again, and one that differs in any field is rejected', t => {
   const held = readProof(cluster, desire, signature)
   if (held === undefined) return t.fail()
   t.deepEqual(readProof(cluster, desire, Uint8Array.from(signature), held), held)
   const other = { ...committed, digest: digestOfBytes(Buffer.from('another')) }
   const forged = Uint8Array.from(signature, (byte, at) => (at === 5 ? byte ^ 1 : byte))
-  const lies: readonly (readonly [Desire, Uint8Array])[] = [
+  const lies: readonly (readonly [DesiredState, Uint8Array])[] = [
     [{ ...desire, timeline: 2 }, signature],
     [{ ...desire, epoch: 3 }, signature],
     [{ ...desire, committed: { ...committed, revision: 5 } }, signature],
@@ -275,8 +275,8 @@ test('a proof that is held is taken again, and nothing that differs from it in a
     [{ ...desire, committed: other }, signature],
     [desire, forged],
   ]
-  for (const [said, signed] of lies) {
-    const error = t.throws(() => readProof(cluster, said, signed, held))
+  for (const [desired, signed] of lies) {
+    const error = t.throws(() => readProof(cluster, desired, signed, held))
     t.true(isKonorError(error, 'KONOR_AGENT_BAD_PROOF'))
   }
   t.throws(() => readProof(null, desire, signature, held), undefined, 'who has joined nothing pins no key')

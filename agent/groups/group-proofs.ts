@@ -1,6 +1,6 @@
-// Central's signed word for what a group committed: how it is verified, and what it means when a peer brings it.
+// Verifies signed revisions, and derives a desired state from one that a peer supplies.
 
-import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { verifyCommitted } from '../../runtime/network/links/committed-proof.ts'
 import {
@@ -14,12 +14,12 @@ import type { JoinedCluster } from '../store/node-state.ts'
 import type { GroupState } from './group-state.ts'
 
 /**
- * The proof that came with a desire; undefined when none did. Throws `KONOR_AGENT_BAD_PROOF`. Central says with every
- * desire what is committed: what is word for word the proof that is held already (`held`) is not verified again.
+ * Returns the signed revision that came with a desired state, if any. Central sends one with every desired state, so
+ * verification is skipped if it is identical to `held`. Throws `KONOR_AGENT_BAD_PROOF`.
  */
 export function readProof(
   cluster: JoinedCluster | null,
-  { group, timeline, epoch, committed }: Desire,
+  { group, timeline, epoch, committed }: DesiredState,
   signature: Uint8Array | undefined,
   held: CommittedProof | null = null,
 ): CommittedProof | undefined {
@@ -41,10 +41,10 @@ function isSame(held: CommittedProof, proof: CommittedProof): boolean {
   )
 }
 
-/** Holds a proof to the key that this node has pinned. Throws `KONOR_AGENT_BAD_PROOF`. */
+/** Verifies a signed revision against this node's pinned key. Throws `KONOR_AGENT_BAD_PROOF`. */
 export function verifyProof(cluster: JoinedCluster | null, group: string, proof: CommittedProof): void {
-  const { signature, ...said } = proof
-  if (cluster !== null && verifyCommitted(cluster.key, { cluster: cluster.id, group, ...said }, signature))
+  const { signature, ...signed } = proof
+  if (cluster !== null && verifyCommitted(cluster.key, { cluster: cluster.id, group, ...signed }, signature))
     return
   throw new KonorError(
     'KONOR_AGENT_BAD_PROOF',
@@ -54,13 +54,13 @@ export function verifyProof(cluster: JoinedCluster | null, group: string, proof:
 }
 
 /**
- * What a peer's proof makes this node want; undefined when it brings nothing: while central speaks for itself, once the
- * node does not belong to the group, and when it has held anything later, or another content of the same revision.
+ * Derives a desired state from a peer's signed revision. Returns undefined while the link is up, if the node is not in
+ * the group, or if it has held a later revision or different content for the same one.
  *
- * A revision that is held already, as a candidate or with its bytes lost, is no step back, and central's signature is
- * the word that it waits for.
+ * A revision that the node already holds, as a candidate or with its bytes lost, is not a regression. Central's
+ * signature is the confirmation that the node was waiting for.
  */
-export function desireOfPeer(state: GroupState, proof: CommittedProof): Desire | undefined {
+export function desiredStateFromPeer(state: GroupState, proof: CommittedProof): DesiredState | undefined {
   const { record, desire, linked } = state
   if (linked || !record.member || desire?.removed === true) return undefined
   const { timeline, epoch, revision, digest, sizeBytes } = proof
@@ -78,19 +78,19 @@ export function desireOfPeer(state: GroupState, proof: CommittedProof): Desire |
     candidate: null,
     ...(applyTimeoutMs === undefined ? {} : { applyTimeoutMs }),
     ...(processes === undefined ? {} : { processes }),
-    // Nobody but central grants a retry: what was refused here stays refused.
+    // Only central grants a retry, so a rejected revision stays rejected.
     retry: record.retry,
     removed: false,
   }
 }
 
-/** Every generation that this node was ever told of and has not forgotten. */
+/** Returns every generation that this node has received and still remembers. */
 function heldBy({ record, writing, desire }: GroupState): readonly HeldGeneration[] {
   const written = writing === null ? [] : generationsOf(writing.record)
   const wanted = desire === null ? [] : [desire.committed, desire.candidate]
   const { timeline = 0 } = desire ?? {}
-  const heard = wanted.filter(one => one !== null).map(one => ({ ...one, timeline }))
-  return [...generationsOf(record), ...written, ...heard]
+  const received = wanted.filter(one => one !== null).map(one => ({ ...one, timeline }))
+  return [...generationsOf(record), ...written, ...received]
 }
 
 function refusedAfter({ record }: GroupState, proof: CommittedProof): boolean {

@@ -1,25 +1,25 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Revision } from '../../actors/vocabulary/revision.ts'
 
-/** What a process is told of a group: the STATE of the socket protocol without its values. */
+/** A group's state as a process sees it: the socket protocol's STATE without the values. */
 export interface ServedState {
   readonly revision: Revision
   readonly digest: Digest
   readonly activation: number
   readonly sizeBytes: number
-  /** True while central is away or the node serves something else than what the group committed. */
+  /** True while central is unreachable or the node serves a revision other than the committed one. */
   readonly stale: boolean
-  /** Wall milliseconds since when it is stale. */
+  /** When it became stale, in wall-clock milliseconds. */
   readonly sinceMs?: number
 }
 
-/** One process instance that uses a group. `instance` tells restarts of one process apart. */
+/** One process instance that uses a group. `instance` distinguishes restarts of a process. */
 export interface Registration {
   readonly group: string
   readonly process: string
   readonly instance: string
   readonly pid: number
-  /** True when it wants to be asked before an activation. */
+  /** True if it validates a candidate before activation. */
   readonly prepare: boolean
 }
 
@@ -31,23 +31,26 @@ export interface Acknowledgement {
 }
 
 /**
- * What an instance says of itself between two changes. `stale`: it cannot take changes, and runs with what it started
- * with. `failed`: it is about to end, and not in good order.
+ * An instance's self-reported status between changes. `stale`: it cannot accept changes and runs with its initial
+ * configuration. `failed`: it is about to exit abnormally.
  */
 export interface ProgramStatus {
   readonly state: 'running' | 'stale' | 'failed'
-  /** For the admin: what is so, or what it wrote last. */
+  /** For the admin: a description of the status, or the instance's last output. */
   readonly said: string | undefined
 }
 
-/** What a process that registers owes. */
-export interface Owed {
+/** Whether a registering process must acknowledge the active generation. */
+export interface PendingAck {
   readonly owesAck: boolean
-  /** Set while a rollout waits for it: for how long. */
+  /** The time left, if a rollout is waiting for the acknowledgement. */
   readonly deadlineMs?: number
 }
 
-/** What a group tells its processes. The `state` of `prepare` is the candidate's, with the activation it would get. */
+/**
+ * The events that a group sends to its processes. In `prepare`, `state` is the candidate's, with its future activation
+ * number.
+ */
 export type GroupEvent =
   | {
       readonly event: 'prepare'
@@ -65,43 +68,48 @@ export type GroupEvent =
   | { readonly event: 'fresh'; readonly group: string }
 
 /**
- * The face that a node's groups show to the socket server: the seam between local processes and the reconciliation
- * with central. All of it is synchronous and from memory; durability came before.
+ * The interface between the socket server and a node's groups. It separates local processes from reconciliation with
+ * central. All calls are synchronous and read in-memory state that is already durable.
  */
 export interface GroupService {
-  /** The node's name. */
   readonly node: string
-  /** What is served now; undefined when the node does not belong to the group or holds no generation yet. */
+  /** Returns the served state. Undefined if the node is not in the group or holds no generation yet. */
   state(group: string): ServedState | undefined
   /**
-   * The canonical CBOR map of a served generation: the active one, or the one of `activation` while it is still held
-   * (the candidate during prepare, the active, the one before). Undefined otherwise. Never modified afterwards.
+   * Returns the canonical CBOR map of the active generation, or of `activation` if that is still held: the candidate
+   * during prepare, the active one or the previous one. Otherwise undefined. The bytes are never modified.
    */
   bundle(group: string, activation?: number): Uint8Array | undefined
-  /** The active generation's entries, decoded once per activation. */
+  /** Returns the active generation's entries, decoded once per activation. */
   values(group: string): ReadonlyMap<string, unknown> | undefined
-  /** Whether the node belongs to the group (it may hold no generation yet). */
+  /** Whether the node belongs to the group, even if it holds no generation yet. */
   belongs(group: string): boolean
   /**
-   * Registers an instance, or takes over after a reconnect of the same instance. `heldActivation` is what it already
-   * has. Answers whether it owes an acknowledgement of the active generation. `notify` receives the group's events
-   * until `disconnected` or `bye`.
+   * Registers an instance, or replaces its registration after a reconnect. `heldActivation` is the activation that it
+   * already has. Returns whether it must acknowledge the active generation. `notify` receives the group's events until
+   * `disconnected` or `bye`.
    */
   register(
     registration: Registration,
     heldActivation: number | undefined,
     notify: (event: GroupEvent) => void,
-  ): Owed
-  /** Throws `KONOR_SOCKET_STALE_ACK` for an activation that is not awaited; a repeated one is fine. */
+  ): PendingAck
+  /** Throws `KONOR_SOCKET_STALE_ACK` for an unexpected activation. Repeating an acknowledgement is allowed. */
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void
-  /** What an instance says of itself; each word takes the place of the one before. */
+  /** Records an instance's self-reported status, replacing the previous one. */
   status(registration: Registration, status: ProgramStatus): void
-  /** The instance ends in good order: it owes nothing any more. */
+  /** Records a clean exit, which cancels the instance's pending acknowledgements. */
   bye(registration: Registration): void
-  /** The connection broke without `bye`: pending until its deadline, and a death for the boot-loop guard. */
+  /**
+   * Records a disconnect without `bye`. The acknowledgement stays pending until its deadline, and the boot-loop guard
+   * counts a crash.
+   */
   disconnected(registration: Registration): void
-  /** Processes (not instances) of a group that are registered now, for status. */
+  /** Returns the number of registered processes (not instances) of a group, for status output. */
   registered(group: string): number
-  /** Calls `listener` when the served state of any group changes (also for `konor read --watch`, files, metrics). */
+  /**
+   * Calls `listener` when the served state of any group changes. Also used for `konor read --watch`, files and
+   * metrics.
+   */
   onServed(listener: (group: string) => void): () => void
 }

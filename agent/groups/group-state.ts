@@ -1,7 +1,7 @@
-// The state of a group on this node, what it wants next, and the draft in which one step changes it.
+// The state of a group on this node, selectors for its next goal, and the draft that a step modifies.
 
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
 import {
   type ActiveGeneration,
@@ -9,7 +9,7 @@ import {
   type GroupRecord,
   type HeldGeneration,
   PINNED_PROCESSES_MAX,
-  type PinnedDebts,
+  type PinnedAcks,
   refusalOf,
   sameGeneration,
 } from '../store/group-record.ts'
@@ -18,28 +18,28 @@ import { type Bake, storedBake } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
 import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
 import type { Registration } from './group-service.ts'
-import { NO_PROGRAMS, type Programs, programsToRemember } from './programs.ts'
+import { EMPTY_PROCESS_TABLE, type ProcessTable, processesToPersist } from './process-table.ts'
 
-/** Connections of processes to one group that are held at once. */
+/** Maximum number of concurrent process connections per group. */
 export const REGISTRATIONS_MAX = 4096
 
 /**
- * One group on this node. `record` is what is on disk, and processes and central hear only what follows from it. The
- * rest lives as long as the agent. A revision goes through the fields in this order:
+ * One group on this node. `record` mirrors the disk, and processes and central see only what derives from it. The
+ * other fields are in memory only. A revision moves through the fields in this order:
  *
  *     desire ─► bundles ─► preparing ─► prepared ─► record.active, applying ─► record.good
- *     wanted    fetched    processes    staged      served, processes owe      applied
- *                          are asked                their acknowledgement
+ *     wanted    fetched    processes    staged      served, processes must     applied
+ *                          validate                 acknowledge
  *
- * After every step these hold; `group-core.laws.test.ts` checks them:
+ * `group-core.laws.test.ts` checks these invariants after every step:
  *
- * - `writing.record.activation >= record.activation`. While `writing` is set, no other write is begun.
- * - `preparing` and `prepared` are never both set. The number that either was promised is on disk already: it is at
+ * - `writing.record.activation >= record.activation`. While `writing` is set, no other write starts.
+ * - `preparing` and `prepared` are never both set. Their reserved activation number is already on disk, so it is at
  *   most `record.activation`.
- * - `applying` is about `record.active`: both have the same activation number. After a rejection it stays, as
- *   `isLate`, since the processes may still say ok.
- * - `guard` is set only while there is a `record.active`. An activation sets it, a fallback clears it.
- * - `isFromPeer` implies a `desire` without a candidate: peers pass on only what is committed.
+ * - `applying` has the same activation number as `record.active`. After a rejection it remains, with `isLate`, because
+ *   processes may still acknowledge.
+ * - `guard` is set only while there is a `record.active`. An activation sets it and a fallback clears it.
+ * - `isFromPeer` implies a `desire` without a candidate, because peers share only committed revisions.
  * - `staleSinceMs` is null only while `linked`.
  *
  * While `falling` is set, nothing is staged or activated, and a retry waits.
@@ -47,66 +47,69 @@ export const REGISTRATIONS_MAX = 4096
 export interface GroupState {
   readonly record: GroupRecord
   readonly writing: { readonly record: GroupRecord; readonly cause: WriteCause } | null
-  /** What central wants, heard in this life. A desire of an earlier life drives nothing. */
-  readonly desire: Desire | null
-  /** The desire was made of a proof that a peer passed on, for want of a link. */
+  /** The desired state received since the agent started. One from before a restart is not acted on. */
+  readonly desire: DesiredState | null
+  /** The desired state came from a peer's signed revision because there was no link. */
   readonly isFromPeer: boolean
-  /** The newest proof of what the group committed; on its way into the record while it is newer than that. */
+  /** The group's newest signed revision. It is written to the record if it is newer than the one there. */
   readonly proof: CommittedProof | null
-  /** The link is up and central welcomed the node. */
+  /** The link is up and central has welcomed the node. */
   readonly linked: boolean
-  /** Wall milliseconds since when the served state is stale; null while it is fresh. */
+  /** When the served state became stale, in wall-clock milliseconds. Null while it is fresh. */
   readonly staleSinceMs: number | null
   readonly bundles: ReadonlyMap<Digest, BundleProgress>
-  /** What was served before the active one: a process that reads it in pieces may finish. */
+  /** The previously active generation, retained so that a process can finish a chunked read. */
   readonly superseded: ActiveGeneration | null
   readonly registrations: ReadonlyMap<string, Registration>
-  /** What is known of the programs that read the group here. */
-  readonly programs: Programs
-  /** Monotonic milliseconds: when their names are written, unless another record takes them along before. */
+  /** The status of the processes that read the group on this node. */
+  readonly programs: ProcessTable
+  /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
   readonly namesDueMs: number
-  /** Processes that are gone without `bye`, and may be back in a moment. */
+  /** Processes that disconnected without `bye` and may reconnect shortly. */
   readonly away: readonly Absence[]
-  /** The round that asks processes to prepare the candidate, with the candidate it asks for. */
+  /** The prepare round in progress and its candidate. */
   readonly preparing: { readonly candidate: HeldGeneration; readonly round: Round } | null
-  /** The candidate that every preparing process said ok to, with the activation number it was promised, if any. */
+  /** The candidate that every preparing process accepted, and its reserved activation number, if any. */
   readonly prepared: { readonly candidate: HeldGeneration; readonly activation: number | null } | null
-  /** What a life of the agent before this one had pinned, by process, until that generation is activated again. */
+  /**
+   * Instance counts pinned before the agent restarted, by process. They apply until that generation is activated
+   * again.
+   */
   readonly inherited: ReadonlyMap<string, number>
-  /** The round that waits for acknowledgements of the active generation, also of one that was refused. */
+  /** The round that collects acknowledgements of the active generation, even if it was rejected. */
   readonly applying: Round | null
   readonly guard: BootLoopGuard | null
   /** Set while the active generation is a candidate whose policy has a bake. */
   readonly bake: Bake | null
-  /** The node is on its way back to an older generation by itself. */
-  readonly falling: Falling | null
+  /** Set while the agent falls back to an older generation without central. */
+  readonly falling: FallbackProgress | null
 }
 
-/** Before every time of the monotonic clock. */
+/** Earlier than any monotonic time. */
 export const OVERDUE_MS = -Infinity
 
 export interface BundleProgress {
   readonly at: 'obtaining' | 'ready' | 'waiting'
-  /** Failed tries that were not for want of a link. */
+  /** Failed attempts, not counting those without a link. */
   readonly failures: number
   /**
-   * When `waiting`: monotonic milliseconds of the next try; `OVERDUE_MS` when it has come and the try could not begin;
-   * infinite when only a new desire or link leads to one.
+   * While `waiting`, the monotonic time of the next attempt. `OVERDUE_MS` if it is due but could not start. Infinity
+   * if only a new desired state or link triggers one.
    */
   readonly retryAtMs: number
-  /** Set when the generation cannot be had at all: it is to be refused for this reason. */
+  /** The reason to reject the generation, set if it cannot be fetched at all. */
   readonly refusal: string | null
-  /** When `ready`: it may be in memory alone, and goes to disk with the next record. */
+  /** While `ready`, the bundle may be only in memory. The next record writes it to disk. */
   readonly isCarried?: boolean
 }
 
-export interface Falling {
+export interface FallbackProgress {
   readonly from: Revision
   readonly reason: string
-  /** Set when the revision is to be quarantined, for the reason that follows. */
+  /** Set if the revision must be quarantined. `verdict` is the reason. */
   readonly quarantine: HeldGeneration | null
   readonly verdict?: string
-  /** Generations that turned out not to be readable on the way. */
+  /** Generations that proved unreadable during this fallback. */
   readonly unreadable: ReadonlySet<Digest>
 }
 
@@ -122,7 +125,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     bundles: new Map(),
     superseded: null,
     registrations: new Map(),
-    programs: NO_PROGRAMS,
+    programs: EMPTY_PROCESS_TABLE,
     namesDueMs: Infinity,
     away: [],
     preparing: null,
@@ -135,12 +138,15 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
   }
 }
 
-/** Tells instances apart within a group. Names hold no NUL. */
+/** Returns a key that is unique to an instance within a group. Names cannot contain NUL. */
 export function instanceKey(registration: Registration): string {
   return `${registration.process}\0${registration.instance}`
 }
 
-/** What central has committed: by its last desire, or by what was stored of it before it spoke in this life. */
+/**
+ * Returns the committed generation from the last desired state, or from the record if none has arrived since the
+ * start.
+ */
 export function committedOf(state: GroupState): HeldGeneration | null {
   return state.desire === null ? state.record.committed : held(state.desire.committed, state.desire.timeline)
 }
@@ -149,7 +155,7 @@ export function candidateOf(state: GroupState): HeldGeneration | null {
   return state.desire === null ? state.record.candidate : held(state.desire.candidate, state.desire.timeline)
 }
 
-/** The candidate that is to be fetched and prepared; null when there is none, it is refused, or it runs already. */
+/** Returns the candidate to fetch and prepare. Null if there is none, or it is rejected or already active. */
 export function toStage(state: GroupState): HeldGeneration | null {
   const candidate = candidateOf(state)
   if (state.desire === null || candidate === null || refusalOf(state.record, candidate) !== undefined)
@@ -158,9 +164,9 @@ export function toStage(state: GroupState): HeldGeneration | null {
 }
 
 /**
- * What is to be activated next; null when the node is where it should be, or must wait. The candidate once central
- * said `activate`, else what is committed. A candidate that runs is left only when it is withdrawn: after a rejection
- * the node reports and waits for central's word.
+ * Returns the generation to activate next: the candidate once central sets `activate`, otherwise the committed one.
+ * Null if the node has converged or must wait. An active candidate stays until central withdraws it, so after a
+ * rejection the node only reports and waits.
  */
 export function toActivate(state: GroupState): HeldGeneration | null {
   if (state.desire === null) return null
@@ -174,7 +180,10 @@ export function toActivate(state: GroupState): HeldGeneration | null {
   return unlessRunning(state, committed)
 }
 
-/** Running with a verdict that a retry has taken back is as good as not running: processes are asked again. */
+/**
+ * An active generation whose rejection was cleared by a retry counts as not running, so processes must acknowledge it
+ * again.
+ */
 function unlessRunning(state: GroupState, goal: HeldGeneration): HeldGeneration | null {
   const { active } = state.record
   return sameGeneration(active, goal) && active?.outcome !== 'rejected' ? null : goal
@@ -187,11 +196,11 @@ function held(generation: Generation | null, timeline: number): HeldGeneration |
 }
 
 /**
- * What is pinned by the activation that is about to be written: every registered process, and what an earlier life of
- * the agent had pinned for the same generation. Processes count, not instances: after a crash of the machine all of
- * them are new ones.
+ * Returns the acknowledgements that the next activation requires: every registered process, plus those pinned for the
+ * same generation before an agent restart. It counts instances per process name, because all instance IDs change after
+ * a machine crash.
  */
-export function pinnedDebts(state: GroupState, goal: Generation): PinnedDebts {
+export function pinnedAcks(state: GroupState, goal: Generation): PinnedAcks {
   const counts = new Map<string, number>()
   for (const { process } of state.registrations.values()) counts.set(process, (counts.get(process) ?? 0) + 1)
   for (const [process, instances] of inheritedFor(state.record, state, goal))
@@ -201,7 +210,10 @@ export function pinnedDebts(state: GroupState, goal: Generation): PinnedDebts {
   return { revision, digest, owed: owed.map(([process, instances]) => ({ process, instances })) }
 }
 
-/** The debts of an earlier life, when they are of the generation that `before` went back from. */
+/**
+ * Returns the acknowledgements pinned before an agent restart, if they are for the generation that `before` fell back
+ * from.
+ */
 export function inheritedFor(
   before: GroupRecord,
   { inherited, record }: GroupState,
@@ -212,7 +224,7 @@ export function inheritedFor(
   return isSame ? inherited : new Map()
 }
 
-/** One step of the core while it is being taken: the state so far and the actions it calls for. */
+/** A step in progress: the state so far and the actions to perform. */
 export interface Draft {
   state: GroupState
   readonly now: Now
@@ -223,24 +235,23 @@ export function change(draft: Draft, changes: Partial<GroupState>): void {
   draft.state = { ...draft.state, ...changes }
 }
 
-/** The inputs of a type. */
 export type InputOf<T extends GroupInput['type']> = Extract<GroupInput, { readonly type: T }>
 
 /**
- * Begins to write the next record. Until PERSISTED nobody is told of it and no other is begun. What central wants is
- * written along, for the report of a later life.
+ * Starts writing the next record. Until PERSISTED, the record is not visible and no other write starts. It includes
+ * the desired state, for reports after a restart.
  */
 export function write(draft: Draft, record: GroupRecord, cause: WriteCause): void {
   const { state } = draft
   const wanted = { committed: committedOf(state), candidate: candidateOf(state), proof: state.proof }
-  const programs = programsToRemember(state.programs)
+  const programs = processesToPersist(state.programs)
   const bake = state.bake && storedBake(state.bake, draft.now)
   const next = record.member ? { ...record, ...wanted, ...honouredRetry(state), programs, bake } : record
   change(draft, { writing: { record: next, cause }, namesDueMs: Infinity })
   draft.actions.push({ do: 'persist', record: next, cause })
 }
 
-/** The retries that were honoured. A restored central counts them anew in its new timeline. */
+/** Returns the counter of honored retries. A restored central restarts the count in its new timeline. */
 function honouredRetry(state: GroupState): Pick<GroupRecord, 'retry' | 'retryTimeline'> {
   const { desire, record, isFromPeer } = state
   const { retry, retryTimeline } = record

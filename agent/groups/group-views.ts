@@ -1,22 +1,22 @@
-// What others see of a group: the state that processes are served, and the report to central.
+// Derives a group's external views: the state served to processes and the report to central.
 
 import { type HeldGeneration, refusalOf, sameGeneration } from '../store/group-record.ts'
-import type { GroupReport, ProgramReport, Progress } from '../../actors/vocabulary/report.ts'
+import type { GroupReport, ProcessReport, Progress } from '../../actors/vocabulary/report.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { withBakeStatus } from './bake.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
-import { listPrograms, refusingProgram } from './programs.ts'
+import { listProcesses, rejectionReason } from './process-table.ts'
 
-/** What processes are told of the active generation; undefined while there is none that can be read. */
+/** Returns the active generation as processes see it, or undefined if none is readable. */
 export function servedState(state: GroupState): ServedState | undefined {
   const { active, member } = state.record
   if (!member || active === null || state.bundles.get(active.digest)?.at !== 'ready') return undefined
   return stateOf(state, active, active.activation)
 }
 
-/** What preparing processes are told of a candidate, with the activation it will get. */
+/** Returns a candidate as preparing processes see it, with its future activation number. */
 export function candidateState(
   state: GroupState,
   candidate: HeldGeneration,
@@ -26,8 +26,8 @@ export function candidateState(
 }
 
 /**
- * The digest of the generation that an activation names, while it is held: the active one (also when `activation` is
- * not given), the one that processes prepare, or the one before.
+ * Returns the digest for an activation that is still held: the active one (the default), the one being prepared, or
+ * the previous one.
  */
 export function digestOfActivation(state: GroupState, activation: number | undefined): string | undefined {
   const { active, member } = state.record
@@ -39,8 +39,8 @@ export function digestOfActivation(state: GroupState, activation: number | undef
 }
 
 /**
- * Whether the node serves something else than what the group committed and does not expect to change that: the
- * committed revision was refused here. On the way to it nothing is called stale.
+ * Whether the node rejected the committed revision and serves another. A node that is still converging has not
+ * diverged.
  */
 export function isDiverged(state: GroupState): boolean {
   const { active, refused } = state.record
@@ -57,15 +57,15 @@ function stateOf(state: GroupState, generation: HeldGeneration, activation: numb
   return { ...served, stale: true, sinceMs: state.staleSinceMs }
 }
 
-/** What central is told of the group. */
+/** Returns the group's report to central. */
 export function reportOfGroup(state: GroupState): GroupReport {
-  const programs = programsToTell(state)
+  const programs = processesToReport(state)
   return { ...revisionReportOf(state), processes: countProcesses(state), programs }
 }
 
 /**
- * Where the node stands. All but a refusal by a program that came later follows from what is on disk, so no crash takes
- * a word of it back.
+ * Returns the node's revision status. It derives from the durable record, so a crash cannot retract it. The only
+ * exception is a rejection by a process that connected later.
  */
 export function revisionReportOf(state: GroupState): Omit<GroupReport, 'processes' | 'programs'> {
   const { group, active, activation, fallback } = state.record
@@ -79,22 +79,25 @@ export function revisionReportOf(state: GroupState): Omit<GroupReport, 'processe
   }
 }
 
-/** What is new of a group: where it has come to rest, a state on the way there, or only something of its programs. */
-export type News = 'turn' | 'passing' | 'detail'
+/**
+ * The kind of update in a report: a settled state (`turn`), an intermediate state (`passing`), or only process details
+ * (`detail`).
+ */
+export type UpdateKind = 'turn' | 'passing' | 'detail'
 
-/** Whether the node has come to rest, or is on its way and will have more to say in a moment. */
-export function newsOf(state: GroupState): News {
+/** Returns whether the node has settled, or is in an intermediate state and will report again shortly. */
+export function updateKindOf(state: GroupState): UpdateKind {
   const phase = progressOf(state)?.phase
-  const isOnItsWay = phase === 'staging' || phase === 'activated' || state.writing?.cause === 'activate'
-  return isOnItsWay ? 'passing' : 'turn'
+  const isInProgress = phase === 'staging' || phase === 'activated' || state.writing?.cause === 'activate'
+  return isInProgress ? 'passing' : 'turn'
 }
 
-/** Processes, not instances. */
+/** Counts processes, not instances. */
 export function countProcesses(state: GroupState): number {
   return new Set([...state.registrations.values()].map(registration => registration.process)).size
 }
 
-/** How far the newest wanted revision has come: the candidate, else what is committed. */
+/** Returns the progress of the candidate, or of the committed revision if there is no candidate. */
 function progressOf(state: GroupState): Progress | null {
   const wanted = candidateOf(state) ?? committedOf(state)
   if (wanted === null) return null
@@ -103,10 +106,10 @@ function progressOf(state: GroupState): Progress | null {
   if (refusal !== undefined) return { revision, phase: 'rejected', reason: refusal.reason }
   const { active } = state.record
   if (active !== null && sameGeneration(active, wanted)) {
-    const reason = refusingProgram(state.programs)
+    const reason = rejectionReason(state.programs)
     if (active.outcome === 'applied')
       return reason === undefined ? { revision, phase: 'applied' } : { revision, phase: 'rejected', reason }
-    // A verdict that an admin's retry has taken back: the activation that follows is on its way.
+    // A retry has cleared the rejection, and a new activation is about to follow.
     return { revision, phase: active.outcome === 'pending' ? 'activated' : 'staged' }
   }
   return { revision, phase: isPrepared(state, wanted) ? 'staged' : 'staging' }
@@ -116,25 +119,25 @@ function isPrepared(state: GroupState, wanted: HeldGeneration): boolean {
   return state.prepared !== null && sameGeneration(state.prepared.candidate, wanted)
 }
 
-/** Characters that the programs of a group say in one report: whole reasons of some, the beginning of others. */
-const SAID_LENGTH_MAX = 16_384
+/** Character budget for all process messages in one report. Long messages are truncated to an equal share. */
+const MESSAGES_LENGTH_MAX = 16_384
 
 /**
- * What central is told of programs: those in trouble first. Of more than a report holds, one of each program comes
- * before others that are well like it.
+ * Returns the processes to report, unhealthy ones first. If they do not all fit, one instance of each process takes
+ * precedence over further healthy instances.
  */
-function programsToTell({ programs, bake }: GroupState): readonly ProgramReport[] {
-  const listed = withBakeStatus(listPrograms(programs), bake)
+function processesToReport({ programs, bake }: GroupState): readonly ProcessReport[] {
+  const listed = withBakeStatus(listProcesses(programs), bake)
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
-  const speaking = reported.filter(({ said }) => said !== undefined).length
-  const length = Math.min(LINK_REASON_LENGTH_MAX, Math.floor(SAID_LENGTH_MAX / speaking))
+  const withMessage = reported.filter(({ said }) => said !== undefined).length
+  const length = Math.min(LINK_REASON_LENGTH_MAX, Math.floor(MESSAGES_LENGTH_MAX / withMessage))
   return reported.map(one => (one.said === undefined ? one : { ...one, said: clipText(one.said, length) }))
 }
 
-function eachNameFirst(listed: readonly ProgramReport[]): readonly ProgramReport[] {
+function eachNameFirst(listed: readonly ProcessReport[]): readonly ProcessReport[] {
   const names = new Set<string>()
-  const others: ProgramReport[] = []
+  const others: ProcessReport[] = []
   const first = listed.filter(one => {
     const isFirst = one.state !== 'running' || !names.has(one.process)
     names.add(one.process)

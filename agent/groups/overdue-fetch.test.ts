@@ -4,15 +4,15 @@ import { GroupDriver, generation } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 
-/** Found by `konor simulate --seed 18`: a disk that took no record, and a bundle that could not be fetched. */
-test('a fetch that is due while a record cannot be written wakes nobody, and begins once it is written', t => {
+/** Regression test for `konor simulate --seed 18`: a blocked disk and a bundle that cannot be fetched. */
+test('a fetch that is due during a blocked write sets no timer, and starts after the write', t => {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
   driver.missing.add(two.digest)
   driver.desire({ committed: two })
   t.not(wakeAtMs(driver.state), undefined)
   driver.holding = true
-  // Leaving the group is a record of its own; the disk does not take it.
+  // Leaving the group needs its own record, and the disk blocks that write.
   driver.desire({ committed: two, removed: true })
   driver.pass(60_000)
   const wakeAt = wakeAtMs(driver.state)
@@ -24,7 +24,7 @@ test('a fetch that is due while a record cannot be written wakes nobody, and beg
   t.like(driver.served, { revision: 2, stale: false })
 })
 
-test('whatever waits, the time to wake lies ahead', t => {
+test('the next wake time is always in the future', t => {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
   driver.missing.add(two.digest).add(three.digest)

@@ -19,13 +19,13 @@ import {
   change,
   committedOf,
   type Draft,
-  pinnedDebts,
+  pinnedAcks,
   toActivate,
   toStage,
   write,
 } from './group-state.ts'
-import { hasInstance, lastWords, refusingProgram } from './programs.ts'
-import { type Round, bounded, reopened } from './round.ts'
+import { hasInstance, lastOutputOf, rejectionReason } from './process-table.ts'
+import { type Round, clipReason, reopenRound } from './round.ts'
 import type { ObtainFailure } from './group-input.ts'
 
 const STEPS = [
@@ -33,19 +33,19 @@ const STEPS = [
   settleApplying,
   settlePreparing,
   guardAgainstLoops,
-  judgeBake,
+  checkBake,
   fallBack,
-  forgive,
+  applyRetry,
   refuse,
   stage,
   activate,
-  keepProof,
-  keepPrograms,
+  persistProof,
+  persistProcesses,
 ]
 
 /**
- * Moves the group one durable step towards where it should be. Level-triggered: it looks at the state alone, so it
- * does not matter which input came first or was lost. Nothing is begun while a record is being written.
+ * Moves the group one durable step toward its desired state. It is level-triggered: it reads only the state, so
+ * reordered or lost inputs do not matter. No step starts while a record is being written.
  */
 export function reconcile(draft: Draft): void {
   for (const step of STEPS) {
@@ -67,7 +67,7 @@ function settleApplying(draft: Draft): void {
   if (active === null || applying === null || applying.result === null) return
   if (applying.isLate) return settleLate(draft, applying, active)
   if (!applying.result.ok) {
-    change(draft, { applying: reopened(applying) })
+    change(draft, { applying: reopenRound(applying) })
     const rejected = { ...record, active: { ...active, outcome: 'rejected' as const }, pinned: null }
     return write(draft, withRefusal(rejected, active, applying.result.reason, false), 'rejected')
   }
@@ -76,12 +76,12 @@ function settleApplying(draft: Draft): void {
 }
 
 /**
- * All that refused or were silent have said ok since. A rollout has judged its candidate by then and may be going back;
- * of what is committed, the node says so.
+ * Handles late acknowledgements from all processes that had rejected or timed out. They clear the rejection only for
+ * the committed revision, because a rollout has already judged its candidate and may be rolling back.
  */
 function settleLate(draft: Draft, round: Round, active: ActiveGeneration): void {
   const { record } = draft.state
-  if (round.result?.ok !== true) return change(draft, { applying: reopened(round) })
+  if (round.result?.ok !== true) return change(draft, { applying: reopenRound(round) })
   const refusal = refusalOf(record, active)
   if (!sameGeneration(committedOf(draft.state), active) || refusal?.quarantined === true) return
   change(draft, { applying: null })
@@ -110,14 +110,14 @@ function settlePreparing(draft: Draft): void {
 function guardAgainstLoops(draft: Draft): void {
   const { guard, record, falling, programs } = draft.state
   if (guard === null || falling !== null || record.active === null) return
-  const isHere = (process: string): boolean => hasInstance(programs.here, process)
-  const process = loopingProcess(guard, draft.now.monotonicMs, isHere)
+  const isConnected = (process: string): boolean => hasInstance(programs.here, process)
+  const process = loopingProcess(guard, draft.now.monotonicMs, isConnected)
   if (process === undefined) return
-  const words = lastWords(programs, process) ?? 'exited repeatedly after the change'
-  quarantine(draft, record.active, 'crash-loop', `${process}: ${words}`)
+  const output = lastOutputOf(programs, process) ?? 'exited repeatedly after the change'
+  quarantine(draft, record.active, 'crash-loop', `${process}: ${output}`)
 }
 
-function judgeBake(draft: Draft): void {
+function checkBake(draft: Draft): void {
   const { bake, record, programs } = draft.state
   const failure = bake === null ? undefined : bakeFailure(bake, draft.now)
   if (failure === undefined || record.active === null) return
@@ -128,19 +128,22 @@ function judgeBake(draft: Draft): void {
     return quarantine(draft, record.active, failure.is, `${process} started and did not acknowledge in time`)
   }
   const times = failure.crashes === 1 ? 'once' : `${failure.crashes} times`
-  const output = lastWords(programs, process)
+  const output = lastOutputOf(programs, process)
   const details = output === undefined ? '' : `: ${output}`
   quarantine(draft, record.active, failure.is, `${process} crashed ${times} during the bake${details}`)
 }
 
 /** Rejects the active generation, and falls back to the one before it. */
 function quarantine(draft: Draft, active: ActiveGeneration, reason: string, details: string): void {
-  const verdict = bounded(`${reason}: ${details}`)
+  const verdict = clipReason(`${reason}: ${details}`)
   const falling = { from: active.revision, reason, quarantine: active, verdict, unreadable: new Set<never>() }
   change(draft, { guard: null, bake: null, applying: null, falling })
 }
 
-/** Back to the newest generation that was applied here and can be read; a local decision, told as such. */
+/**
+ * Falls back to the newest readable generation that was applied on this node. This is a local decision and is reported
+ * as a fallback.
+ */
 function fallBack(draft: Draft): void {
   const { falling, record } = draft.state
   if (falling === null) return
@@ -153,7 +156,7 @@ function fallBack(draft: Draft): void {
   const target = usable.find(one => one !== null && refusalOf(record, one)?.quarantined !== true) ?? null
   if (target !== null && !obtainLocally(draft, target)) return
   if (target === null && quarantine !== null) {
-    // There is nothing older: what runs badly is still better than nothing. Central hears the verdict.
+    // With no older generation, a bad configuration is better than none. Report the rejection to central.
     const active = record.active === null ? null : { ...record.active, outcome: 'rejected' as const }
     change(draft, { falling: null })
     return write(draft, { ...refusing, active }, 'rejected')
@@ -168,23 +171,23 @@ function fallBack(draft: Draft): void {
   )
 }
 
-/** An admin's retry takes all verdicts back. */
-function forgive(draft: Draft): void {
+/** A retry clears all rejections. */
+function applyRetry(draft: Draft): void {
   const { desire, record, falling, isFromPeer } = draft.state
-  // The record of a group that was left keeps no retry: it would be written again without end.
+  // The record of a group that the node has left stores no retry counter, so it would be rewritten forever.
   if (desire === null || !record.member || isFromPeer || falling !== null) return
   if (desire.timeline === record.retryTimeline && desire.retry <= record.retry) return
   const refusedFetches = [...draft.state.bundles].filter(([, bundle]) => bundle.refusal === null)
-  const isRefused = refusingProgram(draft.state.programs) !== undefined
+  const isRefused = rejectionReason(draft.state.programs) !== undefined
   if (record.refused.length > 0 || isRefused) {
     change(draft, { bundles: new Map(refusedFetches) })
-    // A verdict that is taken back makes all programs be asked again.
+    // After a cleared rejection, all processes must acknowledge again.
     const asked = record.active === null ? null : { ...record.active, outcome: 'rejected' as const }
     write(draft, { ...record, refused: [], active: isRefused ? asked : record.active }, 'retried')
   }
 }
 
-/** What cannot be fetched is refused, so that central hears of it. */
+/** Rejects a revision whose bundle cannot be fetched, so that central learns of the failure. */
 function refuse(draft: Draft): void {
   const { bundles, record, falling } = draft.state
   if (falling !== null) return
@@ -195,21 +198,24 @@ function refuse(draft: Draft): void {
   }
 }
 
-/** Fetch, fsync, and ask the processes that want to be asked. Staging never leads to an activation by itself. */
+/**
+ * Fetches the candidate, fsyncs it and has the preparing processes validate it. Staging never triggers an activation.
+ */
 function stage(draft: Draft): void {
   const candidate = toStage(draft.state)
   if (candidate === null || draft.state.falling !== null || !obtain(draft, candidate)) return
   const { prepared, preparing, record, bundles } = draft.state
   if (prepared !== null || preparing !== null) return
-  // The number that they are told must never name anything else, also after a crash: it is written first.
-  if (asksProcesses(draft)) return write(draft, { ...record, activation: record.activation + 1 }, 'reserve')
+  // Persist the activation number before processes see it, so that it is never reused, even after a crash.
+  if (needsPrepare(draft)) return write(draft, { ...record, activation: record.activation + 1 }, 'reserve')
   if (bundles.get(candidate.digest)?.isCarried !== true)
     return change(draft, { prepared: { candidate, activation: null } })
-  // Staged means on disk. The record of an activation takes the bundle there; without one, another record must.
+  // Staged means on disk. The activation's record would include the bundle. Without an activation, write another
+  // record.
   if (!sameGeneration(toActivate(draft.state), candidate)) write(draft, record, 'staged')
 }
 
-function asksProcesses({ state }: Draft): boolean {
+function needsPrepare({ state }: Draft): boolean {
   return [...state.registrations.values()].some(registration => registration.prepare)
 }
 
@@ -221,32 +227,35 @@ function activate(draft: Draft): void {
   const isReserved = reserved && sameGeneration(prepared.candidate, goal)
   const activation = isReserved ? record.activation : record.activation + 1
   const active = { ...goal, activation, outcome: 'pending' as const }
-  const pinned = pinnedDebts(draft.state, goal)
+  const pinned = pinnedAcks(draft.state, goal)
   write(draft, { ...record, activation, active, pinned, fallback: backwardStep(draft, goal) }, 'activate')
 }
 
-/** A peer may ask for it when central is away. It goes last: nothing that a process waits for stands behind it. */
-function keepProof(draft: Draft): void {
+/**
+ * Persists the signed revision, which a peer may request while central is unreachable. It runs late so that it delays
+ * nothing that a process waits for.
+ */
+function persistProof(draft: Draft): void {
   const { proof, record } = draft.state
   if (record.member && !sameProof(proof, record.proof)) write(draft, record, 'proved')
 }
 
-/** The names of programs go with other records where there are any: no process waits for them. */
-function keepPrograms(draft: Draft): void {
+/** Persists process names only if no other write has included them in time. No process waits for this. */
+function persistProcesses(draft: Draft): void {
   const { record, namesDueMs } = draft.state
   if (record.member && namesDueMs <= draft.now.monotonicMs) write(draft, record, 'programs')
 }
 
-/** A candidate must have been prepared where a process asks for that; what is committed needs no leave any more. */
+/** A candidate must be prepared first if any process requires that. A committed revision needs no preparation. */
 function isCleared(draft: Draft, goal: HeldGeneration): boolean {
   const { prepared, preparing } = draft.state
   if (!sameGeneration(toStage(draft.state), goal)) return true
   return prepared === null
-    ? preparing === null && !asksProcesses(draft)
+    ? preparing === null && !needsPrepare(draft)
     : sameGeneration(prepared.candidate, goal)
 }
 
-/** Going to a lower revision without a newer one that says so is a fallback, and is reported as one. */
+/** Returns the fallback to report if the node moves to a lower revision instead of to a rollback revision. */
 function backwardStep(draft: Draft, goal: HeldGeneration): { from: number; reason: string } | null {
   const { active } = draft.state.record
   if (active === null || sameGeneration(active, goal) || goal.revision > active.revision) return null
@@ -254,45 +263,48 @@ function backwardStep(draft: Draft, goal: HeldGeneration): { from: number; reaso
   return { from: active.revision, reason }
 }
 
-/** Tries to fetch one generation over a working link before it is refused. */
+/** Maximum fetch attempts over a working link before the generation is rejected. */
 export const OBTAIN_TRIES_MAX = 6
 const RETRIES = { minMs: 500, maxMs: 15_000 }
 
-/** Has the bundle ready, or under way: from the store, else from central. */
+/**
+ * Returns whether the bundle is ready. Otherwise starts loading it from the store or from central, if an attempt is
+ * due.
+ */
 export function obtain(draft: Draft, generation: Generation): boolean {
   const bundle = draft.state.bundles.get(generation.digest)
   if (bundle?.at === 'ready') return true
   const due = bundle === undefined || (bundle.at === 'waiting' && bundle.retryAtMs <= draft.now.monotonicMs)
-  if (due) begin(draft, generation, bundle?.failures ?? 0, false)
+  if (due) startObtain(draft, generation, bundle?.failures ?? 0, false)
   return false
 }
 
-/** As `obtain`, but never from central: for what a restart or a fallback serves. */
+/** Like `obtain`, but reads only the local store. Used after a restart and for a fallback. */
 export function obtainLocally(draft: Draft, generation: Generation): boolean {
   const bundle = draft.state.bundles.get(generation.digest)
   if (bundle?.at === 'ready') return true
-  if (bundle?.at !== 'obtaining') begin(draft, generation, 0, true)
+  if (bundle?.at !== 'obtaining') startObtain(draft, generation, 0, true)
   return false
 }
 
-/** A bundle could not be had: what that means depends on what it was wanted for. */
+/** Handles a failed load, which may cause a retry, a rejection or a fallback. */
 export function obtainFailed(draft: Draft, digest: Digest, failure: ObtainFailure): void {
   const { state, now } = draft
-  // It was asked for twice, and is here by the other way: a node that left its group and came back does that.
+  // Another request already delivered the bundle. A node that leaves its group and rejoins requests it twice.
   if (state.bundles.get(digest)?.at === 'ready') return
   const bundles = new Map(state.bundles)
   const failures = (bundles.get(digest)?.failures ?? 0) + (failure.kind === 'offline' ? 0 : 1)
-  const hopeless = failure.kind === 'wrong' || failures >= OBTAIN_TRIES_MAX
+  const isPermanent = failure.kind === 'wrong' || failures >= OBTAIN_TRIES_MAX
   const pauseMs = backoffMs(RETRIES, failures, 1)
-  const retryAtMs = hopeless || failure.kind === 'offline' ? Infinity : now.monotonicMs + pauseMs
-  const refusal = hopeless ? `cannot fetch the bundle: ${failure.reason}` : null
+  const retryAtMs = isPermanent || failure.kind === 'offline' ? Infinity : now.monotonicMs + pauseMs
+  const refusal = isPermanent ? `cannot fetch the bundle: ${failure.reason}` : null
   bundles.set(digest, { at: 'waiting', failures, retryAtMs, refusal })
   change(draft, { bundles })
-  missLocally(draft, digest)
+  handleUnreadable(draft, digest)
 }
 
-/** What cannot be read although it is served, or about to be, makes the node go further back. */
-function missLocally(draft: Draft, digest: Digest): void {
+/** Falls back further if the active generation or the fallback target is unreadable. */
+function handleUnreadable(draft: Draft, digest: Digest): void {
   const { state } = draft
   const { active } = state.record
   const bundles = new Map(state.bundles)
@@ -306,7 +318,7 @@ function missLocally(draft: Draft, digest: Digest): void {
   }
 }
 
-function begin(draft: Draft, generation: Generation, failures: number, localOnly: boolean): void {
+function startObtain(draft: Draft, generation: Generation, failures: number, localOnly: boolean): void {
   const under: BundleProgress = { at: 'obtaining', failures, retryAtMs: Infinity, refusal: null }
   change(draft, { bundles: new Map(draft.state.bundles).set(generation.digest, under) })
   const { revision, digest, sizeBytes } = generation

@@ -1,39 +1,39 @@
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 
 /**
- * One round of asking processes: all that owe an answer, until the last has given it, one refuses, or time is up. An
- * instance that breaks off without `bye` leaves its debt to its process: the next instance of it takes the debt over.
- * When none comes, those decide that are there: the values are refused only when no instance of the process took them.
+ * One round of collecting acknowledgements. It ends when every instance has acknowledged, one rejects, or the deadline
+ * passes. If an instance disconnects without `bye`, the next instance of its process inherits the pending
+ * acknowledgement. If none connects, the revision is rejected only when no instance of that process accepted it.
  */
 export interface Round {
   readonly activation: number
   /** Monotonic milliseconds. */
   readonly deadlineMs: number
-  /** Instances that owe, by key, with the process they belong to. */
+  /** The process of each instance that has yet to acknowledge, by instance key. */
   readonly owing: ReadonlyMap<string, string>
-  /** Instances that answered ok: they owe nothing when they connect again. */
+  /** Instances that acknowledged. They need not do so again after a reconnect. */
   readonly settled: ReadonlySet<string>
-  /** Processes of which an instance answered ok. */
+  /** Processes with at least one instance that acknowledged. */
   readonly taken: ReadonlySet<string>
-  /** How many debts of instances that were asked and broke off wait for a successor, by process. */
+  /** The number of pending acknowledgements left by disconnected instances, by process. */
   readonly orphaned: ReadonlyMap<string, number>
-  /** Processes that are away and may be back in a moment: until then it does not end well. */
+  /** Disconnected processes that may reconnect shortly. The round cannot succeed while any remain. */
   readonly away: readonly Absence[]
   readonly result: RoundResult | null
-  /** It ended badly and was told so: what processes say now can only take that back. */
+  /** The round has already reported a failure. Later responses can only clear it. */
   readonly isLate: boolean
 }
 
 export type RoundResult = { readonly ok: true } | { readonly ok: false; readonly reason: string }
 
-/** Longest reason that is stored and reported, with the name of its process; it is below the link's bound. */
+/** Maximum length of a stored and reported reason, including the process name. It is below the link's limit. */
 const STORED_REASON_LENGTH_MAX = 1000
-/** Processes that a reason names at most. */
+/** Maximum number of processes that a reason names. */
 const NAMED_MAX = 5
 
 /**
- * `inherited`: how many instances of each process were asked before the agent was started again. They are waited for
- * until the deadline, and not blamed when they do not come: nobody has asked them since.
+ * `inherited` counts the instances of each process that were notified before an agent restart. The round waits for
+ * them until the deadline. Their absence is not a rejection, because they were not notified again.
  */
 export function openRound(
   activation: number,
@@ -62,55 +62,60 @@ export function openRound(
 }
 
 /**
- * After a refusal or a silence: a process that has not said ok goes on owing it for as long as the generation is
- * served. One that was being updated, or that missed a database, may still say ok minutes later.
+ * Reopens a round after a rejection or timeout. A process may still acknowledge for as long as the generation is
+ * served, for example minutes later after an update or a database outage.
  */
-export function reopened(round: Round): Round {
+export function reopenRound(round: Round): Round {
   return { ...round, deadlineMs: Infinity, away: [], result: null, isLate: true }
 }
 
 /**
- * An instance comes (again) while the round is open: it owes, and may succeed a dead one of its process. One that has
- * answered for itself succeeds nobody, and owes nothing if it still holds what it answered for (`holds`).
+ * Adds an instance that connects during the round. It must acknowledge, and may replace a crashed instance of its
+ * process. An instance that already acknowledged replaces no other, and need not repeat that if it still `holds` the
+ * activation.
  */
-export function joined(round: Round, key: string, process: string, holds: boolean): Round {
+export function withInstanceJoined(round: Round, key: string, process: string, holds: boolean): Round {
   if (round.result !== null || round.owing.has(key)) return round
   const hasAnswered = round.settled.has(key)
   if (hasAnswered && holds) return round
   const owing = new Map(round.owing).set(key, process)
   if (hasAnswered) return { ...round, owing }
-  const away = withReturned(round.away, process)
+  const away = withoutAbsence(round.away, process)
   if (round.orphaned.has(process))
     return { ...round, owing, away, orphaned: withCount(round.orphaned, process, -1) }
-  // Its own word is not needed to take back what others said.
+  // A new instance need not acknowledge for an earlier rejection to be cleared.
   return round.isLate ? round : { ...round, owing, away }
 }
 
-/** An instance of a dead one's process comes, but is not one that this round asks: the debt cannot be asked for. */
-export function excused(round: Round, process: string): Round {
+/** Waives a crashed instance's pending acknowledgement, because its replacement does not take part in this round. */
+export function withAckWaived(round: Round, process: string): Round {
   if (round.result !== null) return round
-  const away = withReturned(round.away, process)
+  const away = withoutAbsence(round.away, process)
   return finished({ ...round, away, orphaned: withCount(round.orphaned, process, -1) })
 }
 
-export function answered(round: Round, key: string, result: RoundResult): Round {
+export function withInstanceResponse(round: Round, key: string, result: RoundResult): Round {
   const process = round.owing.get(key)
   if (round.result !== null || process === undefined) return round
-  if (!result.ok) return { ...round, result: { ok: false, reason: bounded(`${process}: ${result.reason}`) } }
+  if (!result.ok)
+    return { ...round, result: { ok: false, reason: clipReason(`${process}: ${result.reason}`) } }
   const settled = new Set(round.settled).add(key)
   const taken = new Set(round.taken).add(process)
   return finished({ ...round, owing: without(round.owing, key), settled, taken })
 }
 
-/** The instance said `bye`: its debt ends. After a refusal the next instance of its process has to say ok. */
-export function left(round: Round, key: string, nowMs: number): Round {
+/**
+ * Cancels the pending acknowledgement of an instance that sent `bye`. After a rejection, the next instance of its
+ * process must acknowledge instead.
+ */
+export function withInstanceExited(round: Round, key: string, nowMs: number): Round {
   if (round.result !== null || !round.owing.has(key)) return round
-  if (round.isLate) return brokeOff(round, key, nowMs)
+  if (round.isLate) return withInstanceDisconnected(round, key, nowMs)
   return finished({ ...round, owing: without(round.owing, key) })
 }
 
-/** The instance broke off: what it owed is pending for its process, as long as the next one may take to come. */
-export function brokeOff(round: Round, key: string, nowMs: number): Round {
+/** Passes a disconnected instance's pending acknowledgement to its process, for as long as a restart may take. */
+export function withInstanceDisconnected(round: Round, key: string, nowMs: number): Round {
   const process = round.owing.get(key)
   if (round.result !== null || process === undefined) return round
   const away = round.isLate ? round.away : withAbsence(round.away, process, nowMs)
@@ -122,48 +127,50 @@ export function brokeOff(round: Round, key: string, nowMs: number): Round {
   }
 }
 
-/** When time alone changes something, in monotonic milliseconds. */
+/** Returns the next timer deadline, in monotonic milliseconds. */
 export function dueAtMs(round: Round): number {
   if (round.result !== null) return Infinity
   return round.away.reduce((soonestMs, { untilMs }) => Math.min(soonestMs, untilMs), round.deadlineMs)
 }
 
 /**
- * Time passes: silence until the deadline is a rejection. It names the silent processes, and quotes those that are
- * gone.
+ * Advances time. A missed deadline is a rejection, whose reason names the silent processes and quotes the last output
+ * of those that are gone.
  */
-export function ticked(
+export function advanceRound(
   before: Round,
   nowMs: number,
-  lastWords: (process: string) => string | undefined,
+  lastOutput: (process: string) => string | undefined,
 ): Round {
   if (nowMs < dueAtMs(before)) return before
   const isOver = nowMs >= before.deadlineMs
-  const round = finished({ ...before, away: isOver ? [] : stillAway(before.away, nowMs) })
+  const round = finished({ ...before, away: isOver ? [] : unexpiredAbsences(before.away, nowMs) })
   if (round.result !== null || !isOver) return round
   const silent = [...new Set(round.owing.values())].map(process => `${process} did not acknowledge in time`)
-  const gone = ownerless(round).map(process => {
-    const words = lastWords(process)
-    return words === undefined
+  const gone = unresolvedProcesses(round).map(process => {
+    const output = lastOutput(process)
+    return output === undefined
       ? `${process} disconnected and did not reconnect in time`
-      : `${process}: ${words}`
+      : `${process}: ${output}`
   })
   const all = [...silent, ...gone]
   const more = all.length > NAMED_MAX ? [`and ${all.length - NAMED_MAX} more`] : []
   return {
     ...round,
-    result: { ok: false, reason: bounded([...all.slice(0, NAMED_MAX), ...more].join('; ')) },
+    result: { ok: false, reason: clipReason([...all.slice(0, NAMED_MAX), ...more].join('; ')) },
   }
 }
 
 function finished(round: Round): Round {
-  const open = round.owing.size > 0 || ownerless(round).length > 0 || round.away.length > 0
+  const open = round.owing.size > 0 || unresolvedProcesses(round).length > 0 || round.away.length > 0
   return open || round.result !== null ? round : { ...round, result: { ok: true } }
 }
 
-/** Processes that broke off while they owed, and of which no other instance took the values. */
-function ownerless({ orphaned, taken, isLate }: Round): readonly string[] {
-  // After a refusal the next instance decides, whatever others said.
+/**
+ * Returns the processes that disconnected before acknowledging and have no other instance that accepted the revision.
+ */
+function unresolvedProcesses({ orphaned, taken, isLate }: Round): readonly string[] {
+  // After a rejection the next instance decides, regardless of its siblings.
   return [...orphaned.keys()].filter(process => isLate || !taken.has(process))
 }
 
@@ -173,7 +180,7 @@ function without(map: ReadonlyMap<string, string>, key: string): ReadonlyMap<str
   return rest
 }
 
-/** Counts by name; none is kept below one. */
+/** Adjusts the count for a name, and removes it at zero. */
 export function withCount(
   counts: ReadonlyMap<string, number>,
   name: string,
@@ -186,24 +193,24 @@ export function withCount(
   return next
 }
 
-export function bounded(reason: string): string {
+export function clipReason(reason: string): string {
   return clipText(reason, STORED_REASON_LENGTH_MAX)
 }
 
-/** A process that is expected back in a moment, and has had no chance to say what it thinks of a change. */
+/** A process that is expected to reconnect shortly and has had no chance to acknowledge a change. */
 export interface Absence {
-  /** Null while the agent has just started: nothing on disk says which processes were connected before. */
+  /** Null right after the agent starts, because the disk does not record which processes were connected. */
   readonly process: string | null
-  /** Monotonic milliseconds: from then on nobody waits for it any more. */
+  /** When the wait ends, in monotonic milliseconds. */
   readonly untilMs: number
 }
 
-/** The SDKs connect again after 5 s at the latest. */
+/** The SDKs reconnect within 5 s. */
 export const RECONNECT_MS = 6_000
-/** `konor run` starts a program again within 8 s, unless it has crashed more than six times in a row. */
+/** `konor run` restarts a process within 8 s, unless it has crashed more than six times in a row. */
 export const RESTART_MS = 12_000
 
-/** Absences that are remembered of a group; of more, the newest. */
+/** Maximum number of absences per group. The newest are retained. */
 const ABSENCES_MAX = 4_096
 
 export function withAbsence(
@@ -212,15 +219,15 @@ export function withAbsence(
   nowMs: number,
 ): readonly Absence[] {
   const untilMs = nowMs + (process === null ? RECONNECT_MS : RESTART_MS)
-  return [...stillAway(absences, nowMs), { process, untilMs }].slice(-ABSENCES_MAX)
+  return [...unexpiredAbsences(absences, nowMs), { process, untilMs }].slice(-ABSENCES_MAX)
 }
 
-/** An instance of the process came: it takes the place of one that is away. */
-export function withReturned(absences: readonly Absence[], process: string): readonly Absence[] {
+/** Removes one absence of the process, because an instance has connected. */
+export function withoutAbsence(absences: readonly Absence[], process: string): readonly Absence[] {
   const index = absences.findIndex(absence => absence.process === process)
   return index < 0 ? absences : absences.toSpliced(index, 1)
 }
 
-export function stillAway(absences: readonly Absence[], nowMs: number): readonly Absence[] {
+export function unexpiredAbsences(absences: readonly Absence[], nowMs: number): readonly Absence[] {
   return absences.filter(({ untilMs }) => untilMs > nowMs)
 }

@@ -1,13 +1,13 @@
 import test from 'ava'
 import { RECONNECT_MS, RESTART_MS } from './round.ts'
-import { BOOT_LOOP_DEATHS } from './boot-loop-guard.ts'
+import { BOOT_LOOP_CRASHES } from './boot-loop-guard.ts'
 import { OBTAIN_TRIES_MAX } from './reconcile.ts'
 import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two] = [generation(1), generation(2)]
 const billing = process('billing')
 
-/** A node that serves revision 1, applied, with one process. */
+/** Creates a node that has applied revision 1 and has one process. */
 function steady(): GroupDriver {
   const driver = new GroupDriver()
   driver.desire({ committed: one })
@@ -15,7 +15,7 @@ function steady(): GroupDriver {
   return driver
 }
 
-test('what was rejected under a number is no verdict on what a restored timeline gives that number', t => {
+test('a rejection does not apply to the same revision number in a restored timeline', t => {
   const driver = steady()
   driver.desire({ committed: two })
   driver.acknowledge(billing, { outcome: 'rejected', reason: 'no' })
@@ -27,7 +27,7 @@ test('what was rejected under a number is no verdict on what a restored timeline
   t.is(driver.report.progress?.phase, 'applied')
 })
 
-test('when the last that owes an answer says goodbye, the rest have applied', t => {
+test('a revision is applied when the last pending process sends bye', t => {
   const driver = steady()
   driver.register(process('web'))
   driver.desire({ committed: two })
@@ -37,9 +37,9 @@ test('when the last that owes an answer says goodbye, the rest have applied', t 
   t.is(driver.report.progress?.phase, 'applied')
 })
 
-test('instances whose connections break have not died when they are back', t => {
+test('instances that disconnect and reconnect do not count as crashed', t => {
   const driver = steady()
-  const instances = Array.from({ length: BOOT_LOOP_DEATHS }, (_, at) => process('web', `${at}`))
+  const instances = Array.from({ length: BOOT_LOOP_CRASHES }, (_, at) => process('web', `${at}`))
   driver.register(...instances)
   driver.desire({ committed: two })
   for (const registration of instances) {
@@ -50,7 +50,7 @@ test('instances whose connections break have not died when they are back', t => 
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'applied' })
 })
 
-test('a retry fetches again what could not be had', t => {
+test('a retry fetches a bundle again after its fetch failed', t => {
   const driver = steady()
   driver.missing.add(two.digest)
   driver.desire({ committed: two })
@@ -62,7 +62,7 @@ test('a retry fetches again what could not be had', t => {
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'applied' })
 })
 
-test('a program that crashed is waited for: what it says when it is back decides', t => {
+test('the node waits for a crashed process, whose response after the restart decides', t => {
   const driver = steady()
   driver.send({ type: 'DISCONNECTED', registration: billing })
   driver.desire({ committed: two })
@@ -76,7 +76,7 @@ test('a program that crashed is waited for: what it says when it is back decides
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'rejected', reason: 'billing: no' })
 })
 
-test('a program that crashed and stays away is waited for no longer than it takes to start it again', t => {
+test('the node waits for a crashed process no longer than a restart takes', t => {
   const driver = steady()
   driver.send({ type: 'DISCONNECTED', registration: billing })
   driver.pass(1_000)
@@ -89,7 +89,7 @@ test('a program that crashed and stays away is waited for no longer than it take
   t.deepEqual(driver.report.progress, { revision: 3, phase: 'applied' })
 })
 
-test('a program that crashed before a change is not blamed for its silence when the time to apply is shorter', t => {
+test('a process that crashed before a change is not blamed when the apply timeout expires first', t => {
   const driver = steady()
   driver.send({ type: 'DISCONNECTED', registration: billing })
   driver.desire({ committed: one, candidate: candidate(two, true) })
@@ -97,7 +97,7 @@ test('a program that crashed before a change is not blamed for its silence when 
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'applied' })
 })
 
-test('a program that is back, or said bye, holds up no change', t => {
+test('a process that has reconnected or sent bye does not block a change', t => {
   const driver = steady()
   driver.send({ type: 'DISCONNECTED', registration: billing })
   driver.register(process('billing', '2'))
@@ -106,7 +106,7 @@ test('a program that is back, or said bye, holds up no change', t => {
   t.deepEqual(driver.report.progress, { revision: 2, phase: 'applied' })
 })
 
-test('right after its start an agent calls nothing applied: its processes are on their way back', t => {
+test('a freshly started agent waits for processes to reconnect before it reports applied', t => {
   const driver = steady()
   driver.crash()
   driver.send({ type: 'LINK_UP' })
@@ -121,7 +121,7 @@ test('right after its start an agent calls nothing applied: its processes are on
   t.is(driver.report.progress?.phase, 'rejected')
 })
 
-test('a node that leaves a group while a program refuses its values writes once', t => {
+test('a node that leaves a group while a process rejects its revision writes once', t => {
   const driver = new GroupDriver()
   driver.desire({ committed: generation(1) })
   driver.register(process('a'))

@@ -4,7 +4,7 @@ import { HIDDEN, textsOf, withoutSecrets } from './without-secrets.ts'
 
 const KEY = '-----BEGIN KEY-----\nMIIBVgIBADANBgkq\n-----END KEY-----'
 
-test('what a program wrote is told without the secrets in it, however it wrote them', t => {
+test('secrets are redacted from process output in every form', t => {
   const secrets = [KEY, { user: 'ana', password: 'hunter2"x' }, 7].flatMap(textsOf)
   const hidden = (text: string): string => withoutSecrets(text, secrets)
   t.is(hidden(`cannot parse ${KEY}!`), `cannot parse ${HIDDEN}!`)
@@ -14,7 +14,7 @@ test('what a program wrote is told without the secrets in it, however it wrote t
   t.is(hidden('7 of 17 pools, banana'), `${HIDDEN} of 17 pools, banana`)
 })
 
-test('a text that was cut within a secret shows no part of it', t => {
+test('a text truncated inside a secret reveals no part of it', t => {
   const secret = 'correct horse battery staple'
   const cut = `${'x'.repeat(LINK_REASON_LENGTH_MAX - 13)}${secret.slice(0, 13)}`
   t.false(withoutSecrets(cut, [secret]).includes('corr'))

@@ -5,30 +5,30 @@ import type { MeasuredMean, MeasuredMessage } from '../../runtime/network/links/
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Measured } from '../socket/session-context.ts'
 
-/** How often central is told what was measured, while there is something new. */
+/** Interval between reports to central while there are new measurements. */
 export const MEASURED_EVERY_MS = 10_000
-/** The first word after a pause, and of a new revision, comes sooner: a rollout may wait for it. */
+/** The first report after a pause or for a new revision is sent sooner, because a rollout may be waiting for it. */
 export const MEASURED_FIRST_MS = 1_000
 
 export interface MeasurementsOptions {
   readonly clock: Clock
-  /** False: central did not get it, and it is said again with what follows. */
+  /** Returns false if the message was not sent. Its data is then included in the next one. */
   readonly send: (message: MeasuredMessage) => boolean
 }
 
 type Summed = Omit<MeasuredMean, 'mean'> & { readonly sum: number }
 
 /**
- * What local processes measure, summed up for each group, revision and name until central has it. While central is away
- * the sums go on growing and their number does not.
+ * Aggregates measurements from local processes by group, revision and metric until they are sent to central. During an
+ * outage the sums grow, but their number stays bounded.
  */
 export class Measurements {
   readonly #options: MeasurementsOptions
   readonly #sums = new Map<string, Summed>()
-  /** The newest revision that was measured, by group. */
+  /** The newest measured revision, by group. */
   readonly #newest = new Map<string, number>()
-  #beganMs = 0
-  #saidMs = -Infinity
+  #startedAtMs = 0
+  #sentAtMs = -Infinity
   #cancel: CancelTimer | undefined
   #stopped = false
 
@@ -36,8 +36,11 @@ export class Measurements {
     this.#options = options
   }
 
-  /** Throws `KONOR_SOCKET_REPORT_REFUSED`, and takes nothing, when the node measures too many different things. */
-  take({ group, revision, metrics }: Measured): void {
+  /**
+   * Adds measurements. Throws `KONOR_SOCKET_REPORT_REFUSED` and adds none if the node would have too many distinct
+   * metrics.
+   */
+  record({ group, revision, metrics }: Measured): void {
     if (this.#stopped) return
     const entries = Object.entries(metrics).map(([metric, value]) => ({
       key: `${group} ${revision} ${metric}`,
@@ -49,14 +52,14 @@ export class Measurements {
       const message = `the processes on this node report more than ${LINK_MEASURED_MEANS_MAX} different metrics`
       throw new KonorError('KONOR_SOCKET_REPORT_REFUSED', message)
     }
-    if (this.#sums.size === 0) this.#beganMs = this.#options.clock.monotonicMs()
+    if (this.#sums.size === 0) this.#startedAtMs = this.#options.clock.monotonicMs()
     for (const { key, metric, value } of entries) {
       const { count, sum } = this.#sums.get(key) ?? { count: 0, sum: 0 }
       this.#sums.set(key, { group, revision, metric, count: count + 1, sum: sum + value })
     }
     if (revision > (this.#newest.get(group) ?? 0)) {
       this.#newest.set(group, revision)
-      this.#saidMs = -Infinity
+      this.#sentAtMs = -Infinity
       this.#cancel?.()
       this.#cancel = undefined
     }
@@ -66,25 +69,25 @@ export class Measurements {
   stop(): void {
     this.#stopped = true
     this.#cancel?.()
-    this.#say()
+    this.#flush()
   }
 
   #arm(): void {
     if (this.#cancel !== undefined || this.#stopped || this.#sums.size === 0) return
     const { clock } = this.#options
-    const dueMs = this.#saidMs + MEASURED_EVERY_MS - clock.monotonicMs()
+    const dueMs = this.#sentAtMs + MEASURED_EVERY_MS - clock.monotonicMs()
     this.#cancel = clock.startTimer(Math.max(MEASURED_FIRST_MS, dueMs), () => {
       this.#cancel = undefined
-      this.#say()
+      this.#flush()
       this.#arm()
     })
   }
 
-  #say(): void {
+  #flush(): void {
     if (this.#sums.size === 0) return
     const { clock, send } = this.#options
-    this.#saidMs = clock.monotonicMs()
-    const overMs = Math.round(this.#saidMs - this.#beganMs)
+    this.#sentAtMs = clock.monotonicMs()
+    const overMs = Math.round(this.#sentAtMs - this.#startedAtMs)
     const means = [...this.#sums.values()].map(({ sum, ...measured }) => ({
       ...measured,
       mean: meanOfMeasured({ count: measured.count, sum }),

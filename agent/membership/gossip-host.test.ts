@@ -3,38 +3,38 @@ import * as fc from 'fast-check'
 import { createKeyring } from '../../runtime/network/gossip/wire/keyring.ts'
 import { KEYS_MAX } from '../../runtime/network/gossip/wire/wire-limits.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { followKeys, hostOf, whereToBind } from './gossip-host.ts'
+import { syncKeyring, hostOf, whereToBind } from './gossip-host.ts'
 
-const places = (chosen: string | undefined, last: string | null, localHost: string | undefined) =>
+const bindings = (chosen: string | undefined, last: string | null, localHost: string | undefined) =>
   whereToBind({ chosen, last, localHost }).map(({ bind, advertise }) =>
     advertise === undefined ? bind : `${bind} as ${advertise}`,
   )
 
-test('by itself it is where central reaches this machine: at the former port, the usual one, or any', t => {
-  t.deepEqual(places(undefined, null, undefined), [])
-  t.deepEqual(places(undefined, null, '10.0.0.5'), ['10.0.0.5:7602', '10.0.0.5:0'])
-  t.deepEqual(places(undefined, '10.0.0.5:4000', '10.0.0.5'), [
+test("by default it binds the link's local address on the previous port, the default port or any port", t => {
+  t.deepEqual(bindings(undefined, null, undefined), [])
+  t.deepEqual(bindings(undefined, null, '10.0.0.5'), ['10.0.0.5:7602', '10.0.0.5:0'])
+  t.deepEqual(bindings(undefined, '10.0.0.5:4000', '10.0.0.5'), [
     '10.0.0.5:4000',
     '10.0.0.5:7602',
     '10.0.0.5:0',
   ])
-  t.deepEqual(places(undefined, '10.0.0.5:7602', undefined), ['10.0.0.5:7602', '10.0.0.5:0'])
-  t.deepEqual(places(undefined, 'fd00::5', 'fd00::7'), ['[fd00::7]:7602', '[fd00::7]:0'])
+  t.deepEqual(bindings(undefined, '10.0.0.5:7602', undefined), ['10.0.0.5:7602', '10.0.0.5:0'])
+  t.deepEqual(bindings(undefined, 'fd00::5', 'fd00::7'), ['[fd00::7]:7602', '[fd00::7]:0'])
 })
 
-test('on another network the former port means nothing', t => {
-  t.deepEqual(places(undefined, '10.0.0.5:4000', '10.1.0.5'), ['10.1.0.5:7602', '10.1.0.5:0'])
+test('the previous port is ignored on a different network', t => {
+  t.deepEqual(bindings(undefined, '10.0.0.5:4000', '10.1.0.5'), ['10.1.0.5:7602', '10.1.0.5:0'])
 })
 
-test('what the operator chose is the only place; a wildcard is told as the address that leads to central', t => {
-  t.deepEqual(places('10.0.0.9:5000', '10.0.0.5:4000', '10.0.0.5'), ['10.0.0.9:5000'])
-  t.deepEqual(places('0.0.0.0:5000', null, '10.0.0.5'), ['0.0.0.0:5000 as 10.0.0.5:5000'])
-  t.deepEqual(places('[::]:0', '[fd00::5]:4000', undefined), ['[::]:0 as [fd00::5]:0'])
-  t.deepEqual(places('0.0.0.0:5000', null, undefined), [])
-  t.throws(() => places('konor.example:7602', null, '10.0.0.5'), { code: 'KONOR_GOSSIP_ADDRESS' })
+test("--gossip is the only bind address, and a wildcard advertises the link's local address", t => {
+  t.deepEqual(bindings('10.0.0.9:5000', '10.0.0.5:4000', '10.0.0.5'), ['10.0.0.9:5000'])
+  t.deepEqual(bindings('0.0.0.0:5000', null, '10.0.0.5'), ['0.0.0.0:5000 as 10.0.0.5:5000'])
+  t.deepEqual(bindings('[::]:0', '[fd00::5]:4000', undefined), ['[::]:0 as [fd00::5]:0'])
+  t.deepEqual(bindings('0.0.0.0:5000', null, undefined), [])
+  t.throws(() => bindings('konor.example:7602', null, '10.0.0.5'), { code: 'KONOR_GOSSIP_ADDRESS' })
 })
 
-test('an IPv4 address comes out of its IPv6 clothes', t => {
+test('an IPv4-mapped IPv6 address is converted to IPv4', t => {
   t.is(hostOf('[::ffff:10.0.0.5]:7601'), '10.0.0.5')
   t.is(hostOf('[fd00::5]:7601'), 'fd00::5')
   t.is(hostOf('?:0'), undefined)
@@ -45,21 +45,21 @@ const some = fc
   .shuffledSubarray(KEYS, { minLength: 1, maxLength: KEYS_MAX })
   .map(([first, ...rest]) => [first ?? KEYS[0], ...rest] as [Uint8Array, ...Uint8Array[]])
 
-test('whatever it held, the keyring becomes what was named, sealing with the first', t => {
+test('the keyring ends up with exactly the given keys, and the first is primary', t => {
   fc.assert(
     fc.property(some, some, (held, named) => {
       const keyring = createKeyring(held)
-      followKeys(keyring, named)
+      syncKeyring(keyring, named)
       t.deepEqual(keyring.state, createKeyring(named).state)
-      followKeys(keyring, named)
+      syncKeyring(keyring, named)
       t.deepEqual(keyring.state, createKeyring(named).state)
     }),
   )
 })
 
-test('what is no key changes nothing of the key in use', t => {
+test('an invalid key leaves the primary key unchanged', t => {
   const [first = new Uint8Array(32)] = KEYS
   const keyring = createKeyring([first])
-  t.throws(() => followKeys(keyring, [new Uint8Array(3)]), { code: 'KONOR_GOSSIP_KEY_INVALID' })
+  t.throws(() => syncKeyring(keyring, [new Uint8Array(3)]), { code: 'KONOR_GOSSIP_KEY_INVALID' })
   t.deepEqual(keyring.state, createKeyring([first]).state)
 })

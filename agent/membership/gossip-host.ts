@@ -1,4 +1,4 @@
-// The node's gossip member: where it is bound, how it is started, and how its keys follow central's.
+// Binds and starts the node's gossip member, and syncs its keys with central's.
 
 import { createMember, type Member } from '../../runtime/network/gossip/core/member.ts'
 import type { UdpHost, UdpHostOptions } from '../../runtime/network/gossip/udp/udp-host.ts'
@@ -19,14 +19,14 @@ import {
 } from '../../runtime/network/gossip/udp/gossip-address.ts'
 
 type Parts = 'address' | 'keyring' | 'stats' | 'join' | 'leave' | 'describe' | 'request' | 'serve' | 'close'
-type ParcelParts = 'keepParcels' | 'askForParcel'
+type EnvelopeParts = 'serveEnvelopes' | 'requestEnvelope'
 
-/** What a node needs of its gossip member, on real sockets or others. */
-export interface GossipHost extends Pick<UdpHost<Member>, Parts | ParcelParts> {
+/** The interface of a gossip member, over real or simulated sockets. */
+export interface GossipHost extends Pick<UdpHost<Member>, Parts | EnvelopeParts> {
   readonly member: Pick<Member, 'self' | 'get' | 'records' | 'liveCount'>
 }
 
-/** Binds a member and brings it to life, alone. Throws `KONOR_GOSSIP_BIND`, `KONOR_GOSSIP_ADDRESS`. */
+/** Binds and starts a member without joining any others. Throws `KONOR_GOSSIP_BIND` or `KONOR_GOSSIP_ADDRESS`. */
 export type StartGossipHost = (options: UdpHostOptions<Member>) => Promise<GossipHost>
 
 export interface MemberPlan {
@@ -37,7 +37,7 @@ export interface MemberPlan {
   readonly invitation: GossipInvitation
   readonly metaHash: string
   readonly heartbeat: Uint8Array | undefined
-  /** Where it may be bound, the best place first. */
+  /** Bind addresses in order of preference. */
   readonly bindings: readonly Binding[]
   readonly clock: Clock
   readonly random: Random
@@ -46,8 +46,8 @@ export interface MemberPlan {
 }
 
 /**
- * Starts the member of a node at the first place that can be bound. Throws `KONOR_GOSSIP_BIND` when none can,
- * `KONOR_GOSSIP_KEY_INVALID` when the invitation has no key.
+ * Starts the node's member on the first address that can be bound. Throws `KONOR_GOSSIP_BIND` if none can, and
+ * `KONOR_GOSSIP_KEY_INVALID` if the invitation has no key.
  */
 export async function startMember(plan: MemberPlan): Promise<GossipHost> {
   const { bindings, clusterId, identity, clock, random, logger, onEvent, invitation, epoch } = plan
@@ -89,29 +89,29 @@ export async function startMember(plan: MemberPlan): Promise<GossipHost> {
   throw refusal
 }
 
-/** The port of gossip where it is free. */
+/** The default gossip port, used if it is free. */
 export const GOSSIP_PORT = 7602
 
 export interface Binding {
-  /** `IP:PORT`; port 0 for any. */
+  /** `IP:PORT`. Port 0 selects a free port. */
   readonly bind: string
-  /** What others are told where that differs. Port 0 is the port that was bound. */
+  /** The address to advertise, if it differs. Port 0 means the bound port. */
   readonly advertise?: string
 }
 
 export interface BindingHints {
-  /** What the operator chose (`--gossip`). */
+  /** The value of `--gossip`. */
   readonly chosen: string | undefined
-  /** Where others reached this member last. */
+  /** The last advertised address of this member. */
   readonly last: string | null
-  /** This machine's address on the way to central; undefined before there was a link. */
+  /** The local address of the link to central. Undefined before the first link. */
   readonly localHost: string | undefined
 }
 
 /**
- * Where a member may be bound, the best place first; empty while nothing is known. Without a choice of the operator it
- * is where central reaches this machine, at the port that others know already, or the usual one, or any: an address of
- * this machine that leads to central leads to the other members too. Throws `KONOR_GOSSIP_ADDRESS` for a bad choice.
+ * Returns bind addresses in order of preference, or none while the host is unknown. Without `--gossip` it uses the
+ * local address of the link, because an interface that reaches central also reaches the other members. It tries the
+ * previous port, then the default, then any. Throws `KONOR_GOSSIP_ADDRESS` for an invalid `--gossip`.
  */
 export function whereToBind({ chosen, last, localHost }: BindingHints): readonly Binding[] {
   const former = last === null ? undefined : readGossipAddress(last)
@@ -127,20 +127,20 @@ export function whereToBind({ chosen, last, localHost }: BindingHints): readonly
   return [...ports].map(port => ({ bind: formatGossipAddress({ host, port }) }))
 }
 
-/** The host of an address if it is one that datagrams go to; an IPv4 address in IPv6 clothes is taken out of them. */
+/** Returns the host of a valid gossip address. An IPv4-mapped IPv6 address is converted to IPv4. */
 export function hostOf(address: string): string | undefined {
   const host = readGossipAddress(address)?.host
   return host?.replace(/^::ffff:(?=\d+\.)/i, '')
 }
 
 /**
- * Brings the keyring to exactly the keys that central named, the first of them in use. It happens in one turn, so that
- * no packet meets a keyring that is half of each. Throws `KONOR_GOSSIP_KEY_INVALID` for what is no key.
+ * Sets the keyring to exactly `keys`, with the first as primary. It runs synchronously, so no packet sees a partly
+ * updated keyring. Throws `KONOR_GOSSIP_KEY_INVALID` for an invalid key.
  */
-export function followKeys(keyring: Keyring, keys: readonly [Uint8Array, ...Uint8Array[]]): void {
+export function syncKeyring(keyring: Keyring, keys: readonly [Uint8Array, ...Uint8Array[]]): void {
   const [first, ...rest] = keys
   const { primary, keyIds } = keyring.state
-  // All but the key in use go first and those still named come again: there is room for each, however many moved on.
+  // Remove all but the primary key first, so that the new keys fit however many have changed.
   for (const keyId of keyIds) if (keyId !== primary) keyring.remove(keyId)
   const next = keyring.install(first)
   keyring.use(next)

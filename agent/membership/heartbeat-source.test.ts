@@ -4,28 +4,33 @@ import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { HEARTBEAT_POLL_MS, HeartbeatSource } from './heartbeat-source.ts'
 
-function watched(read: () => Uint8Array | undefined) {
+function setup(read: () => Uint8Array | undefined) {
   const clock = new VirtualClock()
-  const told: number[] = []
-  const complaints: string[] = []
-  const logger: Logger = { ...silentLogger, error: (_fields, message) => void complaints.push(message) }
-  const onRead = (heartbeat: Uint8Array): void => void told.push(heartbeat[0] ?? -1)
-  return { clock, told, complaints, source: new HeartbeatSource({ clock, logger, read, onRead }) }
+  const samples: number[] = []
+  const errors: string[] = []
+  const logger: Logger = { ...silentLogger, error: (_fields, message) => void errors.push(message) }
+  const onRead = (heartbeat: Uint8Array): void => void samples.push(heartbeat[0] ?? -1)
+  return {
+    clock,
+    told: samples,
+    complaints: errors,
+    source: new HeartbeatSource({ clock, logger, read, onRead }),
+  }
 }
 
-test('statistics are read at once and every five seconds, until it stops', t => {
+test('statistics are sampled at start and every five seconds until stop', t => {
   let n = 0
-  const { clock, told, source } = watched(() => Uint8Array.of(++n))
+  const { clock, told: samples, source } = setup(() => Uint8Array.of(++n))
   source.start()
   clock.advanceBy(HEARTBEAT_POLL_MS * 2)
-  t.deepEqual(told, [1, 2, 3])
+  t.deepEqual(samples, [1, 2, 3])
   t.deepEqual([...(source.latest ?? [])], [3])
   source.stop()
   clock.advanceBy(HEARTBEAT_POLL_MS * 2)
-  t.is(told.length, 3)
+  t.is(samples.length, 3)
 })
 
-test('statistics that are too long, or cannot be read, are said once and sent never', t => {
+test('oversized or unreadable statistics are logged once and never sent', t => {
   const answers: (() => Uint8Array | undefined)[] = [
     () => new Uint8Array(193),
     () => {
@@ -34,10 +39,10 @@ test('statistics that are too long, or cannot be read, are said once and sent ne
     () => undefined,
     () => Uint8Array.of(7),
   ]
-  const { clock, told, complaints, source } = watched(() => answers.shift()?.())
+  const { clock, told: samples, complaints: errors, source } = setup(() => answers.shift()?.())
   source.start()
   t.is(source.latest, undefined)
   clock.advanceBy(HEARTBEAT_POLL_MS * 3)
-  t.deepEqual(told, [7])
-  t.is(complaints.length, 1)
+  t.deepEqual(samples, [7])
+  t.is(errors.length, 1)
 })

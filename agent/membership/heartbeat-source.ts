@@ -2,18 +2,18 @@ import { HEARTBEAT_BYTES_MAX } from '../../runtime/network/gossip/core/messages.
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
-/** How often a node looks at itself for others. */
+/** Interval at which a node samples its statistics. */
 export const HEARTBEAT_POLL_MS = 5_000
 
 export interface HeartbeatSourceOptions {
   readonly clock: Clock
   readonly logger: Logger
-  /** The statistics of now, at most `HEARTBEAT_BYTES_MAX` bytes; undefined when there are none. */
+  /** Returns the current statistics, at most `HEARTBEAT_BYTES_MAX` bytes, or undefined if there are none. */
   readonly read: () => Uint8Array | undefined
   readonly onRead: (heartbeat: Uint8Array) => void
 }
 
-/** The statistics that a node gives to others with its gossip packets and pings. What goes wrong costs only them. */
+/** Samples the statistics that a node piggybacks on gossip packets and pings. A failure loses only the statistics. */
 export class HeartbeatSource {
   readonly #options: HeartbeatSourceOptions
   #latest: Uint8Array | undefined
@@ -43,15 +43,15 @@ export class HeartbeatSource {
     try {
       const heartbeat = this.#options.read()
       if (heartbeat === undefined || heartbeat.length <= HEARTBEAT_BYTES_MAX) return heartbeat
-      this.#complain({ sizeBytes: heartbeat.length, maxBytes: HEARTBEAT_BYTES_MAX })
+      this.#logFailure({ sizeBytes: heartbeat.length, maxBytes: HEARTBEAT_BYTES_MAX })
     } catch (error) {
-      this.#complain({ err: error })
+      this.#logFailure({ err: error })
     }
     return undefined
   }
 
-  /** Once: it would be the same every few seconds. */
-  #complain(fields: object): void {
+  /** Logs only once, because the error would repeat every few seconds. */
+  #logFailure(fields: object): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
     this.#options.logger.error(fields, 'cannot report node statistics')

@@ -2,12 +2,12 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import { SEEDS_MAX } from '../../runtime/network/gossip/core/join.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { MEMBERS_KEPT_MAX, membersToKeep, seedsToAsk } from './known-members.ts'
+import { MEMBERS_KEPT_MAX, membersToKeep, selectSeeds } from './known-members.ts'
 
 const address = fc.integer({ min: 1, max: 80 }).map(n => `10.0.0.${n}:7602`)
 const addresses = fc.uniqueArray(address, { maxLength: 80 })
 
-test('it keeps members that it knew, within the bound, and never drops a living one for a dead one', t => {
+test('stored members are known and bounded, and a live one is never dropped for a dead one', t => {
   fc.assert(
     fc.property(addresses, addresses, fc.string(), (former, living, seed) => {
       const kept = membersToKeep(former.slice(0, MEMBERS_KEPT_MAX), living, new SeededRandom(seed))
@@ -20,7 +20,7 @@ test('it keeps members that it knew, within the bound, and never drops a living 
   )
 })
 
-test('kept members that live stay kept: an unchanging cluster writes nothing', t => {
+test('live members stay stored, so a stable cluster causes no writes', t => {
   fc.assert(
     fc.property(addresses, fc.string(), (living, seed) => {
       const random = new SeededRandom(seed)
@@ -30,14 +30,14 @@ test('kept members that live stay kept: an unchanging cluster writes nothing', t
   )
 })
 
-test('seeds are few, begin with what central named first, and hold nothing that cannot be asked', t => {
+test("seeds are bounded, start with central's first seed, and exclude unusable addresses", t => {
   const invited = ['10.0.0.1:7602', 'not an address', '10.0.0.2:0', 'konor.example:7602']
   const known = Array.from({ length: 32 }, (_, n) => `10.0.1.${n}:7602`)
-  const seeds = seedsToAsk(invited, known, new SeededRandom('seeds'))
+  const seeds = selectSeeds(invited, known, new SeededRandom('seeds'))
   t.is(seeds.length, SEEDS_MAX)
   t.is(seeds[0], '10.0.0.1:7602')
   t.true(seeds.slice(1).every(one => known.includes(one)))
-  const other = seedsToAsk(invited, known, new SeededRandom('other'))
+  const other = selectSeeds(invited, known, new SeededRandom('other'))
   t.notDeepEqual(new Set(other), new Set(seeds), 'others are asked the next time')
-  t.deepEqual(seedsToAsk([], [], new SeededRandom('none')), [])
+  t.deepEqual(selectSeeds([], [], new SeededRandom('none')), [])
 })

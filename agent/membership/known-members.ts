@@ -2,27 +2,27 @@ import { SEEDS_MAX } from '../../runtime/network/gossip/core/join.ts'
 import { readGossipAddress } from '../../runtime/network/gossip/udp/gossip-address.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 
-/** Addresses of other members that an agent keeps, to find them again without central. */
+/** Maximum number of member addresses that an agent stores in order to rejoin without central. */
 export const MEMBERS_KEPT_MAX = 32
-/** Seeds of central's choice that are asked each time; it names itself first. */
+/** The number of central's seeds that every join attempt uses. Central lists itself first. */
 const INVITED_FIRST = SEEDS_MAX / 2
 
 /**
- * The addresses worth keeping: those kept before that still live, then others that live, then those that are away,
- * which may be back when they are needed. Each agent draws its own.
+ * Selects the addresses to store: stored ones that are still alive, then other live ones in random order, then offline
+ * ones, which may return. Each agent draws its own sample.
  */
 export function membersToKeep(
   former: readonly string[],
-  living: readonly string[],
+  live: readonly string[],
   random: Random,
 ): readonly string[] {
-  const alive = new Set(living)
+  const alive = new Set(live)
   const stayed = former.filter(address => alive.has(address))
-  return [...new Set([...stayed, ...shuffled(living, random), ...former])].slice(0, MEMBERS_KEPT_MAX)
+  return [...new Set([...stayed, ...shuffled(live, random), ...former])].slice(0, MEMBERS_KEPT_MAX)
 }
 
-/** The members to join through: some that central chose, and others that are known, different ones each time. */
-export function seedsToAsk(
+/** Selects the seeds for a join attempt: central's first seeds, and a fresh random sample of other known members. */
+export function selectSeeds(
   invited: readonly string[],
   known: readonly string[],
   random: Random,

@@ -1,10 +1,13 @@
 import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
-/** Shorter stalls are the daily life of an event loop on a busy machine. */
-const STALL_WORTH_TELLING_MS = 1_000
+/** Shorter event loop stalls are normal on a busy machine. */
+const STALL_WARN_MS = 1_000
 
-/** Tells people what the node's member sees: of others quietly, as there may be thousands; of itself plainly. */
+/**
+ * Logs gossip events. Events about other members use debug level because there may be thousands. Events about this
+ * node use higher levels.
+ */
 export class MembershipLog {
   readonly #logger: Logger
   #stalls = 0
@@ -38,7 +41,7 @@ export class MembershipLog {
       case 'SELF_STALLED': {
         const fields = { lagMs: Math.round(event.lagMs), stalls: ++this.#stalls }
         const text = 'this process stalled; not suspecting members for probes missed during the stall'
-        return event.lagMs < STALL_WORTH_TELLING_MS ? logger.debug(fields, text) : logger.warn(fields, text)
+        return event.lagMs < STALL_WARN_MS ? logger.debug(fields, text) : logger.warn(fields, text)
       }
       default:
     }

@@ -12,13 +12,13 @@ import { keyPairOfSeed } from '../store/node-keys.ts'
 import { groupTagsOf } from './seen-members.ts'
 import { MEMBERS_KEPT_MAX } from './known-members.ts'
 import { MEMBERS_SETTLE_MS, MEMBERS_WRITE_MS, Membership, REJOIN_MS, RETRIES } from './membership.ts'
-import { QuietNetwork } from './quiet-host.test.kit.ts'
+import { FakeGossipNetwork } from './fake-host.test.kit.ts'
 
 const KEY = new Uint8Array(32).fill(5)
 const INVITATION: GossipInvitation = { preset: 'lan', keys: [KEY], seeds: ['10.0.0.1:7602'] }
 const LINK = '10.0.0.9:41000'
 
-async function world(t: ExecutionContext, bind?: string) {
+async function setup(t: ExecutionContext, bind?: string) {
   const dataDir = tempDir(t)
   let writes = 0
   let isFull = false
@@ -36,7 +36,7 @@ async function world(t: ExecutionContext, bind?: string) {
   const cluster = { id: 'c1', address: '10.0.0.1:7601', key }
   await store.update(state => ({ ...state, boot: 1, cluster }))
   const clock = new VirtualClock()
-  const network = new QuietNetwork()
+  const network = new FakeGossipNetwork()
   const warnings: { code?: string }[] = []
   const logger: Logger = { ...silentLogger, warn: fields => void warnings.push(fields) }
   const membership = new Membership({
@@ -69,8 +69,8 @@ async function world(t: ExecutionContext, bind?: string) {
   }
 }
 
-test('nobody begins with what is not on disk: with a full one the node waits, and then takes part', async t => {
-  const { membership, network, fill, clock, store, open, warnings } = await world(t)
+test('with a full disk the node waits, and joins gossip only after its invitation is persisted', async t => {
+  const { membership, network, fill, clock, store, open, warnings } = await setup(t)
   fill(true)
   membership.start()
   membership.linked(LINK)
@@ -87,8 +87,8 @@ test('nobody begins with what is not on disk: with a full one the node waits, an
   t.deepEqual([...(gossip?.invitation.keys[0] ?? [])], [...KEY])
 })
 
-test('a key that moves on is taken up by a running member at once, whatever its disk says', async t => {
-  const { membership, network, fill, begin, warnings } = await world(t)
+test('a running member installs a rotated key at once, even if the disk write fails', async t => {
+  const { membership, network, fill, begin, warnings } = await setup(t)
   await begin()
   const { keyring } = network.last.options
   const before = keyring.state.primary
@@ -99,16 +99,16 @@ test('a key that moves on is taken up by a running member at once, whatever its 
   t.true(keyring.state.keyIds.includes(before))
 })
 
-test('a place that is taken gives way to the next one', async t => {
-  const { network, begin, warnings } = await world(t)
+test('the next bind address is used if one is in use', async t => {
+  const { network, begin, warnings } = await setup(t)
   network.taken.add('10.0.0.9:7602')
   await begin()
   t.is(network.last.options.bind, '10.0.0.9:0')
   t.deepEqual(warnings, [])
 })
 
-test('the place that the operator chose is tried until it is free, and the failure named', async t => {
-  const { membership, network, clock, warnings } = await world(t, '10.0.0.7:5000')
+test('the --gossip address is retried until it is free, and the failure is logged', async t => {
+  const { membership, network, clock, warnings } = await setup(t, '10.0.0.7:5000')
   network.taken.add('10.0.0.7:5000')
   membership.start()
   membership.invited(INVITATION)
@@ -124,8 +124,8 @@ test('the place that the operator chose is tried until it is free, and the failu
   t.is(network.last.options.bind, '10.0.0.7:5000')
 })
 
-test('an invitation without a key is said and harms nothing that runs', async t => {
-  const { membership, network, begin, store, warnings } = await world(t)
+test('an invitation without a key is logged and does not affect the running member', async t => {
+  const { membership, network, begin, store, warnings } = await setup(t)
   await begin()
   membership.invited({ ...INVITATION, keys: [] })
   t.is(warnings[0]?.code, 'KONOR_GOSSIP_KEY_INVALID')
@@ -136,8 +136,8 @@ test('an invitation without a key is said and harms nothing that runs', async t 
   t.false(network.last.isClosed)
 })
 
-test('on another network, or with another preset, a newer life takes its place without a farewell', async t => {
-  const { membership, network, begin, store } = await world(t)
+test('a new network or preset replaces the member with a later epoch, without a graceful leave', async t => {
+  const { membership, network, begin, store } = await setup(t)
   await begin()
   membership.linked('10.1.0.9:41000')
   await pollUntil('it moved', () => network.hosts.length === 2)
@@ -156,8 +156,8 @@ test('on another network, or with another preset, a newer life takes its place w
   t.is(store.state.boot, 3, 'the epoch was durable before it was used')
 })
 
-test('a node that had forgotten some of its starts takes part with a newer life than all of them', async t => {
-  const { membership, network, begin, store } = await world(t)
+test('a node that lost boot counts rejoins with an epoch later than all of them', async t => {
+  const { membership, network, begin, store } = await setup(t)
   await begin()
   await store.update(state => ({ ...state, boot: 40 }))
   membership.welcomed({ groups: ['web'], gossip: INVITATION })
@@ -171,10 +171,10 @@ test('a node that had forgotten some of its starts takes part with a newer life 
   )
 })
 
-test('while a copy of it is served a node is silent; the one that is served outlives what the copy said', async t => {
-  const { membership, network, begin } = await world(t)
+test("a node stops gossiping while its copy is served, and the served one overrides the copy's epoch", async t => {
+  const { membership, network, begin } = await setup(t)
   await begin()
-  network.last.tell({ type: 'MEMBER_CONFLICT', id: 'n1', reason: 'own-epoch-behind' })
+  network.last.emit({ type: 'MEMBER_CONFLICT', id: 'n1', reason: 'own-epoch-behind' })
   await pollUntil('a newer life took its place', () => network.hosts.length === 2)
   membership.displaced()
   await pollUntil('it fell silent', () => network.last.isClosed)
@@ -187,8 +187,8 @@ test('while a copy of it is served a node is silent; the one that is served outl
   )
 })
 
-test('members are written down soon, then at most once a minute, and when the node leaves', async t => {
-  const world_ = await world(t)
+test('member addresses are persisted early, then at most once a minute, and on leave', async t => {
+  const world_ = await setup(t)
   const { membership, network, begin, clock, store, open } = world_
   await begin()
   const before = world_.writes
@@ -213,8 +213,8 @@ test('members are written down soon, then at most once a minute, and when the no
   t.is((await open()).state.gossip?.members[0], '10.0.0.200:7602')
 })
 
-test('a node that finds nobody asks again, until it found someone', async t => {
-  const { membership, network, begin, clock } = await world(t)
+test('a node that finds no member retries until it finds one', async t => {
+  const { membership, network, begin, clock } = await setup(t)
   await begin()
   const { asked } = network.last
   t.deepEqual(asked, [INVITATION.seeds])
@@ -228,8 +228,8 @@ test('a node that finds nobody asks again, until it found someone', async t => {
   t.is(asked.length, 2)
 })
 
-test('a node that was expelled says farewell and forgets keys and members; an invitation brings it back', async t => {
-  const { membership, network, begin, store } = await world(t)
+test('an expelled node leaves gracefully and forgets keys and members, and rejoins when invited', async t => {
+  const { membership, network, begin, store } = await setup(t)
   await begin()
   membership.welcomed({ groups: ['web'], bundleKeys: [{ group: 'web', key: KEY }] })
   await pollUntil('the key is kept', () => store.state.bundleKeys.length === 1)
@@ -244,8 +244,8 @@ test('a node that was expelled says farewell and forgets keys and members; an in
   t.is(network.last.epoch, 2, 'what left comes back as a newer life')
 })
 
-test('keys of groups that the node belongs to no more are forgotten, also when central names no keys', async t => {
-  const { membership, begin, store } = await world(t)
+test('keys of groups that the node has left are dropped, even if central sends no keys', async t => {
+  const { membership, begin, store } = await setup(t)
   await begin()
   const bundleKeys = ['web', 'db'].map(group => ({ group, key: KEY }))
   membership.welcomed({ groups: ['web', 'db'], bundleKeys })

@@ -16,7 +16,7 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import type { BundleKey, StoredGossip, NodeState } from '../store/node-state.ts'
 import {
-  followKeys,
+  syncKeyring,
   type GossipHost,
   hostOf,
   type StartGossipHost,
@@ -25,18 +25,18 @@ import {
 } from './gossip-host.ts'
 import { groupTagsOf } from './seen-members.ts'
 import { HeartbeatSource } from './heartbeat-source.ts'
-import { membersToKeep, seedsToAsk } from './known-members.ts'
+import { membersToKeep, selectSeeds } from './known-members.ts'
 import { MembershipLog } from './membership-log.ts'
 
-/** A farewell that is not out by then is left unsaid: the others will miss this node instead. */
-export const FAREWELL_MS = 3_000
-/** Pauses after an address could not be bound, or the disk could not be written. */
+/** Timeout for a graceful leave. After it, the other members detect this node as failed instead. */
+export const LEAVE_TIMEOUT_MS = 3_000
+/** Backoff after a failed bind or disk write. */
 export const RETRIES: Backoff = { minMs: 1_000, maxMs: 60_000 }
-/** While nobody was found: between two tries, each with other seeds. */
+/** Interval between join attempts, each with new seeds, while no member has been found. */
 export const REJOIN_MS = 30_000
-/** Changes of the membership settle for so long before they are written down. */
+/** Debounce delay before membership changes are persisted. */
 export const MEMBERS_SETTLE_MS = 2_000
-/** Between two writes of members' addresses, however the cluster churns. */
+/** Minimum interval between writes of member addresses, however much the cluster churns. */
 export const MEMBERS_WRITE_MS = 60_000
 
 export interface MembershipOptions {
@@ -44,26 +44,26 @@ export interface MembershipOptions {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Where the operator wants it to be bound (`--gossip`), `IP:PORT`. */
+  /** The bind address from `--gossip`, as `IP:PORT`. */
   readonly bind?: string
-  /** The statistics of this node for the others; asked every `HEARTBEAT_POLL_MS`. */
+  /** Returns this node's statistics for other members. Called every `HEARTBEAT_POLL_MS`. */
   readonly heartbeat?: () => Uint8Array | undefined
-  /** A probe of a peer ended. */
+  /** Called when a probe of a peer completes. */
   onProbed?(reached: boolean, roundTripMs: number | undefined): void
-  /** Default: on real sockets. */
+  /** Defaults to real sockets. */
   readonly startHost?: StartGossipHost
 }
 
-/** What central wants of this node's membership. */
+/** The gossip configuration that central wants for this node. */
 interface WantedGossip {
   readonly invitation: GossipInvitation | null
   readonly bundleKeys: readonly BundleKey[]
 }
 
 /**
- * The node as a member of its cluster's gossip. It is level-triggered: it compares what central wants, what is on disk
- * and what runs, and takes the next step; whatever fails is logged and tried again, and never ends the agent. What
- * central says is durable before it takes effect.
+ * Manages the node's gossip membership. It is level-triggered: it compares the desired state, the stored state and the
+ * running member, and takes the next step. Failures are logged and retried, and never stop the agent. Central's
+ * instructions are persisted before they take effect.
  */
 export class Membership {
   readonly #options: MembershipOptions
@@ -74,20 +74,20 @@ export class Membership {
   #members: readonly string[] = []
   #localHost: string | undefined
   #host: GossipHost | undefined
-  /** The invitation that the running member follows. */
+  /** The invitation that the running member uses. */
   #followed: GossipInvitation | undefined
   #epoch = 0
-  /** Whether central takes this agent for the node; undefined until it has said so. */
+  /** Whether central recognizes this agent as the node. Undefined until central responds. */
   #isServed: boolean | undefined
-  /** Others know a later life of this node than the member that runs. */
-  #isOutlived = false
+  /** Other members know a later epoch of this node than the running member's. */
+  #isEpochBehind = false
   #settling: Promise<void> | undefined
   #isUnsettled = false
-  #isOver = false
+  #isStopped = false
   #failures = 0
   #cancelRetry: CancelTimer = () => {}
-  #cancelKeeping: CancelTimer | undefined
-  #keptAtMs = -Infinity
+  #cancelMembersWrite: CancelTimer | undefined
+  #membersStoredAtMs = -Infinity
   #onLeft: () => void = () => {}
   readonly #hostListeners = new Set<(host: GossipHost) => void>()
 
@@ -101,22 +101,22 @@ export class Membership {
     this.#heartbeats = new HeartbeatSource({ clock, logger, read: heartbeat, onRead })
   }
 
-  /** The running member: its table, its keyring, its streams. Undefined while the node takes no part. */
+  /** The running member, with its member table, keyring and streams. Undefined while the node is not in gossip. */
   get host(): GossipHost | undefined {
     return this.#host
   }
 
-  /** Calls `listener` with every member that begins to run: what it serves has to be said to each. */
+  /** Calls `listener` for each newly started member, because handlers must be registered on each one. */
   onHost(listener: (host: GossipHost) => void): void {
     this.#hostListeners.add(listener)
   }
 
-  /** The newest that central said, on the link or in a parcel; null while the node is not invited. */
+  /** The newest invitation, from the link or a key envelope. Null while the node is not invited. */
   get invitation(): GossipInvitation | null {
     return this.#wanted.invitation
   }
 
-  /** Where members were, and the seeds that central named. */
+  /** The stored member addresses and central's seeds. */
   get knownAddresses(): readonly string[] {
     return [...new Set([...this.#members, ...(this.#wanted.invitation?.seeds ?? [])])]
   }
@@ -125,7 +125,10 @@ export class Membership {
     return this.#heartbeats?.latest
   }
 
-  /** Takes part as central wanted it last, whether it is there or not. The start must be counted, durably. */
+  /**
+   * Joins gossip with the stored configuration, even if central is unreachable. The boot counter must already be
+   * durably incremented.
+   */
   start(): void {
     const { gossip, bundleKeys } = this.#options.store.state
     this.#wanted = { invitation: gossip?.invitation ?? null, bundleKeys }
@@ -134,13 +137,13 @@ export class Membership {
     this.#settle()
   }
 
-  /** A link to central stands: the address of its near end is one that others can use. */
+  /** Records the local address of a new link to central, which other members can also use. */
   linked(localAddress: string): void {
     this.#localHost = hostOf(localAddress) ?? this.#localHost
     this.#settle()
   }
 
-  /** An older central names no keys and invites nobody: what was known holds on, for the groups that are left. */
+  /** An older central sends no keys or invitation. The stored ones then stay valid for the remaining groups. */
   welcomed({ groups, gossip, bundleKeys }: Pick<Welcome, 'groups' | 'gossip' | 'bundleKeys'>): void {
     this.#isServed = true
     const keys = (bundleKeys ?? this.#wanted.bundleKeys).filter(({ group }) => groups.includes(group))
@@ -148,7 +151,7 @@ export class Membership {
     if (gossip !== undefined) this.invited(gossip)
   }
 
-  /** Keys or seeds moved on. */
+  /** Applies new keys or seeds. */
   invited(invitation: GossipInvitation): void {
     if (invitation.keys.length > 0) return this.#want({ invitation })
     const code = 'KONOR_GOSSIP_KEY_INVALID'
@@ -162,40 +165,40 @@ export class Membership {
     this.#want({ bundleKeys: this.#wanted.bundleKeys.filter(one => one.group !== group) })
   }
 
-  /** The cluster knows this node no more. */
+  /** Called when the node has been removed from the cluster. */
   expelled(): void {
     this.#want({ invitation: null, bundleKeys: [] })
   }
 
   /**
-   * Another agent has the key of this node, and central serves that one: it would have to answer for what this one
-   * says. So this one falls silent, without a farewell, until it is welcomed.
+   * Called when central serves another agent with this node's key. This agent's messages would be attributed to that
+   * one, so it stops gossiping, without a graceful leave, until central welcomes it again.
    */
   displaced(): void {
     this.#isServed = false
     this.#settle()
   }
 
-  /** Says farewell, for `FAREWELL_MS` at most, and falls silent. */
+  /** Leaves gracefully, waiting at most `LEAVE_TIMEOUT_MS`, and stops the member. */
   async leave(): Promise<void> {
-    this.#keepMembers()
+    this.#updateStoredMembers()
     await this.#settling
     this.#stop()
-    if (this.#host !== undefined) await this.#part(this.#host)
+    if (this.#host !== undefined) await this.#leaveGracefully(this.#host)
   }
 
-  /** Falls silent at once, as a crash would. */
+  /** Stops the member immediately, as a crash would. */
   async close(): Promise<void> {
     this.#stop()
     await this.#settling
-    if (this.#host !== undefined) await this.#fallSilent(this.#host)
+    if (this.#host !== undefined) await this.#closeHost(this.#host)
   }
 
   #stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
     this.#heartbeats?.stop()
     this.#cancelRetry()
-    this.#cancelKeeping?.()
+    this.#cancelMembersWrite?.()
   }
 
   #want(change: Partial<WantedGossip>): void {
@@ -209,18 +212,18 @@ export class Membership {
   }
 
   async #settleAll(): Promise<void> {
-    // Further changes in this turn of the event loop are settled together with this one.
+    // Coalesce further changes from this turn of the event loop.
     await Promise.resolve()
-    while (this.#isUnsettled && !this.#isOver) {
+    while (this.#isUnsettled && !this.#isStopped) {
       this.#isUnsettled = false
       this.#cancelRetry()
       try {
         await this.#step()
         this.#failures = 0
-        if (this.#isAlone) this.#retryIn(REJOIN_MS)
+        if (this.#isIsolated) this.#retryIn(REJOIN_MS)
       } catch (error) {
         const code = isKonorError(error) ? error.code : undefined
-        // It asks nobody but its own machine: there is no crowd to spread.
+        // No jitter is needed, because the retry involves only this machine.
         const retryInMs = backoffMs(RETRIES, ++this.#failures, 1)
         const fields = { err: error, code, retryInMs }
         this.#options.logger.warn(fields, 'cannot join gossip; central monitors this node through its link')
@@ -232,68 +235,68 @@ export class Membership {
 
   #retryIn(delayMs: number): void {
     this.#cancelRetry()
-    if (!this.#isOver) this.#cancelRetry = this.#options.clock.startTimer(delayMs, () => this.#settle())
+    if (!this.#isStopped) this.#cancelRetry = this.#options.clock.startTimer(delayMs, () => this.#settle())
   }
 
   async #step(): Promise<void> {
     const { invitation } = this.#wanted
-    if (this.#isServed === false) return this.#host === undefined ? undefined : this.#fallSilent(this.#host)
-    // Before it is kept: a rotation does not wait for ever, and a full disk must not shut out a member that runs.
-    // One that loses the keys by a crash gets them with its next welcome.
-    if (this.#host !== undefined && invitation !== null) this.#hold(this.#host, invitation)
-    await this.#keep()
+    if (this.#isServed === false) return this.#host === undefined ? undefined : this.#closeHost(this.#host)
+    // Install keys before persisting them. A rotation does not wait forever, and a full disk must not lock out a
+    // running member. If a crash loses the keys, the next welcome has them.
+    if (this.#host !== undefined && invitation !== null) this.#installKeys(this.#host, invitation)
+    await this.#persist()
     const { gossip } = this.#options.store.state
-    if (gossip === null) return this.#host === undefined ? undefined : this.#part(this.#host)
-    if (this.#host !== undefined && this.#isOutdated(this.#host, gossip)) await this.#fallSilent(this.#host)
+    if (gossip === null) return this.#host === undefined ? undefined : this.#leaveGracefully(this.#host)
+    if (this.#host !== undefined && this.#isOutdated(this.#host, gossip)) await this.#closeHost(this.#host)
     if (this.#host !== undefined) return this.#follow(this.#host, gossip)
-    // Central has not said yet from where it is reached.
-    if (this.#placesOf(gossip).length === 0) return
-    this.#follow(await this.#begin(gossip), gossip)
-    await this.#keep()
+    // The local address is unknown until there is a link to central.
+    if (this.#bindingsOf(gossip).length === 0) return
+    this.#follow(await this.#startHost(gossip), gossip)
+    await this.#persist()
   }
 
-  get #isAlone(): boolean {
+  get #isIsolated(): boolean {
     return this.#host !== undefined && this.#host.member.liveCount <= 1
   }
 
   /**
-   * Whether a new member has to take the place of this one. It says no farewell: to the others the new one is a later
-   * life of the same node.
+   * Whether the running member must be replaced. No graceful leave is needed, because others see the replacement as a
+   * later epoch of the same node.
    */
   #isOutdated(host: GossipHost, gossip: StoredGossip): boolean {
-    // Starts were forgotten, and others may know this node by a later one than this member tells of.
-    if (this.#isOutlived || this.#options.store.state.boot > this.#epoch) return true
+    // Boots were lost from the counter, so others may know this node by a later epoch than this member's.
+    if (this.#isEpochBehind || this.#options.store.state.boot > this.#epoch) return true
     if (gossip.invitation.preset !== this.#followed?.preset) return true
-    const [place] = this.#placesOf(gossip)
+    const [place] = this.#bindingsOf(gossip)
     return place !== undefined && hostOf(place.advertise ?? place.bind) !== hostOf(host.address)
   }
 
-  #placesOf({ address }: StoredGossip): ReturnType<typeof whereToBind> {
+  #bindingsOf({ address }: StoredGossip): ReturnType<typeof whereToBind> {
     return whereToBind({ chosen: this.#options.bind, last: address, localHost: this.#localHost })
   }
 
-  /** Writes down what central wants and where the members are, when that is not what stands there. */
-  async #keep(): Promise<void> {
+  /** Persists the desired configuration and the member addresses if they changed. */
+  async #persist(): Promise<void> {
     const { store } = this.#options
-    const next = this.#kept(store.state)
+    const next = this.#toStored(store.state)
     if (isSame(next.gossip, store.state.gossip) && isSame(next.bundleKeys, store.state.bundleKeys)) return
-    await store.update(state => this.#kept(state))
+    await store.update(state => this.#toStored(state))
     const { gossip, bundleKeys } = store.state
     const fields = { address: gossip?.address, members: gossip?.members.length, groups: bundleKeys.length }
     this.#options.logger.debug(fields, 'stored gossip state')
   }
 
-  #kept(state: NodeState): NodeState {
+  #toStored(state: NodeState): NodeState {
     const { invitation, bundleKeys } = this.#wanted
     const address = this.#host?.address ?? state.gossip?.address ?? null
     const gossip = invitation === null ? null : { invitation, address, members: this.#members }
     return { ...state, gossip, bundleKeys }
   }
 
-  async #begin(gossip: StoredGossip): Promise<GossipHost> {
+  async #startHost(gossip: StoredGossip): Promise<GossipHost> {
     const { store, clock, random, logger } = this.#options
     const { startHost = options => UdpHost.start(options) } = this.#options
-    // A second member of one start needs a life of its own, or nobody would believe that it is the newer one.
+    // A second member within one boot needs a new epoch, or others would not accept it as newer.
     if (store.state.boot <= this.#epoch) await store.update(state => ({ ...state, boot: state.boot + 1 }))
     const { boot, cluster, bundleKeys } = store.state
     const { invitation } = gossip
@@ -308,11 +311,11 @@ export class Membership {
       epoch: boot,
       metaHash: groupTagsOf(bundleKeys),
       heartbeat: this.#heartbeats?.latest,
-      bindings: this.#placesOf(gossip),
-      onEvent: event => this.#take(event),
+      bindings: this.#bindingsOf(gossip),
+      onEvent: event => this.#onEvent(event),
     })
     this.#epoch = boot
-    this.#isOutlived = false
+    this.#isEpochBehind = false
     this.#host = host
     for (const listener of this.#hostListeners) listener(host)
     logger.info({ gossip: host.address, member: this.#identity.id, epoch: boot }, 'gossip started')
@@ -321,78 +324,78 @@ export class Membership {
 
   #follow(host: GossipHost, { invitation, members }: StoredGossip): void {
     host.describe({ metaHash: groupTagsOf(this.#options.store.state.bundleKeys) })
-    if (this.#followed === invitation && !this.#isAlone) return
-    this.#hold(host, invitation)
+    if (this.#followed === invitation && !this.#isIsolated) return
+    this.#installKeys(host, invitation)
     this.#followed = invitation
-    host.join(seedsToAsk(invitation.seeds, members, this.#options.random))
+    host.join(selectSeeds(invitation.seeds, members, this.#options.random))
   }
 
-  #hold({ keyring }: GossipHost, { keys: [first, ...others] }: GossipInvitation): void {
-    if (first !== undefined) followKeys(keyring, [first, ...others])
+  #installKeys({ keyring }: GossipHost, { keys: [first, ...others] }: GossipInvitation): void {
+    if (first !== undefined) syncKeyring(keyring, [first, ...others])
   }
 
-  async #part(host: GossipHost): Promise<void> {
+  async #leaveGracefully(host: GossipHost): Promise<void> {
     const { clock } = this.#options
     await new Promise<void>(resolve => {
-      const cancel = clock.startTimer(FAREWELL_MS, resolve)
+      const cancel = clock.startTimer(LEAVE_TIMEOUT_MS, resolve)
       this.#onLeft = () => {
         cancel()
         resolve()
       }
       host.leave()
     })
-    await this.#fallSilent(host)
+    await this.#closeHost(host)
   }
 
-  async #fallSilent(host: GossipHost): Promise<void> {
+  async #closeHost(host: GossipHost): Promise<void> {
     this.#host = undefined
     this.#followed = undefined
     await host.close()
   }
 
-  #take(event: MemberEvent): void {
+  #onEvent(event: MemberEvent): void {
     this.#log.note(event)
     if (event.type === 'SELF_LEFT') this.#onLeft()
     if (event.type === 'PROBE_ENDED') this.#options.onProbed?.(event.reached !== undefined, event.roundTripMs)
-    if (event.type === 'MEMBER_CONFLICT' && event.reason === 'own-epoch-behind') this.#outlive()
+    if (event.type === 'MEMBER_CONFLICT' && event.reason === 'own-epoch-behind') this.#onEpochBehind()
     if (event.type.startsWith('MEMBER_')) this.#membersChanged()
   }
 
   /**
-   * Others know a later life of this node, which a copy of its data directory began. The one that central serves
-   * objects, and begins a later one still.
+   * Handles a later epoch of this node that a copy of its data directory started. The agent that central serves
+   * overrides it with an even later epoch.
    */
-  #outlive(): void {
+  #onEpochBehind(): void {
     if (this.#isServed !== true) return
-    this.#isOutlived = true
+    this.#isEpochBehind = true
     this.#settle()
   }
 
   #membersChanged(): void {
-    if (this.#cancelKeeping !== undefined || this.#isOver) return
+    if (this.#cancelMembersWrite !== undefined || this.#isStopped) return
     const { clock } = this.#options
-    const nextMs = this.#keptAtMs + MEMBERS_WRITE_MS - clock.monotonicMs()
-    this.#cancelKeeping = clock.startTimer(Math.max(MEMBERS_SETTLE_MS, nextMs), () => {
-      this.#cancelKeeping = undefined
-      this.#keepMembers()
+    const nextMs = this.#membersStoredAtMs + MEMBERS_WRITE_MS - clock.monotonicMs()
+    this.#cancelMembersWrite = clock.startTimer(Math.max(MEMBERS_SETTLE_MS, nextMs), () => {
+      this.#cancelMembersWrite = undefined
+      this.#updateStoredMembers()
     })
   }
 
-  #keepMembers(): void {
+  #updateStoredMembers(): void {
     if (this.#host === undefined) return
-    this.#keptAtMs = this.#options.clock.monotonicMs()
+    this.#membersStoredAtMs = this.#options.clock.monotonicMs()
     const { member } = this.#host
     const living = [...member.records()].filter(one => isLive(one) && one.id !== member.self.id)
     const addresses = living.map(({ address }) => address)
     const members = membersToKeep(this.#members, addresses, this.#options.random)
-    // Their order means nothing, and which strangers were drawn matters only where there is room.
+    // Order is irrelevant, and the random sample matters only while the list has room.
     if (isSame(members.toSorted(), this.#members.toSorted())) return
     this.#members = members
     this.#settle()
   }
 }
 
-/** Whether two plain values are the same, by their canonical form. */
+/** Compares two plain values by their canonical encoding. */
 function isSame(one: unknown, other: unknown): boolean {
   const bytesOf = (value: unknown): Uint8Array => encodeCanonical(value as CborValue)
   return Buffer.compare(bytesOf(one), bytesOf(other)) === 0

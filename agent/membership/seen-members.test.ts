@@ -1,27 +1,27 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { groupTagsOf, mayBelongTo, placeInGroup } from './seen-members.ts'
+import { groupTagsOf, mayBelongTo, rankInGroup } from './seen-members.ts'
 
-test('each living node of a group has a place of its own', t => {
+test('each live node of a group has a distinct rank', t => {
   const key = new Uint8Array(32).fill(7)
   const groupTags = groupTagsOf([{ group: 'g', generation: 1, key } as never])
   const member = (id: string, status: 'alive' | 'dead' = 'alive') =>
     ({ id, status, address: 'x', groupTags }) as never
   const all = ['a', 'b', 'c']
   const places = all.map(id =>
-    placeInGroup(id, [...all.filter(one => one !== id).map(one => member(one)), member('0', 'dead')], key),
+    rankInGroup(id, [...all.filter(one => one !== id).map(one => member(one)), member('0', 'dead')], key),
   )
   t.deepEqual(
     places,
     [0, 1, 2].map(index => ({ index, of: 3 })),
   )
-  t.deepEqual(placeInGroup(undefined, [], key), { index: 0, of: 1 })
+  t.deepEqual(rankInGroup(undefined, [], key), { index: 0, of: 1 })
 })
 
 const keys = fc.array(fc.uint8Array({ minLength: 32, maxLength: 32 }), { maxLength: 12 })
 const named = (list: readonly Uint8Array[]) => list.map((key, index) => ({ group: `g${index}`, key }))
 
-test('a member is found by the key of each of its groups, whatever their order', t => {
+test('a member matches the key of each of its groups, in any order', t => {
   fc.assert(
     fc.property(keys, list => {
       const tags = groupTagsOf(named(list))
@@ -32,14 +32,14 @@ test('a member is found by the key of each of its groups, whatever their order',
   )
 })
 
-test('a filter of one group has two bits, which its key alone tells', t => {
-  // HMAC-SHA256 of the label under 32 bytes of 7, by another implementation (Python's hmac): it begins 6a54.
+test('a filter for one group has two bits that only its key determines', t => {
+  // Test vector from Python's hmac: HMAC-SHA256 of the label under 32 bytes of 7 starts with 6a54.
   const tags = groupTagsOf([{ group: 'web', key: new Uint8Array(32).fill(7) }])
   t.is(tags, '00000000000000000000100000040000')
   t.false(mayBelongTo(new Uint8Array(32).fill(8))(tags))
 })
 
-test('no tags, or what is none, is nobody', t => {
+test('missing, malformed or empty tags match no group', t => {
   const key = new Uint8Array(32).fill(7)
   t.false(mayBelongTo(key)(undefined))
   t.false(mayBelongTo(key)('ff'))

@@ -1,4 +1,4 @@
-// The other members as this node sees them, and which of them may share a group with it.
+// This node's view of the other members, and which of them may share a group with it.
 
 import { createHmac } from 'node:crypto'
 import type { MemberStatus } from '../../runtime/network/gossip/core/member-record.ts'
@@ -11,13 +11,13 @@ export interface SeenMember {
   /** The first 16 bytes of SHA-256 over its public key, as hex. */
   readonly id: MemberId
   readonly status: Exclude<MemberStatus, 'candidate'>
-  /** Where its gossip is reached, `IP:PORT`. */
+  /** Its gossip address, as `IP:PORT`. */
   readonly address: MemberAddress
-  /** Its group tags: see `mayBelongTo`. */
+  /** See `mayBelongTo`. */
   readonly groupTags?: string
 }
 
-/** Everyone but the node itself and members that it knows from hearsay alone. */
+/** Returns all members except this node and those that it knows only indirectly. */
 export function seenMembers(host: GossipHost | undefined): readonly SeenMember[] {
   if (host === undefined) return []
   return [...host.member.records()].flatMap(({ id, status, address, metaHash }) => {
@@ -26,33 +26,33 @@ export function seenMembers(host: GossipHost | undefined): readonly SeenMember[]
   })
 }
 
-/** Which one of the living nodes of a group this is, in an order that all of them see alike. */
-export interface PlaceInGroup {
+/** A node's rank among the live nodes of a group, in an order that all of them agree on. */
+export interface RankInGroup {
   readonly index: number
   readonly of: number
 }
 
-/** The place of the node `id` among the members that it sees. Alone where it takes no part in gossip. */
-export function placeInGroup(
+/** Returns the rank of the node `id` among the members that it sees. Without gossip it ranks as the only node. */
+export function rankInGroup(
   id: string | undefined,
   members: readonly SeenMember[],
   bundleKey: Uint8Array | undefined,
-): PlaceInGroup {
+): RankInGroup {
   if (id === undefined || bundleKey === undefined) return { index: 0, of: 1 }
   const mayBelong = mayBelongTo(bundleKey)
   const others = members.filter(({ status, groupTags }) => status === 'alive' && mayBelong(groupTags))
   return { index: others.filter(other => other.id < id).length, of: others.length + 1 }
 }
 
-/** Bits of the filter: the metadata hash of a gossip record. */
+/** Size of the Bloom filter, which is the metadata hash of a gossip record. */
 const TAG_BITS = 128
 const BITS_PER_GROUP = 2
 const LABEL = 'konorkestra/group-tag/v1'
 
 /**
- * The groups of a member as its gossip record tells them, 32 hexadecimal digits: a Bloom filter of 128 bits, two of
- * them for each group, from HMAC-SHA256 (RFC 2104) under the group's bundle key. A node that has the key of a group
- * finds its members; to anyone else the bits are noise.
+ * Encodes a member's groups for its gossip record as 32 hex digits. This is a 128-bit Bloom filter with two bits per
+ * group, derived with HMAC-SHA256 (RFC 2104) under the group's bundle key. Only a node with that key can identify the
+ * group's members.
  */
 export function groupTagsOf(bundleKeys: readonly BundleKey[]): string {
   const filter = Buffer.alloc(TAG_BITS / 8)
@@ -62,8 +62,8 @@ export function groupTagsOf(bundleKeys: readonly BundleKey[]): string {
 }
 
 /**
- * Whether a member with certain tags may belong to the group of this key; the bits of the group are found once, for
- * many members. False is certain; true may be another group's bits, so the member has to show that it has the key.
+ * Returns a Bloom filter test for the group of this key, with the bits computed once. False is certain. True may be a
+ * false positive, so the member must still prove that it has the key.
  */
 export function mayBelongTo(bundleKey: Uint8Array): (groupTags: string | undefined) => boolean {
   const bits = bitsOf(bundleKey)
@@ -74,7 +74,7 @@ export function mayBelongTo(bundleKey: Uint8Array): (groupTags: string | undefin
   }
 }
 
-/** The bits of a group: the first bytes of the code, each modulo the size of the filter. */
+/** Returns a group's bit positions: the first bytes of the HMAC, each modulo the filter size. */
 function bitsOf(bundleKey: Uint8Array): number[] {
   const code = createHmac('sha256', bundleKey).update(LABEL).digest()
   return [...code.subarray(0, BITS_PER_GROUP)].map(byte => byte % TAG_BITS)

@@ -1,9 +1,9 @@
 import { Gauge, Registry } from 'prom-client'
-import type { ProgramState } from '../../actors/vocabulary/report.ts'
+import type { ProcessState } from '../../actors/vocabulary/report.ts'
 import type { DiskSpace } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { RunningAgent } from '../agent.ts'
 
-/** The one declaration of an agent's metrics: they and `docs/reference/metrics.md` are made from it. */
+/** The single source of the agent's metrics. The gauges and `docs/reference/metrics.md` are generated from it. */
 export const AGENT_GAUGES = {
   konor_agent_info: { help: 'Always 1. The labels identify the agent.', labels: ['node', 'version'] },
   konor_agent_link_up: { help: '1 while the agent is connected to central.', labels: [] },
@@ -47,10 +47,10 @@ export const AGENT_GAUGES = {
 
 type Name = keyof typeof AGENT_GAUGES
 type Labels<Of extends Name> = Record<(typeof AGENT_GAUGES)[Of]['labels'][number], string>
-/** Sets a level; one that is not known has no series. */
-type SetLevel = <Of extends Name>(name: Of, labels: Labels<Of>, value: number | boolean | undefined) => void
+/** Sets a gauge. An undefined value creates no series. */
+type SetGauge = <Of extends Name>(name: Of, labels: Labels<Of>, value: number | boolean | undefined) => void
 
-/** What the host knows at the moment of a scrape. */
+/** Machine and process facts at the time of a scrape. */
 export interface Machine {
   readonly version: string
   readonly wallMs: number
@@ -59,13 +59,13 @@ export interface Machine {
   readonly disk: DiskSpace | undefined
 }
 
-const PROGRAM_STATES: readonly ProgramState[] = ['running', 'gone', 'refused', 'stale']
+const PROGRAM_STATES: readonly ProcessState[] = ['running', 'gone', 'refused', 'stale']
 
-/** An agent as it is now, in the Prometheus text format. Nothing is kept between two scrapes. */
+/** Returns the agent's current state in the Prometheus text format. No state is retained between scrapes. */
 export function agentMetrics(agent: RunningAgent, machine: Machine): Promise<string> {
   const registry = new Registry()
   const gauges = new Map<Name, Gauge>()
-  const set: SetLevel = (name, labels, value) => {
+  const set: SetGauge = (name, labels, value) => {
     if (value === undefined) return
     const { help, labels: labelNames } = AGENT_GAUGES[name]
     const gauge = gauges.get(name) ?? new Gauge<string>({ name, help, labelNames, registers: [registry] })
@@ -85,7 +85,7 @@ export function agentMetrics(agent: RunningAgent, machine: Machine): Promise<str
   return registry.metrics()
 }
 
-function setGroup(set: SetLevel, { groups }: RunningAgent, group: string, wallMs: number): void {
+function setGroup(set: SetGauge, { groups }: RunningAgent, group: string, wallMs: number): void {
   const served = groups.state(group)
   const { progress = null, fallback = null } = groups.report(group) ?? {}
   set('konor_agent_group_served', { group }, served !== undefined)
@@ -100,7 +100,7 @@ function setGroup(set: SetLevel, { groups }: RunningAgent, group: string, wallMs
   set('konor_agent_group_stale_seconds', { group }, stale ? staleSeconds : 0)
 }
 
-function setPrograms(set: SetLevel, { groups }: RunningAgent, group: string): void {
+function setPrograms(set: SetGauge, { groups }: RunningAgent, group: string): void {
   const all = groups.programs(group)
   for (const program of new Set(all.map(({ process }) => process))) {
     const instances = all.filter(({ process }) => process === program)
@@ -110,9 +110,9 @@ function setPrograms(set: SetLevel, { groups }: RunningAgent, group: string): vo
         { group, program, state },
         instances.filter(one => one.state === state).length,
       )
-    const said = instances.flatMap(({ state, revision }) =>
+    const revisions = instances.flatMap(({ state, revision }) =>
       state === 'gone' || revision === null ? [] : [revision],
     )
-    if (said.length > 0) set('konor_agent_program_revision', { group, program }, Math.min(...said))
+    if (revisions.length > 0) set('konor_agent_program_revision', { group, program }, Math.min(...revisions))
   }
 }

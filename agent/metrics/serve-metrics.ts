@@ -11,15 +11,15 @@ import { diskSpace } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { RunningAgent } from '../agent.ts'
 import { agentMetrics } from './agent-metrics.ts'
 
-/** The port is open to anybody who reaches it, and must not use up the files that programs need for the socket. */
+/** The port is unauthenticated, so it must not exhaust the file descriptors that processes need for the socket. */
 export const CONNECTIONS_MAX = 32
-/** A connection that says nothing for so long is closed. */
-export const SILENCE_MS_MAX = 10_000
+/** An idle connection is closed after this time. */
+export const IDLE_TIMEOUT_MS = 10_000
 
 const PATHS = ['/metrics', '/health', '/health/ready']
 
 export interface MetricsOptions {
-  /** `HOST:PORT`; port 0 takes a free one. */
+  /** `HOST:PORT`. Port 0 selects a free port. */
   readonly address: string
   readonly dataDir: string
   readonly version: string
@@ -29,13 +29,13 @@ export interface MetricsOptions {
 
 export interface MetricsServer {
   readonly url: string
-  /** Until then a scrape is answered with 503. */
-  tellOf(agent: RunningAgent): void
+  /** Attaches the running agent. Until then, scrapes return 503. */
+  setAgent(agent: RunningAgent): void
 }
 
 /**
- * Serves `GET /metrics`, `/health` and `/health/ready` while the process lives, and does not keep it alive. It is
- * opened before the agent starts, so that a wrong address uses up no token. Throws `KONOR_CLI_USAGE`,
+ * Serves `GET /metrics`, `/health` and `/health/ready` without keeping the process alive. It listens before the agent
+ * starts, so that a wrong address does not consume a join token. Throws `KONOR_CLI_USAGE` or
  * `KONOR_API_LISTEN_FAILED`.
  */
 export async function serveMetrics(options: MetricsOptions): Promise<MetricsServer> {
@@ -46,7 +46,7 @@ export async function serveMetrics(options: MetricsOptions): Promise<MetricsServ
       const type = status === 200 ? Registry.PROMETHEUS_CONTENT_TYPE : 'text/plain'
       response.writeHead(status, { 'content-type': type, connection: 'close' }).end(text)
     }
-    answer(request, agent, options).then(
+    handle(request, agent, options).then(
       ([status, text]) => send(status, text),
       (err: unknown) => {
         logger.error({ err }, 'cannot collect metrics')
@@ -55,7 +55,7 @@ export async function serveMetrics(options: MetricsOptions): Promise<MetricsServ
     )
   })
   server.maxConnections = CONNECTIONS_MAX
-  server.setTimeout(SILENCE_MS_MAX).unref()
+  server.setTimeout(IDLE_TIMEOUT_MS).unref()
   server.listen(addressIn(address))
   await once(server, 'listening').catch((cause: NodeJS.ErrnoException) => {
     throw new KonorError('KONOR_API_LISTEN_FAILED', `cannot serve metrics on ${address}: ${cause.code}`, {
@@ -67,11 +67,11 @@ export async function serveMetrics(options: MetricsOptions): Promise<MetricsServ
   const { address: host, port } = server.address() as AddressInfo
   return {
     url: `http://${formatLinkAddress({ host, port })}/metrics`,
-    tellOf: running => void (agent = running),
+    setAgent: running => void (agent = running),
   }
 }
 
-async function answer(
+async function handle(
   { method, url = '' }: IncomingMessage,
   agent: RunningAgent | undefined,
   { dataDir, version, clock }: MetricsOptions,
@@ -93,9 +93,8 @@ async function answer(
 }
 
 /**
- * Ready when a program that starts now gets values of every group. Central need not be there for that: the agent serves
- * what it has, and an outage of central must not take pods out of service. A node that central does not know gets no
- * changes, so it is not ready.
+ * Ready means that a process that starts now gets values for every group. Central need not be reachable, because its
+ * outage must not take pods out of service. A node that central does not know receives no changes, so it is not ready.
  */
 function readiness(agent: RunningAgent): readonly [status: number, text: string] {
   const { groups, link } = agent
@@ -106,7 +105,7 @@ function readiness(agent: RunningAgent): readonly [status: number, text: string]
       ? `group ${group}: nothing to serve yet\n`
       : `group ${group}: revision ${state.revision}${state.stale ? ', stale' : ''}\n`,
   )
-  // Without a group only central can say that there is none to wait for.
+  // With no groups, only central can confirm that there is none to wait for.
   const isReady = served.length === 0 ? link === 'up' : served.every(({ state }) => state !== undefined)
   return [isReady ? 200 : 503, `link: ${link}\n${lines.join('')}`]
 }

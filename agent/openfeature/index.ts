@@ -1,2 +1,2 @@
-/** The package `konorkestra/openfeature`: the keys of a group as flags of OpenFeature. */
+/** The `konorkestra/openfeature` package, which exposes a group's keys as OpenFeature flags. */
 export { type FlagSource, KonorProvider } from './konor-provider.ts'

@@ -10,7 +10,7 @@ async function clientOf(konor: TestClient, domain: string) {
   return OpenFeature.getClient(domain)
 }
 
-test('keys are flags, with their reasons, errors and defaults', async t => {
+test('keys resolve as flags, with reasons, errors and defaults', async t => {
   const konor = createTestClient(VALUES)
   const client = await clientOf(konor, t.title)
   t.like(await client.getNumberDetails('limit', 1), { value: 10, reason: 'STATIC' })
@@ -30,37 +30,37 @@ test('keys are flags, with their reasons, errors and defaults', async t => {
   t.like(await client.getNumberDetails('limit', 1), { value: 10, reason: 'STALE' })
 })
 
-/** What a program declares of its configuration. */
+/** An application's configuration type. */
 interface Limits {
   limit: number
   tags?: string[]
 }
 
-test('a client with a type of its own is taken as it is', async t => {
+test('a client with a custom configuration type is accepted', async t => {
   const konor = createTestClient<Limits>({ limit: 10 })
   await OpenFeature.setProviderAndWait(t.title, new KonorProvider(konor))
   t.is(await OpenFeature.getClient(t.title).getNumberValue('limit', 1), 10)
 })
 
-test('an application hears of changes and of staleness until it lets the provider go', async t => {
+test('an application receives change and staleness events until it replaces the provider', async t => {
   const konor = createTestClient(VALUES)
   const client = await clientOf(konor, t.title)
-  const heard: string[] = []
+  const received: string[] = []
   client.addHandler(
     ProviderEvents.ConfigurationChanged,
-    details => void heard.push(`changed ${details?.flagsChanged?.join(' ')}`),
+    details => void received.push(`changed ${details?.flagsChanged?.join(' ')}`),
   )
-  client.addHandler(ProviderEvents.Stale, () => void heard.push('stale'))
+  client.addHandler(ProviderEvents.Stale, () => void received.push('stale'))
   await konor.push({ ...VALUES, limit: 11, more: 1 })
   konor.setStale(true)
   t.is(client.providerStatus, ProviderStatus.STALE)
-  client.addHandler(ProviderEvents.Ready, () => void heard.push('ready'))
+  client.addHandler(ProviderEvents.Ready, () => void received.push('ready'))
   konor.setStale(false)
   t.is(client.providerStatus, ProviderStatus.READY)
-  t.deepEqual(heard, ['changed limit more', 'stale', 'ready'])
+  t.deepEqual(received, ['changed limit more', 'stale', 'ready'])
   await clientOf(createTestClient(), t.title)
-  heard.length = 0
+  received.length = 0
   await konor.push(VALUES)
   konor.setStale(true)
-  t.deepEqual(heard, [])
+  t.deepEqual(received, [])
 })

@@ -10,7 +10,7 @@ import {
 } from '@openfeature/server-sdk'
 import type { KeyChange, Snapshot } from '../sdk/index.ts'
 
-/** What the provider asks of a client: each has it, whatever type its configuration has. */
+/** The part of a client that the provider needs. Every client satisfies it, whatever its configuration type. */
 export interface FlagSource {
   readonly snapshot: Pick<Snapshot, 'activation' | 'group' | 'revision' | 'stale'> & {
     readonly values: object
@@ -20,8 +20,8 @@ export interface FlagSource {
 }
 
 /**
- * A provider for OpenFeature: the keys of a group are its flags. It reads from a client that the program made and
- * closes itself. The evaluation context changes nothing: a node has one value.
+ * An OpenFeature provider whose flags are the keys of a group. The application creates and closes the client. The
+ * evaluation context is ignored, because a node has one value per key.
  */
 export class KonorProvider implements Provider {
   readonly metadata = { name: 'konorkestra' } as const
@@ -29,7 +29,7 @@ export class KonorProvider implements Provider {
   readonly events = new OpenFeatureEventEmitter()
   readonly #konor: FlagSource
   #subscriptions: readonly (() => void)[] = []
-  /** Whether applications were told that there are values. */
+  /** Whether the provider has reported that it is ready. */
   #isReady = false
 
   constructor(konor: FlagSource) {
@@ -39,7 +39,7 @@ export class KonorProvider implements Provider {
   async initialize(): Promise<void> {
     this.#subscriptions = [
       this.#konor.onChange(({ changes }) => this.#changed(changes)),
-      this.#konor.onStale(stale => this.#aged(stale)),
+      this.#konor.onStale(stale => this.#onStaleChanged(stale)),
     ]
     if (this.#konor.snapshot.activation === 0)
       throw new ProviderNotReadyError('the agent has not responded yet: using defaults until it does')
@@ -90,7 +90,7 @@ export class KonorProvider implements Provider {
     this.events.emit(ProviderEvents.ConfigurationChanged, { flagsChanged })
   }
 
-  #aged(stale: boolean): void {
+  #onStaleChanged(stale: boolean): void {
     if (stale) this.events.emit(ProviderEvents.Stale, { message: 'the values may be out of date' })
     else this.#becomeReady()
   }

@@ -1,85 +1,90 @@
 import test from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import {
-  ASK_AFTER_MS,
-  ASK_EVERY_MS,
+  PEER_POLL_DELAY_MS,
+  PEER_POLL_INTERVAL_MS,
   encodeProof,
-  openQuestion,
-  PIECE_BYTES,
-  type SealedQuestion,
-  sealPiece,
+  openRequest,
+  PEER_CHUNK_BYTES,
+  type SealedRequest,
+  sealChunk,
 } from './peer-messages.ts'
 import { PeerWorld, type Signed, forged, keyOf, nothing, signed } from './peers.test.kit.ts'
 
 const one = signed(1, { limit: 1 })
-const two = signed(2, { limit: 2, big: 'x'.repeat(3 * PIECE_BYTES) })
+const two = signed(2, { limit: 2, big: 'x'.repeat(3 * PEER_CHUNK_BYTES) })
 const GROUPS = [{ group: 'web', key: keyOf('web') }]
 
 interface Lie {
-  /** The proof that it shows. */
+  /** The signed revision that it offers. */
   readonly proof?: Signed['proof']
-  /** The pieces that it gives for a bundle. */
-  readonly bundle?: (question: SealedQuestion) => Iterable<Uint8Array>
+  /** The chunks that it returns for a bundle. */
+  readonly bundle?: (question: SealedRequest) => Iterable<Uint8Array>
 }
 
-/** A member of the group that says what it wants. */
+/** Adds a group member that sends arbitrary responses. */
 const liar = (world: PeerWorld, name: string, { proof, bundle }: Lie): void =>
-  world.stranger(name, async function* (payload) {
-    const question = openQuestion(payload, GROUPS)
+  world.addFakePeer(name, async function* (payload) {
+    const question = openRequest(payload, GROUPS)
     if (question === undefined) return
     if (question.question.ask === 'bundle') yield* bundle?.(question) ?? []
-    else if (proof !== undefined) yield sealPiece(question, 0, encodeProof(proof), world.random)
+    else if (proof !== undefined) yield sealChunk(question, 0, encodeProof(proof), world.random)
   })
 
-/** The honest pieces of a bundle. */
+/** Returns the correct chunks of a bundle. */
 const piecesOf = (world: PeerWorld, bytes: Uint8Array) =>
-  function* (question: SealedQuestion): Generator<Uint8Array> {
-    for (let at = 0; at < bytes.length; at += PIECE_BYTES)
-      yield sealPiece(question, at / PIECE_BYTES, bytes.subarray(at, at + PIECE_BYTES), world.random)
+  function* (question: SealedRequest): Generator<Uint8Array> {
+    for (let at = 0; at < bytes.length; at += PEER_CHUNK_BYTES)
+      yield sealChunk(
+        question,
+        at / PEER_CHUNK_BYTES,
+        bytes.subarray(at, at + PEER_CHUNK_BYTES),
+        world.random,
+      )
   }
 
-test('a node that lost central asks after a while, follows a newer proof and passes it on itself', async t => {
+test('a node that lost central polls peers after a delay, adopts a newer signed revision and shares it', async t => {
   const world = new PeerWorld(t)
   const [a, b] = [await world.node('a'), await world.node('b')]
-  await a.hears(one)
-  await b.hears(one)
-  await a.hears(two)
-  b.loses()
-  world.clock.advanceBy(ASK_AFTER_MS - 1)
+  await a.receiveCommitted(one)
+  await b.receiveCommitted(one)
+  await a.receiveCommitted(two)
+  b.disconnect()
+  world.clock.advanceBy(PEER_POLL_DELAY_MS - 1)
   t.is(world.asked.length, 0, 'a link that is lost for a moment is nobody else’s business')
   await world.until('b serves 2', () => b.revision() === 2)
   t.true(b.groups.state('web')?.stale)
   t.like(b.peers.stats, { taken: 1, fetched: 1, refused: {} })
   await pollUntil('it is applied', () => b.record?.active?.outcome === 'applied')
   t.deepEqual(b.groups.proofOf('web'), two.proof)
-  // A third that has heard nothing at all gets it from the second.
+  // A third node with no state gets it from the second.
   a.peers.stop()
-  world.stranger('a', nothing)
+  world.addFakePeer('a', nothing)
   const c = await world.node('c')
-  c.loses()
+  c.disconnect()
   await world.until('c serves 2', () => c.revision() === 2)
   t.is(b.peers.stats.bundlesServed, 1)
 })
 
-test('with central there nobody is asked, and once it is back asking ends', async t => {
+test('peers are not polled while central is reachable, and polling stops when the link is up again', async t => {
   const world = new PeerWorld(t)
   const [a, b] = [await world.node('a'), await world.node('b')]
-  await a.hears(two)
-  await b.hears(one)
-  world.clock.advanceBy(10 * ASK_EVERY_MS)
-  b.loses()
-  await b.links()
-  world.clock.advanceBy(10 * ASK_EVERY_MS)
+  await a.receiveCommitted(two)
+  await b.receiveCommitted(one)
+  world.clock.advanceBy(10 * PEER_POLL_INTERVAL_MS)
+  b.disconnect()
+  await b.connect()
+  world.clock.advanceBy(10 * PEER_POLL_INTERVAL_MS)
   t.deepEqual(world.asked, [])
   t.is(b.revision(), 1)
 })
 
-test('what is not central’s word for this group, or is older than what was held, changes nothing', async t => {
+test('a revision that central did not sign for this group, or that is outdated, changes nothing', async t => {
   const world = new PeerWorld(t)
   const node = await world.node('node', ['web', 'db'])
-  await node.hears(two)
-  const later = signed(2, { limit: 2, big: 'x'.repeat(3 * PIECE_BYTES) }, { epoch: 5 })
-  await node.hears(later)
+  await node.receiveCommitted(two)
+  const later = signed(2, { limit: 2, big: 'x'.repeat(3 * PEER_CHUNK_BYTES) }, { epoch: 5 })
+  await node.receiveCommitted(later)
   const { proof } = signed(3, { limit: 3 }, { epoch: 5 })
   const altered = Uint8Array.from(proof.signature)
   altered[9] = (altered[9] ?? 0) ^ 1
@@ -97,7 +102,7 @@ test('what is not central’s word for this group, or is older than what was hel
     'replayed and older': signed(1, { limit: 1 }, { epoch: 5 }).proof,
   }
   for (const [name, lie] of Object.entries(lies)) liar(world, name, { proof: lie })
-  node.loses()
+  node.disconnect()
   const counted = () => Object.values(node.peers.stats.refused).reduce((sum, count) => sum + count, 0)
   await world.until('each was met', () => new Set(world.asked).size === Object.keys(lies).length)
   await world.until('and refused', () => counted() > 30)
@@ -114,17 +119,17 @@ test('what is not central’s word for this group, or is older than what was hel
   t.deepEqual([timeline, epoch], [1, 5])
 })
 
-test('a peer that lies with bytes costs its try; the next one gives them', async t => {
+test('a peer that sends wrong bytes costs one attempt, and the next peer supplies the bundle', async t => {
   const world = new PeerWorld(t)
   const node = await world.node('node')
-  await node.hears(one)
+  await node.receiveCommitted(one)
   const { proof, bytes } = two
   const flipped = Uint8Array.from(bytes)
   flipped[70_000] = (flipped[70_000] ?? 0) ^ 1
   const otherSeal = { sealKey: new Uint8Array(32).fill(7) }
   const lies: Lie[] = [
     { bundle: piecesOf(world, flipped) },
-    { bundle: piecesOf(world, bytes.subarray(0, PIECE_BYTES)) },
+    { bundle: piecesOf(world, bytes.subarray(0, PEER_CHUNK_BYTES)) },
     { bundle: piecesOf(world, Buffer.concat([bytes, bytes, bytes])) },
     { bundle: question => [...piecesOf(world, bytes)(question)].toReversed() },
     { bundle: question => piecesOf(world, bytes)({ ...question, ...otherSeal }) },
@@ -132,7 +137,7 @@ test('a peer that lies with bytes costs its try; the next one gives them', async
     { bundle: () => [new Uint8Array()] },
   ]
   for (const [index, lie] of lies.entries()) liar(world, `liar ${index}`, { ...lie, proof })
-  node.loses()
+  node.disconnect()
   const counted = () => node.peers.stats.refused['KONOR_AGENT_BAD_PEER'] ?? 0
   await world.until('all were tried', () => counted() >= 2 * lies.length)
   t.is(node.revision(), 1)
@@ -141,26 +146,26 @@ test('a peer that lies with bytes costs its try; the next one gives them', async
   t.deepEqual(node.record?.refused, [], 'what peers could not give is not the fault of the revision')
 })
 
-test('a proof of a size that nothing has, more proofs than one, or noise, is the fault of its peer', async t => {
+test("an impossible size, multiple signed revisions or noise count as the peer's fault", async t => {
   const world = new PeerWorld(t)
   const node = await world.node('node')
-  await node.hears(one)
+  await node.receiveCommitted(one)
   const huge = signed(3, {}, { sizeBytes: 2 ** 40 }).proof
   liar(world, 'huge', { proof: huge })
-  world.stranger('noise', async function* () {
+  world.addFakePeer('noise', async function* () {
     yield world.random.bytes(200)
   })
-  world.stranger('twice', async function* (payload) {
-    const question = openQuestion(payload, GROUPS)
+  world.addFakePeer('twice', async function* (payload) {
+    const question = openRequest(payload, GROUPS)
     for (const index of [0, 0])
-      if (question) yield sealPiece(question, index, encodeProof(two.proof), world.random)
+      if (question) yield sealChunk(question, index, encodeProof(two.proof), world.random)
   })
-  world.stranger('hangs', async function* () {
+  world.addFakePeer('hangs', async function* () {
     await new Promise<void>(resolve => world.clock.startTimer(10_000, resolve))
     yield* nothing()
     throw new RangeError('a defect of the network, not a coded error')
   })
-  node.loses()
+  node.disconnect()
   await world.until('all are met', () => {
     const { refused } = node.peers.stats
     return (refused['KONOR_AGENT_BAD_PEER'] ?? 0) > 6 && (refused['other'] ?? 0) > 2
@@ -169,12 +174,12 @@ test('a proof of a size that nothing has, more proofs than one, or noise, is the
   t.is(node.peers.stats.taken, 0)
 })
 
-test('a signature under central’s own desire that does not verify is not kept, and the desire is', async t => {
+test("an invalid signature on central's desired state is dropped, but the desired state applies", async t => {
   const world = new PeerWorld(t)
   const node = await world.node('node')
   const { generation, bytes } = one
   node.fromCentral.set(generation.digest, bytes)
-  await node.links()
+  await node.connect()
   const desire = { group: 'web', timeline: 1, epoch: 1, retry: 0, removed: false, candidate: null }
   const { signature } = forged(1, { limit: 1 }).proof
   await node.groups.desired({ ...desire, committed: generation }, undefined, signature)
@@ -183,11 +188,11 @@ test('a signature under central’s own desire that does not verify is not kept,
   t.is(node.record?.proof, null)
 })
 
-test('a candidate is never passed on, neither as a proof nor by its digest', async t => {
+test('a candidate is never shared with peers, either as a signed revision or by digest', async t => {
   const world = new PeerWorld(t)
   const [a, b] = [await world.node('a'), await world.node('b')]
-  await a.hears(one)
-  await b.hears(one)
+  await a.receiveCommitted(one)
+  await b.receiveCommitted(one)
   const { generation, bytes } = two
   a.fromCentral.set(generation.digest, bytes)
   const timeouts = { prepareTimeoutMs: 1_000, applyTimeoutMs: 1_000 }
@@ -196,11 +201,11 @@ test('a candidate is never passed on, neither as a proof nor by its digest', asy
   await a.groups.desired({ ...desire, committed: one.generation, candidate })
   await pollUntil('a runs the candidate', () => a.revision() === 2)
   await b.groups.desired({ ...desire, committed: one.generation, candidate })
-  b.loses()
+  b.disconnect()
   await world.until('b has asked for long', () => world.asked.length > 20)
   t.is(b.revision(), 1)
   t.is(a.peers.stats.bundlesServed, 0)
-  // The moment central has signed it, and b can hear of that, it is given.
+  // The bundle is shared as soon as central has signed it.
   await a.groups.desired(
     { ...desire, committed: generation, candidate: null },
     undefined,
@@ -209,47 +214,47 @@ test('a candidate is never passed on, neither as a proof nor by its digest', asy
   await world.until('b runs what is committed', () => b.revision() === 2)
 })
 
-test('a node that knows what is committed and lacks its bytes has them from a peer, or from central', async t => {
+test('a node that lacks the committed bundle fetches it from a peer or from central', async t => {
   const world = new PeerWorld(t)
   const [a, b] = [await world.node('a'), await world.node('b')]
-  await a.hears(two)
-  await b.hears(one)
+  await a.receiveCommitted(two)
+  await b.receiveCommitted(one)
   const desire = { group: 'web', timeline: 1, epoch: 1, retry: 0, removed: false, candidate: null }
   await b.groups.desired({ ...desire, committed: two.generation }, undefined, two.proof.signature)
-  b.loses()
+  b.disconnect()
   await world.until('b has the bytes', () => b.revision() === 2)
   t.like(b.peers.stats, { taken: 0, fetched: 1 })
   const three = signed(3, { limit: 3 })
-  await b.links()
-  const heard = b.groups.desired({ ...desire, committed: three.generation })
-  b.loses()
-  await heard
+  await b.connect()
+  const received = b.groups.desired({ ...desire, committed: three.generation })
+  b.disconnect()
+  await received
   await world.until('nobody has it', () => world.asked.length > 30)
   t.is(b.revision(), 2)
   b.fromCentral.set(three.generation.digest, three.bytes)
-  await b.links()
+  await b.connect()
   await pollUntil('central has', () => b.revision() === 3)
 })
 
-test('a stranger to the group gets no answer, and learns nothing from a question', async t => {
+test('a non-member gets no response and learns nothing from a request', async t => {
   const world = new PeerWorld(t)
   const [a, b] = [await world.node('a', ['db']), await world.node('b')]
-  await b.hears(two)
-  const heard: Uint8Array[] = []
-  world.stranger('ear', async function* (payload) {
-    heard.push(payload)
+  await b.receiveCommitted(two)
+  const received: Uint8Array[] = []
+  world.addFakePeer('ear', async function* (payload) {
+    received.push(payload)
     yield* nothing()
   })
-  a.loses()
-  b.loses()
-  await world.until('all have asked', () => heard.length >= 4)
+  a.disconnect()
+  b.disconnect()
+  await world.until('all have asked', () => received.length >= 4)
   t.is(a.peers.stats.answered + b.peers.stats.answered, 0)
   t.is(a.peers.stats.proofsServed + b.peers.stats.proofsServed, 0)
   t.deepEqual(a.peers.stats.refused, {})
-  for (const payload of heard) {
+  for (const payload of received) {
     const text = Buffer.from(payload)
     t.false(text.includes('web') || text.includes('db') || text.includes(two.generation.digest))
-    t.is(openQuestion(payload, [{ group: 'web', key: keyOf('guess') }]), undefined)
+    t.is(openRequest(payload, [{ group: 'web', key: keyOf('guess') }]), undefined)
   }
-  t.is(new Set(heard.map(payload => Buffer.from(payload).toString('hex'))).size, heard.length)
+  t.is(new Set(received.map(payload => Buffer.from(payload).toString('hex'))).size, received.length)
 })

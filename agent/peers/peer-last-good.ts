@@ -5,13 +5,13 @@ import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { type CommittedProof, compareGenerations } from '../store/group-record.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
-import { askForBundle, askForProof, type AskOptions, type PeerNetwork } from './ask-peer.ts'
+import { requestBundle, requestProof, type PeerRequestOptions, type PeerNetwork } from './peer-client.ts'
 import {
-  ASK_AFTER_MS,
-  ASK_EVERY_MS,
-  ASK_JITTER_FRACTION,
+  PEER_POLL_DELAY_MS,
+  PEER_POLL_INTERVAL_MS,
+  PEER_POLL_JITTER,
   type GroupKey,
-  PEERS_ASKED_MAX,
+  PEERS_POLLED_MAX,
   PEERS_TRIED_MAX,
   REFUSAL_CODES_MAX,
   TRANSFERS_IN_MAX,
@@ -21,11 +21,14 @@ import { type PeerService, createPeerService } from './serve-peers.ts'
 
 export interface PeerLastGoodOptions {
   readonly network: PeerNetwork
-  /** The groups that this node belongs to, with their keys. */
+  /** Returns this node's groups and their keys. */
   readonly groupKeys: () => readonly GroupKey[]
-  /** The proof of what a group committed, as it is on disk. */
+  /** Returns the group's signed revision on disk. */
   readonly proofOf: (group: string) => CommittedProof | undefined
-  /** Takes a proof as central's word; whether it is followed. Rejects when it is not central's, or too old. */
+  /**
+   * Applies a signed revision and returns whether the node adopts it. Rejects if the signature is invalid or it is too
+   * old.
+   */
   readonly take: (group: string, proof: CommittedProof) => Promise<boolean>
   readonly readBundle: (digest: Digest) => Promise<Uint8Array | undefined>
   readonly clock: Clock
@@ -41,125 +44,124 @@ interface Offer {
 }
 
 /**
- * Last-good from peers: while central is away this node asks members of its groups what central has committed, and for
- * bundles that it lacks. It believes central's signature and the digest, never the peer. The other half, `answer`, is
- * what it gives to peers that ask, whether central is there or not.
+ * Fetches the committed revisions and missing bundles from group members while central is unreachable. It trusts
+ * central's signature and the digest, never the peer. `answer` serves other peers, whether or not central is
+ * reachable.
  */
 export class PeerLastGood {
   readonly #options: PeerLastGoodOptions
   readonly #tally = new PeerTally()
   readonly #service: PeerService
   readonly #wanted: WantedBundles
-  /** The members that have shown a proof of a bundle: they are asked for it first. */
+  /** Members that offered a signed revision for a bundle. They are tried first. */
   readonly #holders = new Map<Digest, readonly string[]>()
-  /** Counts the losses of the link: what began before the last one, or before it was back, is out of date. */
-  #absence = 0
-  #isAway = false
+  /** Counts link outages, so that work from an earlier outage can detect that it is obsolete. */
+  #outage = 0
+  #isLinkDown = false
   #isDue = false
-  #isOver = false
+  #isStopped = false
   #cancel: CancelTimer = () => {}
 
   constructor(options: PeerLastGoodOptions) {
     this.#options = options
     this.#service = createPeerService(options)
-    this.#wanted = new WantedBundles((wanted, goesOn) => this.#tryPeers(wanted, goesOn))
+    this.#wanted = new WantedBundles((wanted, shouldContinue) => this.#tryPeers(wanted, shouldContinue))
   }
 
   get stats(): PeerStats {
     return { ...this.#tally.counts, refused: { ...this.#tally.refused }, ...this.#service.stats }
   }
 
-  /** Answers what a peer asks. */
+  /** Responds to a peer's request. */
   answer(payload: Uint8Array): AsyncIterable<Uint8Array> {
     return this.#service.answer(payload)
   }
 
-  /** The link to central is down, or was not there yet. */
+  /** Called when the link to central is down or not yet established. */
   linkDown(): void {
-    if (this.#isAway || this.#isOver) return
-    this.#isAway = true
-    this.#absence++
-    this.#later(this.#options.askAfterMs ?? ASK_AFTER_MS)
+    if (this.#isLinkDown || this.#isStopped) return
+    this.#isLinkDown = true
+    this.#outage++
+    this.#scheduleRound(this.#options.askAfterMs ?? PEER_POLL_DELAY_MS)
   }
 
   linkUp(): void {
     if (this.#isDue)
       this.#options.logger.info({ ...this.stats }, 'central reachable again; peer activity during the outage')
-    this.#isAway = false
+    this.#isLinkDown = false
     this.#isDue = false
     this.#holders.clear()
     this.#cancel()
   }
 
   stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
     this.#cancel()
   }
 
   /**
-   * The bytes of a generation from central, or from a peer while central is away, whichever gives them first. Their
-   * digest is checked, so it does not matter which peer gave them. `forget` is called when central need not give them
-   * any more.
+   * Returns a bundle from central or, during an outage, from a peer, whichever is first. The digest is verified, so
+   * any peer will do. Calls `forget` when central's response is no longer needed.
    */
   async fetch(wanted: WantedBundle, central: Promise<Uint8Array>, forget: () => void): Promise<Uint8Array> {
     const first = this.#wanted.first(wanted, central)
-    if (this.#isDue) this.#wanted.tryNew(this.#whileAway())
+    if (this.#isDue) this.#wanted.tryNew(this.#duringOutage())
     const { bytes, isFromPeer } = await first
     if (isFromPeer) {
-      // Being stopped is all that can become of it.
+      // It can now only be canceled.
       central.catch(() => undefined)
       forget()
     }
     return bytes
   }
 
-  #later(ms: number): void {
+  #scheduleRound(ms: number): void {
     const { clock, random } = this.#options
     this.#cancel()
-    const delayMs = ms * (1 + ASK_JITTER_FRACTION * random.fraction())
+    const delayMs = ms * (1 + PEER_POLL_JITTER * random.fraction())
     this.#cancel = clock.startTimer(delayMs, () => void this.#round())
   }
 
-  /** Answers a function that is true until the link is back. It stays false in a later absence. */
-  #whileAway(): () => boolean {
-    const absence = this.#absence
-    return () => this.#isAway && !this.#isOver && this.#absence === absence
+  /** Returns a predicate that is true until the link is up again. It stays false in later outages. */
+  #duringOutage(): () => boolean {
+    const absence = this.#outage
+    return () => this.#isLinkDown && !this.#isStopped && this.#outage === absence
   }
 
   async #round(): Promise<void> {
-    const goesOn = this.#whileAway()
-    if (!goesOn()) return
+    const shouldContinue = this.#duringOutage()
+    if (!shouldContinue()) return
     this.#isDue = true
     this.#holders.clear()
     for (const groupKey of this.#options.groupKeys()) {
-      if (!goesOn()) return
-      await this.#askAbout(groupKey, goesOn)
+      if (!shouldContinue()) return
+      await this.#pollGroup(groupKey, shouldContinue)
     }
-    if (!goesOn()) return
-    this.#wanted.tryAll(goesOn)
-    this.#later(this.#options.askEveryMs ?? ASK_EVERY_MS)
+    if (!shouldContinue()) return
+    this.#wanted.tryAll(shouldContinue)
+    this.#scheduleRound(this.#options.askEveryMs ?? PEER_POLL_INTERVAL_MS)
   }
 
-  async #askAbout(groupKey: GroupKey, goesOn: () => boolean): Promise<void> {
+  async #pollGroup(groupKey: GroupKey, shouldContinue: () => boolean): Promise<void> {
     const { network, random } = this.#options
-    const peers = draw(network.peersOf(groupKey.key), PEERS_ASKED_MAX, random)
-    const offers = await Promise.all(peers.map(peer => this.#askOne(groupKey, peer)))
+    const peers = sample(network.peersOf(groupKey.key), PEERS_POLLED_MAX, random)
+    const offers = await Promise.all(peers.map(peer => this.#pollPeer(groupKey, peer)))
     const newestFirst = offers.filter(offer => offer !== undefined).toSorted(byNewest)
     for (const { peer, proof } of newestFirst) {
       const { digest } = proof
       this.#holders.set(digest, [...(this.#holders.get(digest) ?? []), peer].slice(-PEERS_TRIED_MAX))
     }
     for (const offer of newestFirst) {
-      if (!goesOn()) return
-      // One that holds leaves nothing for those that are older; one that does not is the fault of its peer alone.
-      if (await this.#take(groupKey.group, offer)) return
+      if (!shouldContinue()) return
+      // A valid offer supersedes older ones. An invalid offer discredits only its own peer.
+      if (await this.#applyOffer(groupKey.group, offer)) return
     }
   }
 
-  async #askOne(groupKey: GroupKey, peer: string): Promise<Offer | undefined> {
+  async #pollPeer(groupKey: GroupKey, peer: string): Promise<Offer | undefined> {
     this.#tally.counts.asked++
     try {
-      const proof = await askForProof(this.#askOptions(groupKey, peer))
+      const proof = await requestProof(this.#requestOptions(groupKey, peer))
       if (proof === undefined) return undefined
       this.#tally.counts.answered++
       return { peer, proof }
@@ -169,8 +171,8 @@ export class PeerLastGood {
     }
   }
 
-  /** Whether central's word was verified, be it new or not. */
-  async #take(group: string, { peer, proof }: Offer): Promise<boolean> {
+  /** Returns whether the signed revision was valid, even if it was not new. */
+  async #applyOffer(group: string, { peer, proof }: Offer): Promise<boolean> {
     const { logger, take } = this.#options
     try {
       if (await take(group, proof)) {
@@ -188,19 +190,19 @@ export class PeerLastGood {
 
   async #tryPeers(
     { group, generation }: WantedBundle,
-    goesOn: () => boolean,
+    shouldContinue: () => boolean,
   ): Promise<Uint8Array | undefined> {
     const { network, random, groupKeys, logger } = this.#options
     const groupKey = groupKeys().find(one => one.group === group)
     if (groupKey === undefined) return undefined
     const { digest, revision } = generation
     const holders = this.#holders.get(digest) ?? []
-    const others = draw(network.peersOf(groupKey.key), PEERS_TRIED_MAX, random)
-    const peers = [...new Set([...draw(holders, PEERS_TRIED_MAX, random), ...others])]
+    const others = sample(network.peersOf(groupKey.key), PEERS_TRIED_MAX, random)
+    const peers = [...new Set([...sample(holders, PEERS_TRIED_MAX, random), ...others])]
     for (const peer of peers.slice(0, PEERS_TRIED_MAX)) {
-      if (!goesOn()) return undefined
+      if (!shouldContinue()) return undefined
       try {
-        const bytes = await askForBundle(this.#askOptions(groupKey, peer), generation, goesOn)
+        const bytes = await requestBundle(this.#requestOptions(groupKey, peer), generation, shouldContinue)
         if (bytes === undefined) continue
         this.#tally.counts.fetched++
         logger.info({ group, revision, digest, peer }, 'received a bundle from a peer')
@@ -212,12 +214,12 @@ export class PeerLastGood {
     return undefined
   }
 
-  #askOptions(groupKey: GroupKey, peer: string): AskOptions {
+  #requestOptions(groupKey: GroupKey, peer: string): PeerRequestOptions {
     const { network, random } = this.#options
     return { network, random, peer, groupKey }
   }
 
-  /** Peers may be broken, old or hostile: each costs its try. What is no coded error is a defect of our own. */
+  /** A broken, outdated or hostile peer costs only one attempt. An error without a code is a local bug. */
   #refuse(error: unknown, group: string, peer: string): void {
     const { logger } = this.#options
     const code = this.#tally.refuse(error)
@@ -230,8 +232,8 @@ function byNewest({ proof: one }: Offer, { proof: other }: Offer): number {
   return compareGenerations(other, one) || other.epoch - one.epoch
 }
 
-/** So many of them, each as likely as any other, in random order. */
-function draw<T>(items: readonly T[], count: number, random: Random): T[] {
+/** Returns a uniform random sample of `count` items, in random order. */
+function sample<T>(items: readonly T[], count: number, random: Random): T[] {
   const left = [...items]
   const drawn: T[] = []
   while (drawn.length < count && left.length > 0)
@@ -239,7 +241,7 @@ function draw<T>(items: readonly T[], count: number, random: Random): T[] {
   return drawn
 }
 
-/** A bundle that this node waits for. */
+/** A bundle that this node is waiting for. */
 export interface WantedBundle {
   readonly group: string
   readonly generation: Generation
@@ -251,12 +253,15 @@ interface Entry extends WantedBundle {
 }
 
 /**
- * Tries to have a bundle from peers; undefined when none could give it for now. `goesOn` turns false when it is not
- * needed any more.
+ * Tries to fetch a bundle from peers. Returns undefined if none can supply it now. `shouldContinue` returns false once
+ * it is no longer needed.
  */
-export type TryPeers = (wanted: WantedBundle, goesOn: () => boolean) => Promise<Uint8Array | undefined>
+export type TryPeers = (
+  wanted: WantedBundle,
+  shouldContinue: () => boolean,
+) => Promise<Uint8Array | undefined>
 
-/** What is asked of central and has not come: while central is away peers are tried for it, round after round. */
+/** Bundles that were requested from central and have not arrived. During an outage, each round tries peers for them. */
 class WantedBundles {
   readonly #tryPeers: TryPeers
   readonly #wanted = new Map<Digest, Entry>()
@@ -270,9 +275,7 @@ class WantedBundles {
     return this.#wanted.size
   }
 
-  /**
-   * The bytes from `central`, or from a peer if one is faster. With `isFromPeer` the answer of central is not needed.
-   */
+  /** Races `central` against the peers. With `isFromPeer`, central's response is no longer needed. */
   first(
     wanted: WantedBundle,
     central: Promise<Uint8Array>,
@@ -287,41 +290,41 @@ class WantedBundles {
     return Promise.race([fromCentral, fromPeer]).finally(() => this.#wanted.delete(digest))
   }
 
-  /** Begins a round: every bundle is tried once more. */
-  tryAll(goesOn: () => boolean): void {
+  /** Starts a round that tries every bundle again. */
+  tryAll(shouldContinue: () => boolean): void {
     for (const entry of this.#wanted.values()) if (entry.at === 'tried') entry.at = 'waiting'
-    this.tryNew(goesOn)
+    this.tryNew(shouldContinue)
   }
 
-  /** Tries what was not tried in this round, as far as there is room. */
-  tryNew(goesOn: () => boolean): void {
+  /** Tries the bundles that this round has not tried yet, up to the concurrency limit. */
+  tryNew(shouldContinue: () => boolean): void {
     for (const [digest, entry] of this.#wanted) {
-      if (this.#running >= TRANSFERS_IN_MAX || !goesOn()) return
-      if (entry.at === 'waiting') void this.#try(digest, entry, goesOn)
+      if (this.#running >= TRANSFERS_IN_MAX || !shouldContinue()) return
+      if (entry.at === 'waiting') void this.#try(digest, entry, shouldContinue)
     }
   }
 
-  async #try(digest: Digest, entry: Entry, goesOn: () => boolean): Promise<void> {
+  async #try(digest: Digest, entry: Entry, shouldContinue: () => boolean): Promise<void> {
     entry.at = 'running'
     this.#running++
-    const bytes = await this.#tryPeers(entry, () => goesOn() && this.#wanted.get(digest) === entry)
+    const bytes = await this.#tryPeers(entry, () => shouldContinue() && this.#wanted.get(digest) === entry)
     this.#running--
     entry.at = 'tried'
     if (bytes !== undefined) entry.found(bytes)
-    this.tryNew(goesOn)
+    this.tryNew(shouldContinue)
   }
 }
 
-/** What this node asked of peers, gave them and took of them since it started. */
+/** Counters of peer activity since the agent started. */
 export interface PeerStats {
-  /** Questions for a proof, and answers that held one. */
+  /** Requests for a signed revision, and responses that contained one. */
   readonly asked: number
   readonly answered: number
-  /** Proofs that this node followed. */
+  /** Signed revisions that this node adopted. */
   readonly taken: number
-  /** Bundles that came from peers. */
+  /** Bundles received from peers. */
   readonly fetched: number
-  /** Answers and peers that were of no use, by the code of the error. */
+  /** Unusable responses and peers, by error code. */
   readonly refused: Readonly<Record<string, number>>
   readonly proofsServed: number
   readonly bundlesServed: number
@@ -331,7 +334,7 @@ class PeerTally {
   readonly counts = { asked: 0, answered: 0, taken: 0, fetched: 0 }
   readonly refused: Record<string, number> = {}
 
-  /** Counts what went wrong; answers its code. */
+  /** Counts an error and returns its code. */
   refuse(error: unknown): string {
     const code = isKonorError(error) ? error.code : 'other'
     const isFull = Object.keys(this.refused).length >= REFUSAL_CODES_MAX

@@ -1,4 +1,4 @@
-// What peers say to one another: the bounds, the question, the answer, and their seal.
+// The peer protocol: limits, requests, responses and their encryption.
 
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
@@ -11,88 +11,88 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { LINK_BLOB_BYTES_MAX, LINK_PROOF_BYTES_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { CommittedProof } from '../store/group-record.ts'
 
-/** A link that is lost for less is nothing that peers should hear of: centrals restart. */
-export const ASK_AFTER_MS = 10_000
-/** While central is away: between two rounds of questions. */
-export const ASK_EVERY_MS = 30_000
-/** Added to both at random, as a share: nodes that lost central together do not ask together. */
-export const ASK_JITTER_FRACTION = 0.5
-/** Members asked what they have, of one group in one round. */
-export const PEERS_ASKED_MAX = 3
-/** Members tried for one bundle in one round. */
+/** Delay before a node polls peers after it loses the link. A shorter outage may be a restart of central. */
+export const PEER_POLL_DELAY_MS = 10_000
+/** Interval between polling rounds while central is unreachable. */
+export const PEER_POLL_INTERVAL_MS = 30_000
+/** Random fraction added to both delays, so that nodes that lost central together do not poll together. */
+export const PEER_POLL_JITTER = 0.5
+/** Maximum number of members polled per group in one round. */
+export const PEERS_POLLED_MAX = 3
+/** Maximum number of members tried per bundle in one round. */
 export const PEERS_TRIED_MAX = 8
-/** Bundles on their way here, and from here, at once; each holds the memory of its bundle. */
+/** Maximum concurrent inbound and outbound transfers. Each holds its bundle in memory. */
 export const TRANSFERS_IN_MAX = 2
 export const TRANSFERS_OUT_MAX = 2
-/** Bundles that wait for a peer. Past it a bundle waits for central alone. */
+/** Maximum number of bundles that wait for a peer. Further bundles wait only for central. */
 export const WANTED_MAX = 64
-/** What this node gives to all peers together: its own processes come first. */
+/** Rate limit across all peers, so that local processes take priority. */
 export const SERVED_BYTES_PER_SECOND = 8 * 1024 * 1024
-/** Bytes of a bundle in one piece of an answer. */
-export const PIECE_BYTES = 64 * 1024
-/** Random bytes that make one question its own. */
-const QUESTION_NONCE_BYTES = 32
-/** Codes of refusals that are counted apart; others are counted together. */
+/** Size of a bundle chunk in a response. */
+export const PEER_CHUNK_BYTES = 64 * 1024
+/** Size of the nonce that makes each request unique. */
+const REQUEST_NONCE_BYTES = 32
+/** Maximum number of error codes that are counted separately. The rest share one counter. */
 export const REFUSAL_CODES_MAX = 32
 
-/** What gossip carries these questions under. */
+/** The name of the gossip stream for these requests. */
 export const PEER_REQUEST = 'konorkestra/last-good/1'
 
 const NAME_LABEL = 'konorkestra/peer-name/v1'
 const KEY_LABEL = 'konorkestra/peer-seal/v1'
 const KEY_BYTES = 32
-const QUESTION = 'konor-peer-question'
+const REQUEST_LABEL = 'konor-peer-question'
 
-/** The newest proof that the peer holds of a group, or the bytes of what it proves. */
-export type PeerQuestion =
+/** Requests the peer's newest signed revision of a group, or its bundle. */
+export type PeerRequest =
   | { readonly ask: 'proof' }
-  /** `opens`: the peer opens sealed values; an older one does not say so, and gets no bundle that holds some. */
+  /** `opens`: the requester can decrypt sealed values. Older agents omit it and get no bundle that contains any. */
   | { readonly ask: 'bundle'; readonly digest: Digest; readonly opens?: boolean }
 
-/** The key that all members of a group have, and nobody else. */
+/** The key that only the members of a group have. */
 export interface GroupKey {
   readonly group: string
   readonly key: Uint8Array
 }
 
-/** One question with what seals its answer: a key of its own, which each node with the group's key derives too. */
-export interface SealedQuestion {
-  readonly question: PeerQuestion
+/** A request with the per-request key that encrypts its response. Any node with the group key can derive that key. */
+export interface SealedRequest {
+  readonly question: PeerRequest
   readonly group: string
   readonly sealKey: Uint8Array
 }
 
-/** Seals a question so that only members of the group can tell which group it is about, and what is asked. */
-export function sealQuestion(
+/** Encrypts a request so that only group members can read it or identify its group. */
+export function sealRequest(
   { group, key }: GroupKey,
-  question: PeerQuestion,
+  question: PeerRequest,
   random: Random,
-): SealedQuestion & { readonly payload: Uint8Array } {
-  const nonce = random.bytes(QUESTION_NONCE_BYTES)
+): SealedRequest & { readonly payload: Uint8Array } {
+  const nonce = random.bytes(REQUEST_NONCE_BYTES)
   const sealKey = sealKeyOf(key, nonce)
-  const sealed = seal(sealKey, QUESTION, encodeCanonical({ ...question }), random)
-  const payload = encodeCanonical({ nonce, name: nameOf(key, nonce), sealed })
+  const sealed = seal(sealKey, REQUEST_LABEL, encodeCanonical({ ...question }), random)
+  const payload = encodeCanonical({ nonce, name: pseudonymOf(key, nonce), sealed })
   return { question, group, sealKey, payload }
 }
 
-/** Reads a question about one of these groups; undefined for one of another group, or anything else. */
-export function openQuestion(payload: Uint8Array, groups: Iterable<GroupKey>): SealedQuestion | undefined {
+/** Decrypts a request for one of `groups`. Returns undefined for another group or an invalid payload. */
+export function openRequest(payload: Uint8Array, groups: Iterable<GroupKey>): SealedRequest | undefined {
   const { nonce, name, sealed } = readMap(payload)
-  if (!(nonce instanceof Uint8Array) || nonce.length !== QUESTION_NONCE_BYTES) return undefined
+  if (!(nonce instanceof Uint8Array) || nonce.length !== REQUEST_NONCE_BYTES) return undefined
   if (!(name instanceof Uint8Array) || !(sealed instanceof Uint8Array)) return undefined
   for (const { group, key } of groups) {
-    const own = nameOf(key, nonce)
+    const own = pseudonymOf(key, nonce)
     if (name.length !== own.length || !timingSafeEqual(name, own)) continue
     const sealKey = sealKeyOf(key, nonce)
-    const opened = unseal(sealKey, QUESTION, sealed)
-    const question = typeof opened === 'string' ? undefined : questionOf(readMap(opened))
+    const opened = unseal(sealKey, REQUEST_LABEL, sealed)
+    const question = typeof opened === 'string' ? undefined : requestOf(readMap(opened))
     return question === undefined ? undefined : { question, group, sealKey }
   }
   return undefined
 }
 
-/** A name of the group for this question alone: without the key nobody can tell two groups apart. */
-function nameOf(key: Uint8Array, nonce: Uint8Array): Buffer {
+/** Returns a per-request pseudonym for the group. Without the key, two groups are indistinguishable. */
+function pseudonymOf(key: Uint8Array, nonce: Uint8Array): Buffer {
   return createHmac('sha256', key).update(NAME_LABEL).update(nonce).digest()
 }
 
@@ -100,7 +100,7 @@ function sealKeyOf(key: Uint8Array, nonce: Uint8Array): Uint8Array {
   return Buffer.from(hkdfSync('sha256', key, nonce, KEY_LABEL, KEY_BYTES))
 }
 
-function questionOf({ ask, digest, opens }: CborMap): PeerQuestion | undefined {
+function requestOf({ ask, digest, opens }: CborMap): PeerRequest | undefined {
   if (ask === 'proof') return { ask }
   return ask === 'bundle' && typeof digest === 'string' && isDigest(digest)
     ? { ask, digest, opens: opens === true }
@@ -109,27 +109,27 @@ function questionOf({ ask, digest, opens }: CborMap): PeerQuestion | undefined {
 
 type CborMap = Readonly<Record<string, CborValue | undefined>>
 
-/** The map, or one without fields where there is none: a stranger wrote it. */
+/** Decodes untrusted bytes as a map, or returns an empty map. */
 function readMap(bytes: Uint8Array): CborMap {
   let value: CborValue
   try {
     value = decodeCanonical(bytes)
   } catch {
-    // Whatever else it is, it is no question; the caller says so.
+    // The caller treats an empty map as invalid.
     return {}
   }
   const isMap = typeof value === 'object' && value !== null && !Array.isArray(value)
   return isMap && !(value instanceof Uint8Array) ? (value as CborMap) : {}
 }
 
-/** Piece `index` of an answer, sealed so that it answers this question and no other, in this place. */
-export function sealPiece(of: SealedQuestion, index: number, bytes: Uint8Array, random: Random): Uint8Array {
-  return seal(of.sealKey, aboutOf(of, index), bytes, random)
+/** Encrypts chunk `index` of a response, bound to this request and this position. */
+export function sealChunk(of: SealedRequest, index: number, bytes: Uint8Array, random: Random): Uint8Array {
+  return seal(of.sealKey, associatedDataOf(of, index), bytes, random)
 }
 
-/** Throws `KONOR_AGENT_BAD_PEER` for anything but the piece in its place, sealed by a member of the group. */
-export function openPiece(of: SealedQuestion, index: number, sealed: Uint8Array): Uint8Array {
-  const opened = unseal(of.sealKey, aboutOf(of, index), sealed)
+/** Throws `KONOR_AGENT_BAD_PEER` unless a group member encrypted the chunk for this request and position. */
+export function openChunk(of: SealedRequest, index: number, sealed: Uint8Array): Uint8Array {
+  const opened = unseal(of.sealKey, associatedDataOf(of, index), sealed)
   if (typeof opened === 'string') throw badPeer('its response is not encrypted with the group key')
   return opened
 }
@@ -138,7 +138,7 @@ export function encodeProof(proof: CommittedProof): Uint8Array {
   return encodeCanonical({ ...proof })
 }
 
-/** Reads a proof, each field within its bound; whether it is true is for the signature to say. */
+/** Decodes a signed revision and checks its field bounds. It does not verify the signature. */
 export function decodeProof(bytes: Uint8Array): CommittedProof {
   const { timeline, epoch, revision, digest, sizeBytes, signature } = readMap(bytes)
   const isProof =
@@ -158,7 +158,7 @@ export function badPeer(why: string): KonorError {
   return new KonorError('KONOR_AGENT_BAD_PEER', `cannot use a peer: ${why}`)
 }
 
-function aboutOf({ group, question }: SealedQuestion, index: number): string {
+function associatedDataOf({ group, question }: SealedRequest, index: number): string {
   const digest = question.ask === 'bundle' ? question.digest : ''
   return `konor-peer-answer ${question.ask} ${digest} ${index} ${group}`
 }

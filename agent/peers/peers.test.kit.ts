@@ -26,19 +26,19 @@ const CENTRAL = keyPairOfSeed(new Uint8Array(32).fill(3))
 const STRANGER = keyPairOfSeed(new Uint8Array(32).fill(4))
 export const keyOf = (group: string): Uint8Array => new SeededRandom(`key of ${group}`).bytes(32)
 
-/** A bundle and central's word for it. */
+/** A bundle and its signed revision. */
 export interface Signed {
   readonly generation: Generation
   readonly bytes: Uint8Array
   readonly proof: CommittedProof
 }
 
-/** What central signed, or what somebody says that it did. */
+/** Signs a revision with central's key. `more` overrides fields of the statement. */
 export function signed(revision: number, entries: CborValue, more: Partial<CommittedStatement> = {}): Signed {
   return signedWith(CENTRAL.secretKey, revision, entries, more)
 }
 
-/** As `signed`, by the key of another cluster. */
+/** Like `signed`, with another cluster's key. */
 export function forged(revision: number, entries: CborValue): Signed {
   return signedWith(STRANGER.secretKey, revision, entries, {})
 }
@@ -57,15 +57,15 @@ function signedWith(
   return { generation, bytes, proof: { timeline, epoch, revision, digest, sizeBytes, signature } }
 }
 
-type Answer = (payload: Uint8Array) => AsyncIterable<Uint8Array>
+type PeerHandler = (payload: Uint8Array) => AsyncIterable<Uint8Array>
 
-/** Nodes and other members that may be asked, in memory, on virtual time; the disks are real. */
+/** An in-memory network of nodes and other members, on virtual time. The disks are real. */
 export class PeerWorld {
   readonly clock = new VirtualClock()
   readonly random = new SeededRandom('peers')
   readonly asked: string[] = []
   readonly #t: ExecutionContext
-  readonly #answers = new Map<string, Answer>()
+  readonly #answers = new Map<string, PeerHandler>()
 
   constructor(t: ExecutionContext) {
     this.#t = t
@@ -88,8 +88,8 @@ export class PeerWorld {
     return node
   }
 
-  /** A peer that answers as a test wants. */
-  stranger(name: string, answer: Answer): void {
+  /** Adds a peer with scripted responses. */
+  addFakePeer(name: string, answer: PeerHandler): void {
     this.#answers.set(name, answer)
   }
 
@@ -103,7 +103,7 @@ export class PeerWorld {
     return this.#answers.get(to)?.(payload) ?? nothing()
   }
 
-  /** Lets time pass until it is so; disks take their own time. */
+  /** Advances virtual time until the condition holds. Disk I/O takes real time. */
   until(what: string, condition: () => boolean): Promise<unknown> {
     return pollUntil(what, () => {
       this.clock.advanceBy(5_000)
@@ -114,12 +114,12 @@ export class PeerWorld {
 
 export async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-/** An agent without its links and sockets: what central would say is said by the test. */
+/** An agent without links or sockets. The test acts as central. */
 export class PeerNode {
   readonly groups: GroupHost
   readonly peers: PeerLastGood
   readonly store: AgentStore
-  /** What central would give if it were there. */
+  /** The bundles that central supplies while it is reachable. */
   readonly fromCentral = new Map<Digest, Uint8Array>()
   #waiting: (() => void)[] = []
 
@@ -152,10 +152,10 @@ export class PeerNode {
     return this.store.state.groups.find(({ group }) => group === 'web')
   }
 
-  /** Central is linked and says that this is committed, until the node serves it. */
-  async hears({ generation, bytes, proof }: Signed, group = 'web'): Promise<void> {
+  /** Connects to central, sends this revision as committed, and waits until the node serves it. */
+  async receiveCommitted({ generation, bytes, proof }: Signed, group = 'web'): Promise<void> {
     this.fromCentral.set(generation.digest, bytes)
-    await this.links()
+    await this.connect()
     const { timeline, epoch, signature } = proof
     const nothing = { candidate: null, retry: 0, removed: false }
     await this.groups.desired(
@@ -167,19 +167,19 @@ export class PeerNode {
     await pollUntil('the proof is kept', () => this.groups.proofOf(group)?.epoch === epoch)
   }
 
-  async links(): Promise<void> {
+  async connect(): Promise<void> {
     const { timeline, epoch, bundleKeys } = this.store.state
     await this.groups.welcomed({ timeline, epoch, groups: bundleKeys.map(({ group }) => group) })
     this.peers.linkUp()
     for (const wake of this.#waiting.splice(0)) wake()
   }
 
-  loses(): void {
+  disconnect(): void {
     this.groups.linkDown()
     this.peers.linkDown()
   }
 
-  /** As a link does: waits until central is there and has it. */
+  /** Waits, as a link does, until central is reachable and has the bundle. */
   async #fromCentral({ digest }: Generation): Promise<Uint8Array> {
     for (;;) {
       const bytes = this.fromCentral.get(digest)

@@ -8,18 +8,18 @@ import type { CommittedProof } from '../store/group-record.ts'
 import {
   encodeProof,
   type GroupKey,
-  openQuestion,
-  PIECE_BYTES,
-  type SealedQuestion,
-  sealPiece,
+  openRequest,
+  PEER_CHUNK_BYTES,
+  type SealedRequest,
+  sealChunk,
   SERVED_BYTES_PER_SECOND,
   TRANSFERS_OUT_MAX,
 } from './peer-messages.ts'
 
 export interface ServePeersOptions {
-  /** The groups that this node belongs to, with their keys. */
+  /** Returns this node's groups and their keys. */
   readonly groupKeys: () => Iterable<GroupKey>
-  /** The proof of what a group committed, as it is on disk. */
+  /** Returns the group's signed revision on disk. */
   readonly proofOf: (group: string) => CommittedProof | undefined
   readonly readBundle: (digest: Digest) => Promise<Uint8Array | undefined>
   readonly clock: Clock
@@ -28,14 +28,16 @@ export interface ServePeersOptions {
 }
 
 export interface PeerService {
-  /** Answers one question; with nothing when the asker is not in the group, or when this node has no answer. */
+  /**
+   * Responds to one request. The response is empty if the requester is not in the group or this node lacks the data.
+   */
   answer(payload: Uint8Array): AsyncIterable<Uint8Array>
   readonly stats: { readonly proofsServed: number; readonly bundlesServed: number }
 }
 
 /**
- * What peers may have of this node: the proof of what a group committed, and the bytes that it names. A candidate is
- * never among it, as nobody has signed that it is committed.
+ * Serves a group's signed revision and its bundle to peers. Candidates are never served, because only committed
+ * revisions are signed.
  */
 export function createPeerService(options: ServePeersOptions): PeerService {
   const { random, clock, logger } = options
@@ -43,7 +45,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
   let transfers = 0
   let freeAtMs = -Infinity
 
-  /** Waits until these bytes are within what this node gives in a second. */
+  /** Waits until the rate limit allows these bytes. */
   async function pace(sizeBytes: number): Promise<void> {
     const nowMs = clock.monotonicMs()
     const waitMs = freeAtMs - nowMs
@@ -52,7 +54,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
   }
 
   async function* bundle(
-    question: SealedQuestion,
+    question: SealedRequest,
     digest: Digest,
     opens: boolean,
   ): AsyncGenerator<Uint8Array> {
@@ -61,10 +63,10 @@ export function createPeerService(options: ServePeersOptions): PeerService {
     try {
       const bytes = await read(digest)
       if (bytes === undefined || (!opens && maySeal(bytes))) return
-      for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-        const piece = bytes.subarray(at, at + PIECE_BYTES)
+      for (let at = 0; at < bytes.length; at += PEER_CHUNK_BYTES) {
+        const piece = bytes.subarray(at, at + PEER_CHUNK_BYTES)
         await pace(piece.length)
-        yield sealPiece(question, at / PIECE_BYTES, piece, random)
+        yield sealChunk(question, at / PEER_CHUNK_BYTES, piece, random)
       }
       stats.bundlesServed++
     } finally {
@@ -76,7 +78,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
     try {
       return await options.readBundle(digest)
     } catch (error) {
-      // The peer can ask other nodes. The damage is mended when this node itself reads the bundle.
+      // The peer can try other nodes. This node repairs the bundle when it next reads it for its own use.
       if (!isKonorError(error)) throw error
       logger.warn({ err: error, code: error.code, digest }, 'cannot send a bundle to a peer')
       return undefined
@@ -86,14 +88,14 @@ export function createPeerService(options: ServePeersOptions): PeerService {
   return {
     stats,
     async *answer(payload) {
-      const question = openQuestion(payload, options.groupKeys())
+      const question = openRequest(payload, options.groupKeys())
       if (question === undefined) return
       const { question: asked } = question
       if (asked.ask === 'bundle') return yield* bundle(question, asked.digest, asked.opens === true)
       const proof = options.proofOf(question.group)
       if (proof === undefined) return
       stats.proofsServed++
-      yield sealPiece(question, 0, encodeProof(proof), random)
+      yield sealChunk(question, 0, encodeProof(proof), random)
     },
   }
 }

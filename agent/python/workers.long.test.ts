@@ -52,7 +52,7 @@ const UWSGI = [
   'shop:app',
   '--http-socket',
 ]
-/** Each loads the program once and forks its workers from it. */
+/** Each server loads the application once and forks its workers from it. */
 const SERVERS: Readonly<Record<string, (address: string) => readonly string[]>> = {
   'gunicorn with one process': address => [...GUNICORN, address, 'shop:app'],
   'gunicorn with threads': address => [...GUNICORN, address, '-k', 'gthread', 'shop:app'],
@@ -138,7 +138,7 @@ declare('the package passes mypy and pyright, and its tests with all that it can
 function python(t: ExecutionContext, args: readonly string[], socket: string): ChildProgram {
   const cwd = tempDir(t)
   writeFileSync(join(cwd, 'shop.py'), SHOP)
-  // uWSGI takes a standard input that is a socket for one that it should serve.
+  // If standard input is a socket, uWSGI tries to serve on it.
   const command = ['-c', 'exec python3 -B "$@" </dev/null', 'sh', ...args]
   return new ChildProgram(t, 'sh', command, { cwd, env: environment(socket, cwd) })
 }

@@ -16,7 +16,7 @@ shift; exec "$@"`
 
 /**
  * - `passed`: the check accepted the new content.
- * - `unread`: the check passed without opening a changed file. It may have asked another process to read the real path.
+ * - `unread`: the check passed without opening a changed file. It may have had another process read the real path.
  * - `unavailable`: the check cannot run against staged files on this machine.
  */
 export type StagedResult = 'passed' | 'unread' | 'unavailable'
@@ -35,9 +35,9 @@ interface StagedFile {
 }
 
 /**
- * Runs `--check` against copies of the new files, while the real files keep their content. A check that names
- * `$KONOR_NEW_FILE` reads the copies directly. Any other check runs in a private mount namespace in which the copies
- * cover the real paths. Throws `KONOR_RUN_CHECK_FAILED`.
+ * Runs `--check` against copies of the new files, while the real files stay unchanged. A check that references
+ * `$KONOR_NEW_FILE` reads the copies directly. Any other check runs in a private mount namespace, with the copies
+ * mounted over the real paths. Throws `KONOR_RUN_CHECK_FAILED`.
  */
 export async function checkStagedFiles(check: StagedCheck): Promise<StagedResult> {
   const folder = await mkdtemp(join(tmpdir(), 'konor-check-')).catch(() => undefined)
@@ -82,11 +82,12 @@ async function checkInNamespace(check: StagedCheck, staged: readonly StagedFile[
     if (hasRead) throw failure
     return 'unavailable'
   }
-  // The namespace itself may be the cause: sudo does not work in one. Then the previous revision fails there too.
+  // The namespace itself may be the cause, for example because sudo does not work in one. If so, the previous revision
+  // also fails there.
   const previous = { ...check, environment: { ...check.previousEnvironment, ...paths } }
   if ((await runHook('check', check.script, { ...previous, wrapper: wrapper([]) })) === undefined)
     throw failure
-  // The check has seen the new content. Its rejection stands unless the previous revision passes outside.
+  // The check read the new content. Its rejection is final unless the previous revision passes outside the namespace.
   if (hasRead && (await runHook('check', check.script, previous)) !== undefined) throw failure
   return 'unavailable'
 }

@@ -12,17 +12,17 @@ import { type ServedGroups, serveGroups } from '../socket/serve-groups.test.kit.
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runCommand } from './run-command.ts'
 
-/** A `konor run` in this process, with signals that the test sends and a file that the command writes to. */
+/** An in-process `konor run`. The test sends its signals and reads the file that the command writes. */
 export interface Run extends ServedGroups {
   readonly folder: string
   readonly signals: EventEmitter & { terminalSendsInterrupt: boolean }
-  /** Starts it with a shell script; `$OUT` is the file. */
+  /** Starts it with a shell script. `$OUT` is the path of the output file. */
   start(script: string, options?: Partial<RunCommandOptions>): Promise<number>
-  /** The lines that the command wrote. */
+  /** Returns the lines that the command wrote. */
   lines(): string[]
 }
 
-export async function prepared(
+export async function setupRun(
   t: ExecutionContext,
   options: Partial<SocketServerOptions> = {},
 ): Promise<Run> {
@@ -31,7 +31,7 @@ export async function prepared(
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   const out = join(folder, 'out')
   const signals = Object.assign(new EventEmitter(), { terminalSendsInterrupt: false })
-  // After a test that failed half-way nothing would end it.
+  // Stops the command if the test fails midway.
   t.teardown(() => void signals.emit('SIGTERM'))
   const start: Run['start'] = (script, options) =>
     runCommand({
@@ -39,7 +39,7 @@ export async function prepared(
       command: ['sh', '-c', script],
       socket: served.path,
       settleMs: 20,
-      clock: patientClock,
+      clock: lenientClock,
       environment: { ...process.env, OUT: out },
       signals,
       say: () => undefined,
@@ -48,7 +48,7 @@ export async function prepared(
   return { ...served, folder, signals, start, lines: () => linesOf(out) }
 }
 
-/** Tells what it got, and stays. */
+/** A service that writes its value and keeps running. */
 export const SERVICE = 'echo "$RATE_LIMIT" >> "$OUT"; exec sleep 600'
 
 export function outcomes({ groups }: Run): string[] {
@@ -70,19 +70,22 @@ export function until(condition: () => boolean): Promise<true> {
   return pollUntil('the command did it', condition)
 }
 
-/** However slow the machine is, the agent answers in time: what may take ten seconds may take a minute. */
-export const patientClock: Clock = {
+/** Extends the ten-second timeouts to a minute, so that the agent responds in time on a slow machine. */
+export const lenientClock: Clock = {
   ...nodeClock,
   startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs === 10_000 ? 60_000 : delayMs, fire),
 }
 
-/** A time to settle that no other time limit has, for a `settlingClock`. */
+/** A settle time that differs from all other timeouts, so that `settlingClock` can recognize it. */
 export const SETTLE_MS = 7_071
 
-/** However slow the machine is: a program has settled when it has said `lives()` lines, and not when it ends before. */
-export function settlingClock(run: Run, lives: () => number, startTimer = patientClock.startTimer): Clock {
+/**
+ * Makes settling independent of machine speed. A process has settled once it has written `lives()` lines, and not if
+ * it exits before that.
+ */
+export function settlingClock(run: Run, lives: () => number, startTimer = lenientClock.startTimer): Clock {
   return {
-    ...patientClock,
+    ...lenientClock,
     startTimer(delayMs, fire) {
       if (delayMs !== SETTLE_MS) return startTimer(delayMs, fire)
       let isCancelled = false

@@ -6,38 +6,38 @@ import {
   SETTLE_MS,
   linesOf,
   outcomes,
-  prepared,
+  setupRun,
   settlingClock,
   until,
-  patientClock,
+  lenientClock,
 } from './command-run.test.kit.ts'
 import { RESTARTS_MAX, STEADY_MS } from './run-command.ts'
 
-/** Tells what it got and which process it is, and stays. */
+/** A service that writes its value and process ID and keeps running. */
 const SERVICE = 'echo "$RATE_LIMIT $$" >> "$OUT"; exec sleep 600'
 
-/** The turn of the second of two copies: as long as no other time limit is. */
+/** The restart delay of the second of two instances. It differs from all other timeouts. */
 const TURN_MS = 7_077
 
 const valuesOf = (lines: readonly string[]): string[] => lines.map(line => line.split(' ')[0] ?? '')
 
-/** Whole milliseconds are time limits; what was drawn by chance is a pause, and the test's to decide on. */
+/** Passes jittered backoff delays to `pause`. They are fractional, while timeouts are whole milliseconds. */
 function clockWithPauses(pause: Clock['startTimer']): Clock {
   const startTimer: Clock['startTimer'] = (delayMs, fire) =>
-    (Number.isInteger(delayMs) ? patientClock.startTimer : pause)(delayMs, fire)
-  return { ...patientClock, startTimer }
+    (Number.isInteger(delayMs) ? lenientClock.startTimer : pause)(delayMs, fire)
+  return { ...lenientClock, startTimer }
 }
 
-/** As the newest copy that wrote there dies. */
+/** Kills the instance that wrote the last line. */
 function crash(lines: readonly string[]): void {
   process.kill(Number(lines.at(-1)?.split(' ')[1]), 'SIGKILL')
 }
 
-test('a copy that crashes while a change waits for its turn begins with it at once, and hears of the next', async t => {
-  const run = await prepared(t)
+test('an instance that crashes during its staggered delay restarts with the change and receives the next', async t => {
+  const run = await setupRun(t)
   const outs = ['one', 'other'].map(name => join(run.folder, name))
   run.groups.activate('g', { 'rate-limit': 1 })
-  // The second copy would wait for seconds.
+  // The second instance would wait for seconds.
   const done = outs.map(out =>
     run.start(SERVICE, { spreadMs: 60_000, environment: { ...process.env, OUT: out } }),
   )
@@ -59,26 +59,26 @@ test('a copy that crashes while a change waits for its turn begins with it at on
   t.deepEqual(await Promise.all(done), [128 + 15, 128 + 15], 'one that waits ends, too')
 })
 
-test('a service that crashed is started again, although it cannot be for a moment', async t => {
-  const run = await prepared(t)
+test('a crashed service is restarted even if it briefly cannot start', async t => {
+  const run = await setupRun(t)
   const program = join(run.folder, 'program')
   await writeFile(program, `#!/bin/sh\n${SERVICE}\n`, { mode: 0o755 })
   run.groups.activate('g', { 'rate-limit': 1 })
-  const told: string[] = []
-  const done = run.start('', { command: [program], say: line => told.push(line) })
+  const printed: string[] = []
+  const done = run.start('', { command: [program], say: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await rename(program, `${program}.old`)
   crash(run.lines())
-  await until(() => told.some(line => line.includes('cannot start')))
+  await until(() => printed.some(line => line.includes('cannot start')))
   await rename(`${program}.old`, program)
   await until(() => run.lines().length === 2)
   run.signals.emit('SIGTERM')
   t.is(await done, 128 + 15)
 })
 
-test('a service that crashed goes on with what it had, when it refuses what the node serves', async t => {
-  const run = await prepared(t)
+test('a crashed service restarts with its previous values if it rejected the served revision', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const done = run.start(SERVICE, { check: '[ "$RATE_LIMIT" != 2 ]' })
   await run.groups.until(() => outcomes(run).length === 1)
@@ -92,27 +92,27 @@ test('a service that crashed goes on with what it had, when it refuses what the 
   t.is(await done, 128 + 15)
 })
 
-test('a service that gives up has been patient, and says why', async t => {
-  const run = await prepared(t)
+test('a service gives up only after its retry budget is spent, and reports why', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
-  const told: string[] = []
+  const printed: string[] = []
   let pausedMs = 0
   const clock = clockWithPauses((delayMs, fire) => {
     pausedMs += delayMs
-    return patientClock.startTimer(1, fire)
+    return lenientClock.startTimer(1, fire)
   })
   const script = 'while [ ! -e "$OUT.away" ]; do sleep 0.01; done; echo crash >> "$OUT"; exit 4'
-  const done = run.start(script, { clock, say: line => told.push(line) })
+  const done = run.start(script, { clock, say: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await writeFile(join(run.folder, 'out.away'), '')
   t.is(await done, 4)
   t.is(run.lines().length, 1 + RESTARTS_MAX)
   t.true(pausedMs > 60_000, `a database that restarts is away for longer than ${pausedMs} ms`)
-  t.regex(told.at(-1) ?? '', /giving up after 10 failed restarts in a row: .*exited with 4/)
+  t.regex(printed.at(-1) ?? '', /giving up after 10 failed restarts in a row: .*exited with 4/)
 })
 
-test('changes that a service refused, each taken back, are no crashes in a row', async t => {
-  const run = await prepared(t)
+test('rejected changes that are each rolled back do not count as consecutive crashes', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const pauses: number[] = []
   let lives = 1
@@ -120,8 +120,8 @@ test('changes that a service refused, each taken back, are no crashes in a row',
     run,
     () => lives,
     (delayMs, fire) => {
-      // The rollback comes before the program would be started with the bad values once more.
-      if (Number.isInteger(delayMs)) return patientClock.startTimer(delayMs, fire)
+      // The rollback arrives before the process would restart with the bad values.
+      if (Number.isInteger(delayMs)) return lenientClock.startTimer(delayMs, fire)
       pauses.push(delayMs)
       return () => undefined
     },
@@ -142,18 +142,18 @@ test('changes that a service refused, each taken back, are no crashes in a row',
   t.is(await done, 128 + 15)
 })
 
-test('a change finds the program gone for a moment, and is applied when it is back', async t => {
-  const run = await prepared(t)
+test('a change that arrives while the executable is briefly missing is applied when it returns', async t => {
+  const run = await setupRun(t)
   const program = join(run.folder, 'program')
   await writeFile(program, `#!/bin/sh\n${SERVICE}\n`, { mode: 0o755 })
   run.groups.activate('g', { 'rate-limit': 1 })
-  const told: string[] = []
-  const done = run.start('', { command: [program], say: line => told.push(line) })
+  const printed: string[] = []
+  const done = run.start('', { command: [program], say: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await rename(program, `${program}.old`)
   run.groups.activate('g', { 'rate-limit': 2 })
-  await until(() => told.some(line => line.includes('waiting for its file')))
+  await until(() => printed.some(line => line.includes('waiting for its file')))
   await rename(`${program}.old`, program)
   await run.groups.until(() => outcomes(run).length === 2)
   await until(() => run.lines().length === 2)
@@ -163,15 +163,15 @@ test('a change finds the program gone for a moment, and is applied when it is ba
   t.is(await done, 128 + 15)
 })
 
-test('values that a program refused count as applied once it lives with them', async t => {
-  const run = await prepared(t)
+test('rejected values count as applied once the process runs steadily with them', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `[ "$RATE_LIMIT" = 2 ] && [ ! -e "$OUT.failed" ] && touch "$OUT.failed" && exit 3; ${SERVICE}`
   let lives = 1
   const clock = settlingClock(
     run,
     () => lives,
-    (delayMs, fire) => patientClock.startTimer(delayMs === STEADY_MS ? 1 : delayMs, fire),
+    (delayMs, fire) => lenientClock.startTimer(delayMs === STEADY_MS ? 1 : delayMs, fire),
   )
   const done = run.start(script, { clock, settleMs: SETTLE_MS })
   await run.groups.until(() => outcomes(run).length === 1)
@@ -183,15 +183,15 @@ test('values that a program refused count as applied once it lives with them', a
   t.is(await done, 128 + 15)
 })
 
-test('a copy that waits for its turn with values that are taken back never gets them', async t => {
-  const run = await prepared(t)
+test('an instance never receives values that are rolled back during its staggered delay', async t => {
+  const run = await setupRun(t)
   const outs = ['one', 'other'].map(name => join(run.folder, name))
   run.groups.activate('g', { 'rate-limit': 1 })
   let beginTurn: (() => void) | undefined
   const clock: Clock = {
-    ...patientClock,
+    ...lenientClock,
     startTimer(delayMs, fire) {
-      if (delayMs !== TURN_MS) return patientClock.startTimer(delayMs, fire)
+      if (delayMs !== TURN_MS) return lenientClock.startTimer(delayMs, fire)
       beginTurn = fire
       return () => undefined
     },

@@ -2,12 +2,12 @@ import test from 'ava'
 import {
   cleanEnvironment,
   entriesAsEnvironment,
-  keysOfTheSystem,
+  reservedKeys,
   variableName,
   withoutKeys,
 } from './entries-as-environment.ts'
 
-test('keys become variables, text stays, everything else is JSON', t => {
+test('keys become variables, strings stay unchanged and other values become JSON', t => {
   const entries = {
     'rate-limit': 1000,
     'api.version': '2024-01-01',
@@ -30,14 +30,14 @@ test('keys become variables, text stays, everything else is JSON', t => {
   t.is(variableName('a-b.c_d'), 'A_B_C_D')
 })
 
-test('two keys that become one name are refused, both named', t => {
+test('two keys that map to one name are rejected, and the error names both', t => {
   const error = t.throws(() => entriesAsEnvironment({ 'a-b': 1, x: 1, 'a.b': 2 }), {
     code: 'KONOR_RUN_ENV_COLLISION',
   })
   t.regex(error?.message ?? '', /a-b.*a\.b.*A_B/)
 })
 
-test('a key that is spelled as a variable has that name, too, and keeps it beside another', t => {
+test('a key that is a valid variable name also retains its own spelling', t => {
   t.deepEqual(entriesAsEnvironment({ http_proxy: 'a' }), { HTTP_PROXY: 'a', http_proxy: 'a' })
   const pair = { HTTP_PROXY: 'b', http_proxy: 'a' }
   t.deepEqual(entriesAsEnvironment(pair), pair)
@@ -48,13 +48,13 @@ test('a key that is spelled as a variable has that name, too, and keeps it besid
   })
 })
 
-test('without room for two spellings there is the one that was always there', t => {
+test('only the upper-case spelling is used if both do not fit', t => {
   const large = Object.fromEntries(Array.from({ length: 9 }, (_, n) => [`k${n}`, 'x'.repeat(100_000)]))
   const names = Object.keys(entriesAsEnvironment({ ...large, a: 1, http_proxy: 1, HTTP_PROXY: 2 }))
   t.deepEqual(names, ['A', 'HTTP_PROXY', ...Object.keys(large).map(key => key.toUpperCase()), 'http_proxy'])
 })
 
-test('what an environment cannot hold is refused', t => {
+test('entries that an environment cannot hold are rejected', t => {
   for (const entries of [{ a: 'x\0y' }, { a: 'x'.repeat(131_072) }, manyLarge()]) {
     t.throws(() => entriesAsEnvironment(entries), { code: 'KONOR_RUN_ENV_INVALID' })
   }
@@ -65,13 +65,13 @@ function manyLarge(): Record<string, string> {
   return Object.fromEntries(Array.from({ length: 11 }, (_, n) => [`k${n}`, 'x'.repeat(100_000)]))
 }
 
-test('an entry does not replace what the system needs, unless its key says so', t => {
+test('an entry replaces a system variable only if its key is spelled exactly like it', t => {
   const entries = { path: '/orders', home: 'https://shop', PATH: '/opt/bin', user: 'shop', port: 1 }
-  t.deepEqual(keysOfTheSystem(entries), ['path', 'home'])
+  t.deepEqual(reservedKeys(entries), ['path', 'home'])
   t.deepEqual(withoutKeys(entries, ['path', 'home']), { PATH: '/opt/bin', user: 'shop', port: 1 })
 })
 
-test('a clean environment holds no key of ours', t => {
+test('a clean environment contains no API key', t => {
   const ours = { PATH: '/bin', HOME: '/h', LC_ALL: 'C', KONOR_API_KEY: 'secret', AWS_SECRET: 'secret' }
   t.deepEqual(cleanEnvironment(ours), { PATH: '/bin', HOME: '/h', LC_ALL: 'C' })
 })

@@ -1,40 +1,40 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 
-/** What Linux takes for one `NAME=value` (MAX_ARG_STRLEN, with its NUL). */
+/** Linux's limit for one `NAME=value` (MAX_ARG_STRLEN, minus its NUL). */
 const VARIABLE_MAX_BYTES = 128 * 1024 - 1
-/** Room for all variables: half of what Linux gives arguments and environment with the usual 8 MiB stack. */
+/** Limit for all variables: half of what Linux allows for arguments and environment with the usual 8 MiB stack. */
 export const ENVIRONMENT_MAX_BYTES = 1024 * 1024
 
-/** What programs and shells take for the name of a variable. */
-const SPELLED_AS_VARIABLE = /^[A-Za-z_][A-Za-z0-9_]*$/
+/** A variable name that programs and shells accept. */
+const VALID_VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/
 
 export type Entries = Readonly<Record<string, CborValue>>
 
 /**
- * The name of a key as a variable: upper case, `-` and `.` as `_`; a leading digit gets a `_` in front. Two keys may
- * become one name, which `entriesAsVariables` refuses.
+ * Converts a key to a variable name: upper case, with `_` for `-` and `.`, and `_` before a leading digit.
+ * `entriesAsVariables` rejects two keys that map to the same name.
  */
 export function variableName(key: string): string {
   const name = key.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')
   return /^[0-9]/.test(name) ? `_${name}` : name
 }
 
-/** Text as it is, everything else as JSON; a `$secret` reference so stays what it is, for its reader to resolve. */
+/** Returns strings unchanged and other values as JSON. A `$secret` reference is left for the reader to resolve. */
 export function variableText(value: CborValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
 /**
- * Entries as variables, sorted by name: each as `variableName` says, and as it is spelled, too, where that names a
- * variable: curl reads `http_proxy` alone. Throws `KONOR_RUN_ENV_COLLISION` when two keys become one name and one
- * of them would be lost.
+ * Converts entries to variables, sorted by name. Each gets its `variableName`, and also its original spelling if that
+ * is a valid name, because curl, for example, reads only `http_proxy`. Throws `KONOR_RUN_ENV_COLLISION` if a collision
+ * would lose a key.
  */
 export function entriesAsVariables(entries: Entries): Map<string, string> {
   return variablesOf(keysByName(entries), entries)
 }
 
-/** The same with one name for each key: in upper case, where no other key has that name. */
+/** Like `entriesAsVariables`, with one name per key: upper case, unless another key has that name. */
 export function entriesInUpperCase(entries: Entries): Map<string, string> {
   return variablesOf(inUpperCase(keysByName(entries)), entries)
 }
@@ -47,12 +47,12 @@ function inUpperCase(keyOf: ReadonlyMap<string, string>): ReadonlyMap<string, st
 
 function keysByName(entries: Entries): ReadonlyMap<string, string> {
   const keys = Object.keys(entries).sort()
-  const keyOf = new Map(keys.filter(key => SPELLED_AS_VARIABLE.test(key)).map(key => [key, key]))
+  const keyOf = new Map(keys.filter(key => VALID_VARIABLE_NAME.test(key)).map(key => [key, key]))
   for (const key of keys) {
     const name = variableName(key)
     const other = keyOf.get(name)
     if (other === undefined) keyOf.set(name, key)
-    // `http_proxy` beside `HTTP_PROXY`: each has the name that it is spelled with.
+    // If both `http_proxy` and `HTTP_PROXY` exist, each retains its own spelling.
     if (other === undefined || other === key || (other === name && keyOf.has(key))) continue
     const message = `the keys ${other} and ${key} both map to ${name}: rename one of them`
     throw new KonorError('KONOR_RUN_ENV_COLLISION', message, { details: { name, keys: [other, key] } })
@@ -65,22 +65,22 @@ function variablesOf(keyOf: ReadonlyMap<string, string>, entries: Entries): Map<
   return new Map(names.map(([name, key]) => [name, variableText(entries[key] ?? null)]))
 }
 
-/** Keys of values that no variable can hold: where there is a file, they are in that alone. */
-export function keysBeyondVariables(entries: Entries): string[] {
+/** Returns the keys whose values do not fit in a variable. They are available only in a file, if there is one. */
+export function keysUnfitForVariables(entries: Entries): string[] {
   return Object.entries(entries).flatMap(([key, value]) =>
-    misfitOf(variableName(key), variableText(value)) === undefined ? [] : [key],
+    whyUnfit(variableName(key), variableText(value)) === undefined ? [] : [key],
   )
 }
 
 /**
- * The variables for a child; where there is no room for two spellings of a name, in upper case alone. Throws also
- * `KONOR_RUN_ENV_INVALID` for what an environment cannot hold.
+ * Returns the variables for a child process, in upper case only if both spellings do not fit. Also throws
+ * `KONOR_RUN_ENV_INVALID` for entries that an environment cannot hold.
  */
 export function entriesAsEnvironment(entries: Entries): Record<string, string> {
   const keyOf = keysByName(entries)
   let variables = variablesOf(keyOf, entries)
   for (const [name, text] of variables) {
-    const misfit = misfitOf(name, text)
+    const misfit = whyUnfit(name, text)
     if (misfit !== undefined) throw invalid(misfit)
   }
   if (bytesOfVariables(variables) > ENVIRONMENT_MAX_BYTES)
@@ -91,14 +91,14 @@ export function entriesAsEnvironment(entries: Entries): Record<string, string> {
   return Object.fromEntries(variables)
 }
 
-/** What variables take of the room that there is for all. */
+/** Returns the bytes that the variables count toward `ENVIRONMENT_MAX_BYTES`. */
 export function bytesOfVariables(variables: Iterable<readonly [name: string, text: string]>): number {
   let totalBytes = 0
   for (const [name, text] of variables) totalBytes += sizeOf(name, text) + 1
   return totalBytes
 }
 
-function misfitOf(name: string, text: string): string | undefined {
+function whyUnfit(name: string, text: string): string | undefined {
   if (text.includes('\0')) return `${name} contains a NUL character`
   const sizeBytes = sizeOf(name, text)
   return sizeBytes > VARIABLE_MAX_BYTES
@@ -106,7 +106,7 @@ function misfitOf(name: string, text: string): string | undefined {
     : undefined
 }
 
-/** Of `NAME=value`. */
+/** Returns the size of `NAME=value`. */
 function sizeOf(name: string, text: string): number {
   return Buffer.byteLength(name) + 1 + Buffer.byteLength(text)
 }
@@ -118,23 +118,22 @@ function invalid(what: string): KonorError {
   )
 }
 
-/** By these a program and those that it starts are found and run: an entry called `path` is hardly meant for one. */
-const OF_THE_SYSTEM = new Set(['HOME', 'IFS', 'OLDPWD', 'PATH', 'PWD', 'SHELL'])
-/** What a program needs of its surroundings also where it is to get nothing else. */
+/** Variables that control how programs are found and run. An entry named `path` is unlikely to be meant for one. */
+const RESERVED_NAMES = new Set(['HOME', 'IFS', 'OLDPWD', 'PATH', 'PWD', 'SHELL'])
+/** Variables that a process needs even in a clean environment. */
 const NEEDED = /^(?:HOME|LANG|LC_[A-Z]+|LOGNAME|PATH|SHELL|TERM|TMPDIR|TZ|USER)$/
 
 /**
- * Entries whose variable would replace one that the system needs. A person who writes the key as the variable, `PATH`,
- * means it.
+ * Returns the keys whose variable would replace a system variable. A key spelled exactly like it, such as `PATH`,
+ * counts as intentional.
  */
-export function keysOfTheSystem(entries: Entries): string[] {
+export function reservedKeys(entries: Entries): string[] {
   return Object.keys(entries).filter(key => {
     const name = variableName(key)
-    return key !== name && OF_THE_SYSTEM.has(name)
+    return key !== name && RESERVED_NAMES.has(name)
   })
 }
 
-/** Entries without some keys. */
 export function withoutKeys<Value>(
   entries: Readonly<Record<string, Value>>,
   keys: readonly string[],
@@ -143,7 +142,7 @@ export function withoutKeys<Value>(
   return Object.fromEntries(Object.entries(entries).filter(([key]) => !keys.includes(key)))
 }
 
-/** The surroundings alone: no variable that this process got for itself, such as a key. */
+/** Retains only the essential variables, and removes those meant for this process, such as an API key. */
 export function cleanEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => NEEDED.test(name)))
 }

@@ -16,11 +16,11 @@ const HOOKS = {
 export interface HookContext {
   readonly environment: NodeJS.ProcessEnv
   readonly clock: Clock
-  /** Kills the hook when it is aborted. */
+  /** Aborting this signal kills the hook. */
   readonly ending?: AbortSignal | undefined
   /** Default: 60,000. */
   readonly timeoutMs?: number
-  /** A program, with its arguments, that starts the shell. */
+  /** A command, with its arguments, that starts the shell. */
   readonly wrapper?: readonly string[]
 }
 
@@ -42,13 +42,14 @@ export async function runHook(
   if (exit?.code === 0) return undefined
   // A reload may have started the service, which has to survive a failure of the rest of the script.
   if (exit === undefined || hook !== 'reload') kill()
-  const how = exit === undefined ? `did not finish within ${timeoutMs / 1_000} s` : await running.lastWords()
+  const how =
+    exit === undefined ? `did not finish within ${timeoutMs / 1_000} s` : await running.describeExit()
   const { code, subject } = HOOKS[hook]
   const details = { exitCode: exit?.code ?? null, timedOut: exit === undefined }
   return new KonorError(code, `${subject} ${how}`, { details })
 }
 
-/** Whether a hook failed because the shell could not run its command, as after a typing error. */
+/** Whether a hook failed because the shell could not run its command, for example after a typo. */
 export function isHookNotRunnable(thrown: unknown): boolean {
   return isKonorError(thrown) && NOT_RUNNABLE.has(thrown.details?.['exitCode'])
 }

@@ -2,14 +2,14 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
-import { parseGivenFile } from './run-command-options.ts'
+import { parseFileSpec } from './run-command-options.ts'
 import { lastVariables } from './last-variables.ts'
-import { programVariables } from './program-variables.ts'
+import { processVariables } from './process-variables.ts'
 import { type EntriesFormat, renderEntries } from './render-entries.ts'
 
 const FORMATS: readonly EntriesFormat[] = ['json', 'yaml', 'env', 'toml', 'properties', 'ini']
 
-test('every format gives back the variables that its file was written with', async t => {
+test('every format round-trips the variables that its file was written with', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'konor-last-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   const entries = {
@@ -23,15 +23,15 @@ test('every format gives back the variables that its file was written with', asy
   }
   for (const format of FORMATS) {
     const path = join(folder, `values.${format}`)
-    t.is(await lastVariables([parseGivenFile(path)]), undefined)
+    t.is(await lastVariables([parseFileSpec(path)]), undefined)
     await writeFile(path, renderEntries(entries, format))
-    const files = [parseGivenFile(path)]
-    t.deepEqual(await lastVariables(files), programVariables(entries, files, t.fail), format)
+    const files = [parseFileSpec(path)]
+    t.deepEqual(await lastVariables(files), processVariables(entries, files, t.fail), format)
   }
-  // An .ini file has one level of trees, .properties none: their keys are all that can be said.
+  // An .ini file has one level of nesting and .properties has none, so only flattened keys can be recovered.
   for (const format of ['ini', 'properties'] as const) {
     const path = join(folder, `tree.${format}`)
     await writeFile(path, renderEntries({ db: { host: 'h' } }, format))
-    t.deepEqual(await lastVariables([parseGivenFile(path)]), { DB_HOST: 'h' })
+    t.deepEqual(await lastVariables([parseFileSpec(path)]), { DB_HOST: 'h' })
   }
 })

@@ -4,14 +4,14 @@ import {
   type Entries,
   entriesAsEnvironment,
   ENVIRONMENT_MAX_BYTES,
-  keysBeyondVariables,
-  keysOfTheSystem,
+  keysUnfitForVariables,
+  reservedKeys,
   withoutKeys,
 } from './entries-as-environment.ts'
 import { type EntriesFormat, entriesOfIniFile, variablesOfEnvFile } from './render-entries.ts'
-import type { GivenFile } from './run-command-options.ts'
+import type { FileSpec } from './run-command-options.ts'
 
-/** What was written, read again. The parsers are loaded for a start without the agent alone. */
+/** Parsers for previously written files. They are loaded only for a start without the agent. */
 const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => unknown>> = {
   json: text => JSON.parse(text) as unknown,
   yaml: async text => (await import('yaml')).parse(text) as unknown,
@@ -21,13 +21,11 @@ const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => 
 }
 
 /**
- * What an earlier run left in the files, as variables, for a start while the agent is away. Undefined when a file is
- * missing: then the program has never had its values here. `.properties` and `.ini` know no trees: `db: { host }` is
- * `DB_HOST` there, until the agent is back.
+ * Reads variables from the files of an earlier run, for a start while the agent is unreachable. Returns undefined if a
+ * file is missing, because the process has then never had its values here. `.properties` and `.ini` flatten nested
+ * values, so `db: { host }` is `DB_HOST` until the agent is reachable.
  */
-export async function lastVariables(
-  files: readonly GivenFile[],
-): Promise<Record<string, string> | undefined> {
+export async function lastVariables(files: readonly FileSpec[]): Promise<Record<string, string> | undefined> {
   if (files.length === 0 || !files.every(({ path }) => existsSync(path))) return undefined
   const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
   for (const file of files) {
@@ -45,17 +43,17 @@ async function variablesOf(
   const text = readFileSync(path, 'utf8')
   if (format === 'env') {
     const variables = variablesOfEnvFile(text)
-    const fitting = withoutKeys(variables, keysBeyondVariables(variables))
+    const fitting = withoutKeys(variables, keysUnfitForVariables(variables))
     return bytesOfVariables(Object.entries(fitting)) > ENVIRONMENT_MAX_BYTES ? {} : fitting
   }
   try {
     const entries = (await READERS[format](text)) as Entries
     // List items are not variables: Spring Boot reads them from the file.
     const items = format === 'properties' ? Object.keys(entries).filter(key => /\[\d+\]/.test(key)) : []
-    const left = [...keysOfTheSystem(entries), ...keysBeyondVariables(entries), ...apart, ...items]
+    const left = [...reservedKeys(entries), ...keysUnfitForVariables(entries), ...apart, ...items]
     return entriesAsEnvironment(withoutKeys(entries, left))
   } catch {
-    // Somebody else wrote it, or it is the empty file that was put there for us.
+    // Another program wrote the file, or it is an empty placeholder.
     return undefined
   }
 }

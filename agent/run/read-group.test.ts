@@ -9,7 +9,7 @@ async function read(options: ReadGroupOptions): Promise<string> {
   return printed
 }
 
-test('a key is printed as it is, a group as a table or as data', async t => {
+test('a key prints as raw text, and a group as a table or as structured data', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { 'rate-limit': 1000, name: 'x y', list: [1], motd: 'one\ntwo\n' })
   const options = { group: 'g', socket: path }
@@ -35,7 +35,7 @@ test('a key is printed as it is, a group as a table or as data', async t => {
   t.is(groups.count('registered'), 0)
 })
 
-test('what cannot be read says so with its code', async t => {
+test('a failed read throws a coded error', async t => {
   const path = await socketPath(t)
   await t.throwsAsync(read({ group: 'g', socket: path }), { code: 'KONOR_SOCKET_UNREACHABLE' })
   await serveGroups(t, { path })
@@ -43,7 +43,7 @@ test('what cannot be read says so with its code', async t => {
   await t.throwsAsync(read({ group: 'g', socket: path, key: 'k' }), { code: 'KONOR_SOCKET_KEY_UNKNOWN' })
 })
 
-test('a watch prints what follows, large or small, and ends when it is told to', async t => {
+test('a watch prints each change, large or small, until it is aborted', async t => {
   const { path, groups } = await serveGroups(t)
   const printed: string[] = []
   let wake: () => void = () => undefined

@@ -15,37 +15,40 @@ import { variableText } from './entries-as-environment.ts'
 
 export interface ReadGroupOptions {
   readonly group: string
-  /** One key alone. */
+  /** Print only this key. */
   readonly key?: string
-  /** Goes on and prints again whenever what the node serves changes, until `signal` or the agent ends. */
+  /** Print again on every change, until `signal` aborts or the agent stops. */
   readonly watch?: boolean
-  /** Default `table`. */
+  /** Default: `table`. */
   readonly format?: ReadFormat
-  /** Path of the agent's socket; default `KONOR_SOCKET`, then the usual place. */
+  /** Path of the agent's socket. Defaults to `KONOR_SOCKET`, then the standard path. */
   readonly socket?: string
   readonly signal?: AbortSignal
   readonly clock?: Clock
-  /** Receives text that ends with a line feed; default standard output. */
+  /** Receives newline-terminated text. Defaults to standard output. */
   readonly print?: (text: string) => void
 }
 
 /**
- * Prints what the local agent serves of a group, or of one key. It reads as an observer: it is no registered process
- * and owes nothing, so looking does not touch a rollout. Resolves with exit code 0. Throws `KONOR_SOCKET_UNREACHABLE`,
- * `KONOR_SOCKET_GROUP_UNKNOWN`, `KONOR_SOCKET_KEY_UNKNOWN`, and in a watch `KONOR_SOCKET_CLOSING` or
- * `KONOR_SOCKET_DISCONNECTED` when the agent ends.
+ * Prints a group or one key as the local agent serves it, and resolves with exit code 0. It connects as an observer,
+ * so it acknowledges nothing and cannot affect a rollout. Throws `KONOR_SOCKET_UNREACHABLE`,
+ * `KONOR_SOCKET_GROUP_UNKNOWN` or `KONOR_SOCKET_KEY_UNKNOWN`. A watch throws `KONOR_SOCKET_CLOSING` or
+ * `KONOR_SOCKET_DISCONNECTED` when the agent stops.
  */
 export async function readGroup(options: ReadGroupOptions): Promise<number> {
   const { key, watch = false, format = 'table', print = printToStdout } = options
   for await (const reading of observeGroup(options)) {
-    if (!watch) mustHold(reading, key)
+    if (!watch) requireKey(reading, key)
     print(formatReading(reading, key, format))
     if (!watch) break
   }
   return 0
 }
 
-/** Yields what the node serves now, then each change, without registering as a process. Throws as `readGroup`. */
+/**
+ * Yields the served state and then each change, without registering as a process. Throws the same errors as
+ * `readGroup`.
+ */
 export async function* observeGroup(
   options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & { readonly socket?: string | undefined },
 ): AsyncGenerator<GroupReading> {
@@ -71,13 +74,13 @@ export async function* observeGroup(
     }
   } finally {
     options.signal?.removeEventListener('abort', stop)
-    // The agent may be gone already; a reader owes it nothing. Before a hello that was answered, `bye` is an error.
+    // The agent may already be gone, which is harmless for an observer. `bye` before a successful `hello` is an error.
     if (isGreeted) await connection.request('bye').catch(() => undefined)
     connection.destroy()
   }
 }
 
-/** The newest state that was not read yet: of several changes in a row only the last matters. */
+/** Holds the newest unread state. Consecutive changes coalesce into the last one. */
 class Readings {
   #newest: Fields | undefined
   #ended = false
@@ -95,7 +98,7 @@ class Readings {
     this.#wake()
   }
 
-  /** Undefined when the reader was asked to stop; throws when the agent ended. */
+  /** Returns undefined if the reader was stopped. Throws if the agent stopped. */
   async next(): Promise<Fields | undefined> {
     while (this.#newest === undefined && !this.#ended)
       await new Promise<void>(resolve => (this.#wake = resolve))
@@ -117,7 +120,7 @@ async function hello(connection: AgentConnection, group: string): Promise<Fields
   return (answer['groups'] as Fields)[group] as Fields
 }
 
-/** Undefined when the state was replaced while its bundle was fetched: the next one follows. */
+/** Returns undefined if the state was superseded during the bundle fetch. The next state then follows. */
 async function readingOf(
   connection: AgentConnection,
   group: string,
@@ -137,7 +140,7 @@ async function readingOf(
   }
 }
 
-function mustHold(reading: GroupReading, key: string | undefined): void {
+function requireKey(reading: GroupReading, key: string | undefined): void {
   if (key === undefined || Object.hasOwn(reading.values, key)) return
   const message = `group ${reading.group} has no key ${JSON.stringify(key)} at revision ${reading.revision}`
   throw new KonorError('KONOR_SOCKET_KEY_UNKNOWN', message, { details: { group: reading.group, key } })
@@ -147,7 +150,7 @@ function printToStdout(text: string): void {
   process.stdout.write(text)
 }
 
-/** What the node serves of a group at one moment, as `konor read -o json` prints it. */
+/** A group's served state at one moment, as `konor read -o json` prints it. */
 export interface GroupReading {
   readonly group: string
   readonly revision: number
@@ -157,12 +160,12 @@ export interface GroupReading {
   readonly values: Readonly<Record<string, CborValue>>
 }
 
-/** The output formats of the command line. */
+/** The CLI's output formats. */
 export type ReadFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name'
 
 /**
- * A reading as text. One key alone: its text as it is (`table`, `wide`, `name`) or `{ group, key, revision, value }`.
- * The whole group: a line a key, the keys alone (`name`), or everything (`json`, `jsonl`, `yaml`).
+ * Formats a reading. A single key prints as its raw text (`table`, `wide`, `name`) or as `{ group, key, revision,
+ * value }`. A group prints as one line per key, only the keys (`name`), or in full (`json`, `jsonl`, `yaml`).
  */
 function formatReading(reading: GroupReading, key: string | undefined, format: ReadFormat): string {
   const value = key === undefined ? undefined : (reading.values[key] ?? null)
@@ -177,10 +180,12 @@ function formatReading(reading: GroupReading, key: string | undefined, format: R
     case 'name':
       return key === undefined
         ? lines(Object.keys(reading.values).sort())
-        : inLines(variableText(value ?? null))
+        : withTrailingNewline(variableText(value ?? null))
     case 'table':
     case 'wide':
-      return key === undefined ? tableOf(reading, format === 'wide') : inLines(variableText(value ?? null))
+      return key === undefined
+        ? tableOf(reading, format === 'wide')
+        : withTrailingNewline(variableText(value ?? null))
   }
 }
 
@@ -198,7 +203,7 @@ function lines(texts: readonly string[]): string {
   return texts.map(text => `${text}\n`).join('')
 }
 
-/** One value as it stands. Only what has no line end gets one, for the terminal: a file comes out as it went in. */
-export function inLines(text: string): string {
+/** Appends a newline only if there is none, so that file content prints unchanged. */
+export function withTrailingNewline(text: string): string {
   return text.endsWith('\n') ? text : `${text}\n`
 }

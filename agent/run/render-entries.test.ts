@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
-import { formatOfFile, parseGivenFile, textOfGivenFile } from './run-command-options.ts'
+import { formatOfFile, parseFileSpec, renderFileSpec } from './run-command-options.ts'
 import { envText, isEnvReadAlike, renderEntries, variablesOfEnvFile } from './render-entries.ts'
 import { writeEntriesFile } from './write-entries-file.ts'
 
@@ -28,13 +28,13 @@ async function folder(t: ExecutionContext): Promise<string> {
   return made
 }
 
-test('JSON and YAML hold the entries, sorted', t => {
+test('JSON and YAML contain the entries with sorted keys', t => {
   t.deepEqual(JSON.parse(renderEntries(entries, 'json')), entries)
   t.deepEqual(parse(renderEntries(entries, 'yaml')), entries)
   t.deepEqual(Object.keys(parse(renderEntries(entries, 'yaml')) as object), ['a', 'b', 'lines', 'o', 'quote'])
 })
 
-test('a shell reads from .env what was in the entries', async t => {
+test('a shell reads the original values from .env', async t => {
   const path = join(await folder(t), 'x.env')
   await writeEntriesFile(path, renderEntries(entries, 'env'))
   const script = `set -a; . ${path}; exec ${process.execPath} -p 'JSON.stringify([process.env.A, process.env.B, process.env.QUOTE, process.env.LINES, process.env.O])'`
@@ -42,7 +42,7 @@ test('a shell reads from .env what was in the entries', async t => {
   t.deepEqual(read, ['1', entries.b, entries.quote, entries.lines, '{"k":[true]}'])
 })
 
-test('a file is replaced whole, for its owner alone, with nothing left beside it', async t => {
+test('a file is replaced atomically with owner-only access, and no temporary file remains', async t => {
   const place = await folder(t)
   const path = join(place, 'x.json')
   await writeEntriesFile(path, 'old')
@@ -53,7 +53,7 @@ test('a file is replaced whole, for its owner alone, with nothing left beside it
   await t.throwsAsync(writeEntriesFile(join(place, 'none', 'x.json'), ''), { code: 'KONOR_RUN_FILE_FAILED' })
 })
 
-test('a file stays what it was: its mode, where a link leads to, and its other names', async t => {
+test('a rewritten file retains its mode, symlinks and hard links', async t => {
   const place = await folder(t)
   const at = (name: string): string => join(place, name)
   await mkdir(at('real'))
@@ -69,7 +69,7 @@ test('a file stays what it was: its mode, where a link leads to, and its other n
   t.is(await readFile(at('other.json'), 'utf8'), '3rd')
 })
 
-test('trees become tables, keys with dots, or sections', t => {
+test('nested values become tables, dotted keys or sections', t => {
   const tree = { port: 1, nothing: null, db: { host: 'h', pool: { 'a b': 2.5 } }, big: 1e20 }
   t.is(
     renderEntries(tree, 'toml'),
@@ -104,14 +104,13 @@ test('.properties has lists and empty values as Spring Boot binds them', t => {
   t.throws(() => renderEntries({ a: [1], 'a[0]': 2 }, 'properties'), { message: /two entries map to a\[0\]/ })
 })
 
-test('one entry is written as it is, a map in the order that it has', t => {
+test('a single entry is written verbatim, and a map retains its key order', t => {
   const routes = { z: 1, a: 2 }
-  const given = (text: string): string =>
-    textOfGivenFile(parseGivenFile(text), { 'nginx.conf': 'a;', routes })
+  const given = (text: string): string => renderFileSpec(parseFileSpec(text), { 'nginx.conf': 'a;', routes })
   t.is(given('nginx.conf=/etc/nginx/nginx.conf'), 'a;')
   t.is(given('routes=routes.yaml'), 'z: 1\na: 2\n')
   t.throws(() => given('other=/x'), { code: 'KONOR_SOCKET_KEY_UNKNOWN' })
-  t.deepEqual(parseGivenFile('/data/a=b/x.json'), { path: '/data/a=b/x.json', format: 'json' })
+  t.deepEqual(parseFileSpec('/data/a=b/x.json'), { path: '/data/a=b/x.json', format: 'json' })
 })
 
 test('the extension chooses the format', t => {
@@ -140,7 +139,7 @@ const ALIKE = [
 ]
 const NOT_ALIKE = [`it's "new"`, "it's $5", 'C:\\data\\', 'a\\\\b', 'Hello ${name}', 'a\rb']
 
-test('what a shell and Node read is the text, or it is known that they differ', async t => {
+test('a shell and Node read the original text, or the value is flagged as ambiguous', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'konor-env-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   const path = join(folder, 'x.env')
@@ -161,7 +160,7 @@ test('what a shell and Node read is the text, or it is known that they differ', 
   t.false(NOT_ALIKE.some(isEnvReadAlike))
 })
 
-test('what was written for a shell is read back', t => {
+test('values quoted for a shell round-trip', t => {
   const text = NOT_ALIKE.map((value, at) => `V${at}=${envText(value)}\n`).join('')
   t.deepEqual(Object.values(variablesOfEnvFile(text)), NOT_ALIKE)
 })

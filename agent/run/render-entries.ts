@@ -9,10 +9,10 @@ import {
   variableText,
 } from './entries-as-environment.ts'
 
-/** How a file is written, by its extension. */
+/** A file format, selected by the file's extension. */
 export type EntriesFormat = 'json' | 'yaml' | 'env' | 'toml' | 'properties' | 'ini'
 
-/** Entries as the text of a file, keys sorted, with a line feed at its end. */
+/** Renders entries as newline-terminated file content, with sorted keys. */
 export function renderEntries(entries: Entries, format: EntriesFormat): string {
   return renderInOrder(
     Object.fromEntries(Object.entries(entries).sort(([a], [b]) => (a < b ? -1 : 1))),
@@ -20,7 +20,7 @@ export function renderEntries(entries: Entries, format: EntriesFormat): string {
   )
 }
 
-/** The same with the keys as they come: in a table of routes the first that matches counts. */
+/** Like `renderEntries`, but preserves key order, which matters for first-match tables such as routes. */
 export function renderInOrder(entries: Entries, format: EntriesFormat): string {
   switch (format) {
     case 'json':
@@ -38,7 +38,10 @@ export function renderInOrder(entries: Entries, format: EntriesFormat): string {
   }
 }
 
-/** A `.env` that is part of what an application is made of: another spelling more would deploy it anew. */
+/**
+ * Renders an application's `.env` with one spelling per key. The file is a deployment input, so an extra spelling
+ * would cause a redeploy.
+ */
 export function renderAppEnv(entries: Entries): string {
   return textOfEnv(entriesInUpperCase(entries))
 }
@@ -47,7 +50,7 @@ function textOfEnv(variables: ReadonlyMap<string, string>): string {
   return [...variables].map(([name, text]) => `${name}=${envText(text)}\n`).join('')
 }
 
-/** Keys whose value not every usual reader of the format takes for the same, or which it cannot hold. */
+/** Returns the keys whose values the format cannot represent, or that common parsers read differently. */
 export function keysReadDifferently(entries: Entries, format: EntriesFormat): string[] {
   const keys = Object.keys(entries)
   switch (format) {
@@ -56,7 +59,7 @@ export function keysReadDifferently(entries: Entries, format: EntriesFormat): st
     case 'ini':
       return keysOfIniReadDifferently(entries)
     case 'toml':
-      return keys.filter(key => holdsNull(entries[key] ?? null))
+      return keys.filter(key => containsNull(entries[key] ?? null))
     default:
       return []
   }
@@ -65,19 +68,20 @@ export function keysReadDifferently(entries: Entries, format: EntriesFormat): st
 const WITHOUT_QUOTES = /^[A-Za-z0-9_./:@%+,=-]+$/
 
 /**
- * A text for the right side of `NAME=` in a file that `node --env-file`, shells, Docker Compose and python-dotenv read:
- * plain where it is plain, else in single quotes; where those do not do in double quotes, escaped for a shell.
+ * Quotes the value of `NAME=` for `node --env-file`, shells, Docker Compose and python-dotenv. It uses no quotes if
+ * possible, then single quotes, and otherwise double quotes with shell escapes.
  */
 export function envText(text: string): string {
   if (WITHOUT_QUOTES.test(text)) return text
-  // For some a last backslash escapes the quote, and the next lines belong to the value.
+  // In some parsers a trailing backslash escapes the quote, and the following lines join the value.
   if (!/'|\\$/.test(text)) return `'${text}'`
   return `"${text.replaceAll(/[\\"$`]/g, character => `\\${character}`)}"`
 }
 
 /**
- * Whether all of them read the same. In single quotes some take `\\` for one backslash, a last one for an escaped
- * quote, or replace `${NAME}`; in double quotes each knows other escapes; and some drop a carriage return.
+ * Whether all those parsers read the text identically. In single quotes, some collapse `\\`, treat a trailing
+ * backslash as an escaped quote, or expand `${NAME}`. In double quotes, their escapes differ. Some drop a carriage
+ * return.
  */
 export function isEnvReadAlike(text: string): boolean {
   if (text.includes('\r')) return false
@@ -86,7 +90,7 @@ export function isEnvReadAlike(text: string): boolean {
 
 const LINE = /^([A-Za-z_]\w*)=(?:'([^']*)'|"((?:\\[^]|[^"\\])*)"|(.*))$/gm
 
-/** The variables of a file that `envText` has written. */
+/** Parses a file whose values `envText` wrote. */
 export function variablesOfEnvFile(text: string): Record<string, string> {
   const found = [...text.matchAll(LINE)].map(([, name, single, double, plain]) => {
     return [name, single ?? double?.replaceAll(/\\([\\"$`])/g, '$1') ?? plain ?? '']
@@ -95,8 +99,8 @@ export function variablesOfEnvFile(text: string): Record<string, string> {
 }
 
 /**
- * Maps as keys with dots, `db.host`; text as it is, everything else as JSON. Throws `KONOR_RUN_USAGE` when two keys
- * become one: a reader would have one of them alone.
+ * Flattens maps to dotted keys such as `db.host`. Strings stay unchanged and other values become JSON. Throws
+ * `KONOR_RUN_USAGE` if two keys collide, because a parser would drop one.
  */
 function flatTexts(entries: Entries): readonly FlatEntry[] {
   return withUniqueKeys(withDots(entries, ''))
@@ -122,7 +126,7 @@ function withDots(entries: Entries, above: string): [string, string][] {
   )
 }
 
-/** Entries as a `.properties` file of Java: characters beyond ASCII escaped, as every version reads them. */
+/** Renders a Java `.properties` file. Non-ASCII characters are escaped so that every Java version can read them. */
 function propertiesText(entries: Entries): string {
   return withUniqueKeys(Object.entries(entries).flatMap(([key, value]) => springProperties(key, value)))
     .map(([key, text]) => `${escaped(key, /[\\=:#! ]/g)}=${escaped(text, /\\|^ /g)}\n`)
@@ -130,8 +134,8 @@ function propertiesText(entries: Entries): string {
 }
 
 /**
- * A value as Spring Boot binds it: `servers[0]` for list items, and an empty text for null and for an empty list. An
- * empty map has no line, because Spring cannot convert an empty text to a map.
+ * Flattens a value as Spring Boot binds it: `servers[0]` for list items, and an empty string for null or an empty
+ * list. An empty map has no line, because Spring cannot convert an empty string to a map.
  */
 function springProperties(key: string, value: CborValue): FlatEntry[] {
   if (isMap(value))
@@ -142,7 +146,7 @@ function springProperties(key: string, value: CborValue): FlatEntry[] {
   if (value.length === 0) return [[key, '']]
   return value.flatMap((item, at) => {
     const lines = springProperties(`${key}[${at}]`, item)
-    // Spring refuses a list with a gap in its indexes.
+    // Spring rejects a list with a gap in its indexes.
     return lines.length === 0 ? [[`${key}[${at}]`, ''] as const] : lines
   })
 }
@@ -161,22 +165,22 @@ export function isMap(value: CborValue): value is { readonly [key: string]: Cbor
 }
 
 /**
- * Entries as TOML 1.0. It knows no null: a key without a value is left out. In a list that would move the others, so
- * there it is refused with `KONOR_RUN_USAGE`.
+ * Renders TOML 1.0, which has no null. A null key is omitted. A null list item throws `KONOR_RUN_USAGE`, because
+ * omitting it would shift the others.
  */
 function tomlText(entries: Entries): string {
   const text = stringify(withoutNull(entries, ''))
   return text.endsWith('\n') ? text : `${text}\n`
 }
 
-/** Whether a value holds a null, at any depth. */
-function holdsNull(value: CborValue): boolean {
+/** Whether a value contains a null at any depth. */
+function containsNull(value: CborValue): boolean {
   if (typeof value !== 'object' || ArrayBuffer.isView(value)) return false
-  return value === null || Object.values(value).some(holdsNull)
+  return value === null || Object.values(value).some(containsNull)
 }
 
 function withoutNull(value: CborValue, at: string): CborValue {
-  if (typeof value !== 'object' || value === null || !holdsNull(value)) return value
+  if (typeof value !== 'object' || value === null || !containsNull(value)) return value
   if (!Array.isArray(value)) {
     const members = Object.entries(value).filter(([, member]) => member !== null)
     return Object.fromEntries(members.map(([key, member]) => [key, withoutNull(member, `${at}${key}.`)]))
@@ -189,23 +193,23 @@ function withoutNull(value: CborValue, at: string): CborValue {
   )
 }
 
-/** The first line of a file with values that other readers would cut, or take the quotes of. */
-export const WHOLE_VALUES = '; Values stand whole here: quotes, # and ; belong to them.'
+/** The header of a file with values that other parsers would truncate or unquote. */
+export const VERBATIM_VALUES_HEADER = '; Values stand whole here: quotes, # and ; belong to them.'
 
-/** What a reader that cuts comments, takes quotes away or ends keys at a colon would change. */
+/** Matches content that a parser would change if it strips comments, removes quotes or ends keys at a colon. */
 const MISREAD = /^[^=\n]*(?::[^=\n]*|\]) = | = ["']|\s[#;]/m
 
 /**
- * Entries as an `.ini` file that Python's `configparser` reads as they are: a section for each map, the rest under
- * `DEFAULT`, since Python reads nothing that has no section. Lists are JSON; so is text over several lines, and text
- * with blanks around it. Throws `KONOR_RUN_USAGE` for a key that no line can hold.
+ * Renders an `.ini` file that Python's `configparser` reads verbatim. Each map is a section. Other entries go under
+ * `DEFAULT`, because Python requires a section. Lists, multi-line strings and strings with surrounding whitespace are
+ * JSON. Throws `KONOR_RUN_USAGE` for a key that the format cannot represent.
  */
 export function iniText(entries: Entries): string {
   const all = Object.entries(entries)
   const own = Object.fromEntries(all.filter(([, value]) => !isMap(value)))
   const sections = all.flatMap(([name, value]) => (isMap(value) ? [section(name, value)] : []))
   const text = [...(Object.keys(own).length === 0 ? [] : [section('DEFAULT', own)]), ...sections].join('\n')
-  return MISREAD.test(text) ? `${WHOLE_VALUES}\n\n${text}` : text
+  return MISREAD.test(text) ? `${VERBATIM_VALUES_HEADER}\n\n${text}` : text
 }
 
 function section(name: string, entries: Entries): string {
@@ -222,7 +226,7 @@ function unfit(key: string): KonorError {
   return new KonorError('KONOR_RUN_USAGE', message)
 }
 
-/** The entries of a file that `iniText` has written, as text, those of a map with dots: `db.host`. */
+/** Parses a file that `iniText` wrote into strings. Map members get dotted keys such as `db.host`. */
 export function entriesOfIniFile(text: string): Record<string, string> {
   const entries: Record<string, string> = {}
   let above = ''
@@ -234,13 +238,13 @@ export function entriesOfIniFile(text: string): Record<string, string> {
   return entries
 }
 
-/** The text behind a value as `iniText` writes it. */
+/** Decodes a value that `iniText` wrote. */
 export function textOfIniValue(value: string): string {
   const text = textInQuotes(value)
   return text !== undefined && mustBeQuoted(text) ? text : value
 }
 
-/** Also text that looks like one that had to be: otherwise it would lose its quotes. */
+/** Also true for text that looks like a quoted value, which would otherwise lose its quotes. */
 function mustBeQuoted(text: string): boolean {
   if (/[\r\n]|^[\s\p{Cc}]|[\s\p{Cc}]$/u.test(text)) return true
   const inner = textInQuotes(text)
@@ -257,23 +261,23 @@ function textInQuotes(value: string): string | undefined {
 }
 
 /**
- * Keys whose value not every usual reader of `.ini` files takes for the same: they differ in comments, quotes, `%`,
- * spaces and colons, and for some `Port` is `port`.
+ * Returns the keys that common `.ini` parsers read differently. They differ in comments, quotes, `%`, spaces, colons
+ * and case sensitivity.
  */
 function keysOfIniReadDifferently(entries: Entries): string[] {
   const all = Object.entries(entries)
-  const twins = twinsAmong(all.flatMap(([key, value]) => (isMap(value) ? [] : [key])))
+  const twins = caseCollisions(all.flatMap(([key, value]) => (isMap(value) ? [] : [key])))
   const isAlike = (name: string, text: string, twins: ReadonlySet<string>): boolean =>
     !/[;#%]|^["']/.test(text) && !mustBeQuoted(text) && !name.includes(':') && !twins.has(name.toLowerCase())
   return all.flatMap(([key, value]) => {
     const texts = flatTexts(isMap(value) ? value : { [key]: value })
-    const others = isMap(value) ? twinsAmong(texts.map(([name]) => name)) : twins
+    const others = isMap(value) ? caseCollisions(texts.map(([name]) => name)) : twins
     return texts.every(([name, text]) => isAlike(name, text, others)) ? [] : [key]
   })
 }
 
-/** Names that differ in their capitals alone, in lower case. */
-function twinsAmong(names: readonly string[]): ReadonlySet<string> {
+/** Returns the names that differ only in case, in lower case. */
+function caseCollisions(names: readonly string[]): ReadonlySet<string> {
   const seen = new Set<string>()
   return new Set(
     names.flatMap(name => {

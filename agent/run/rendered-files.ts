@@ -1,27 +1,27 @@
-import { type Entries, keysOfTheSystem, withoutKeys } from './entries-as-environment.ts'
+import { type Entries, reservedKeys, withoutKeys } from './entries-as-environment.ts'
 import { keysReadDifferently } from './render-entries.ts'
-import { type GivenFile, textOfGivenFile } from './run-command-options.ts'
+import { type FileSpec, renderFileSpec } from './run-command-options.ts'
 import { hasContent, rememberFile, writeEntriesFile } from './write-entries-file.ts'
 
-/** The content that a revision gives one file. */
+/** The content of one file for a revision. */
 export interface RenderedFile {
   readonly path: string
   readonly text: string
 }
 
 /**
- * Renders every file without writing any. `isForCommand` leaves entries such as `path` out of `.env` files, as they are
- * left out of the environment. Throws when an entry is missing or a format cannot represent a value.
+ * Renders every file without writing any. `isForCommand` omits entries such as `path` from `.env` files, as it does
+ * from the environment. Throws if an entry is missing or a format cannot represent a value.
  */
 export function renderFiles(
-  files: readonly GivenFile[],
+  files: readonly FileSpec[],
   values: Entries,
   isForCommand: boolean,
   warn: (message: string) => void,
 ): RenderedFile[] {
-  const entries = isForCommand ? withoutKeys(values, keysOfTheSystem(values)) : values
+  const entries = isForCommand ? withoutKeys(values, reservedKeys(values)) : values
   return files.map(file => {
-    const text = textOfGivenFile(file, 'format' in file && file.format === 'env' ? entries : values)
+    const text = renderFileSpec(file, 'format' in file && file.format === 'env' ? entries : values)
     const unsure = 'format' in file ? keysReadDifferently(entries, file.format) : []
     if (unsure.length > 0)
       warn(

@@ -12,9 +12,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 
-/** How often the file is looked at. */
-export const REPORT_FILE_LOOK_MS = 1_000
-/** Newest bytes of one look that are read; what a program writes more in a second is left out. */
+/** Poll interval for the report file. */
+export const REPORT_FILE_POLL_MS = 1_000
+/** Each poll reads at most this many of the newest bytes and drops the rest. */
 export const REPORT_FILE_BYTES_MAX = 64 * 1024
 const LINE_LENGTH_MAX = 1_024
 const LINE = /^\s*([^=\s]+)\s*=\s*(\S+)\s*$/
@@ -26,8 +26,8 @@ export interface ReportFileOptions {
 }
 
 /**
- * A file that a program without the SDK writes its measurements to, a line such as `errorRate=0.002` each. It is
- * emptied as it is read, so that it neither grows nor minds whether the program appends or writes it anew.
+ * A file to which a process without the SDK writes measurements, one per line, such as `errorRate=0.002`. Each read
+ * truncates it, so it does not grow and the process may either append or overwrite.
  */
 export class ReportFile {
   readonly path: string
@@ -43,38 +43,38 @@ export class ReportFile {
     this.#folder = mkdtempSync(join(tmpdir(), 'konor-report-'))
     this.path = join(this.#folder, 'measurements')
     writeFileSync(this.path, '', { mode: 0o600 })
-    this.#wait()
+    this.#schedulePoll()
   }
 
-  /** From now on nothing counts: the program is between two revisions. */
+  /** Discards measurements while the process is between two revisions. */
   pause(): void {
     this.#paused = true
   }
 
-  /** What is written from now on counts again. */
+  /** Accepts measurements that are written from now on. */
   resume(): void {
-    this.#look()
+    this.#poll()
     this.#rest = ''
     this.#paused = false
   }
 
-  /** Reads what is left, and removes the file. */
+  /** Reads the remaining lines and removes the file. */
   close(): void {
     this.#cancel()
-    this.#look()
+    this.#poll()
     rmSync(this.#folder, { recursive: true, force: true })
   }
 
-  #wait(): void {
-    this.#cancel = this.#options.clock.startTimer(REPORT_FILE_LOOK_MS, () => {
-      this.#look()
-      this.#wait()
+  #schedulePoll(): void {
+    this.#cancel = this.#options.clock.startTimer(REPORT_FILE_POLL_MS, () => {
+      this.#poll()
+      this.#schedulePoll()
     })
   }
 
-  #look(): void {
-    const lines = (this.#rest + this.#take()).split('\n')
-    // A program may write in pieces: a line counts when it has ended.
+  #poll(): void {
+    const lines = (this.#rest + this.#drain()).split('\n')
+    // A process may write a partial line, so only complete lines count.
     this.#rest = (lines.pop() ?? '').slice(0, LINE_LENGTH_MAX)
     if (this.#paused) return
     for (const line of lines) if (line.trim() !== '') this.#report(line)
@@ -88,8 +88,8 @@ export class ReportFile {
     this.#hasWarned = true
   }
 
-  /** Takes the text out of the file. A program that removed it, or put something else there, has nothing to say. */
-  #take(): string {
+  /** Reads and truncates the file. Returns an empty string if the process removed or replaced it. */
+  #drain(): string {
     try {
       const file = openSync(this.path, 'r+')
       try {
@@ -111,7 +111,7 @@ function takeText(file: number): string {
   const read = readSync(file, bytes, 0, bytes.length, from)
   ftruncateSync(file)
   const text = bytes.subarray(0, read).toString('utf8')
-  // A program that does not append goes on where it was: before that the file is a hole, which reads as zeros.
+  // A process that does not append continues at its old offset. The hole before it reads as zeros.
   const isWhole = from === 0 || text.startsWith('\0')
   return (isWhole ? text : text.slice(text.indexOf('\n') + 1)).replaceAll('\0', '')
 }

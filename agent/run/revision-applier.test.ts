@@ -7,28 +7,28 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
-import { outcomes, patientClock, prepared, SERVICE, until } from './command-run.test.kit.ts'
-import { keepFiles, type KeepFilesOptions } from './keep-files.ts'
+import { outcomes, lenientClock, setupRun, SERVICE, until } from './command-run.test.kit.ts'
+import { syncFiles, type SyncFilesOptions } from './sync-files.ts'
 
 /** Shortens the pause before a failed reload or verification is repeated. */
 const eagerClock: Clock = {
-  ...patientClock,
-  startTimer: (delayMs, fire) => patientClock.startTimer(delayMs === 5_000 ? 20 : delayMs, fire),
+  ...lenientClock,
+  startTimer: (delayMs, fire) => lenientClock.startTimer(delayMs === 5_000 ? 20 : delayMs, fire),
 }
 
 /** `konor run` without a command. `$FILE` has the entry `conf`, and `$OUT` is for the hooks. */
 async function reloading(
   t: ExecutionContext,
-  options: Partial<KeepFilesOptions>,
+  options: Partial<SyncFilesOptions>,
   path = process.env['PATH'],
 ) {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   const [file, out] = [join(run.folder, 'app.conf'), join(run.folder, 'out')]
   writeFileSync(file, 'good')
   const stop = new AbortController()
   const notes: string[] = []
   run.groups.activate('g', { conf: 'good' })
-  const done = keepFiles({
+  const done = syncFiles({
     group: 'g',
     socket: run.path,
     files: [`conf=${file}`],
@@ -67,7 +67,7 @@ test('a failed reload rejects the revision with its output, and restores the fil
   t.deepEqual(run.lines(), ['good', 'bad', 'good'])
 })
 
-test('the rollback after a failed check does not reload the program', async t => {
+test('the rollback after a failed check does not reload the process', async t => {
   const { run, change } = await reloading(t, { reload: RELOAD, check: 'grep -qv bad "$FILE"' })
   t.is(await change('bad'), 'rejected the check exited 1')
   t.is(await change('good'), 'ok')
@@ -80,20 +80,20 @@ test('a verification is retried within the settle time', async t => {
   t.deepEqual(outcomes(run), ['1 ok'])
 })
 
-test('a verification that passes only before the program has reloaded rejects the revision', async t => {
+test('a verification that passes only before the process has reloaded rejects the revision', async t => {
   let nowMs = 0
   // Time advances only while the applier waits, so there is always a second attempt.
   const clock: Clock = {
-    ...patientClock,
+    ...lenientClock,
     monotonicMs: () => nowMs,
-    startTimer: (delayMs, fire) => patientClock.startTimer(delayMs, () => ((nowMs += delayMs), fire())),
+    startTimer: (delayMs, fire) => lenientClock.startTimer(delayMs, () => ((nowMs += delayMs), fire())),
   }
   const verify = 'grep -q good "$FILE" || mkdir "$OUT.once" 2>/dev/null'
   const { change } = await reloading(t, { verify, clock, settleMs: 600 })
   t.is(await change('bad'), 'rejected the --verify command exited 1')
 })
 
-test('a reload that fails while the service starts is repeated, and the rejection is withdrawn', async t => {
+test('a reload that fails while the service starts is retried, and the rejection is withdrawn', async t => {
   const { run, out } = await reloading(t, { reload: 'test -e "$OUT"' })
   writeFileSync(out, '')
   await until(() => outcomes(run).length === 2)
@@ -131,7 +131,9 @@ const testWithNamespace =
     ? test
     : testWithout('This machine allows no mount namespace, so isolated checks are not tested.')
 
-/** Starts a server that returns a file as programs outside the check read it. Returns a shell command that asks it. */
+/**
+ * Starts a server that returns a file as processes outside the check see it. Returns a shell command that queries it.
+ */
 async function serveFile(t: ExecutionContext, file: () => string): Promise<string> {
   const server = createServer((_, response) => response.end(readFileSync(file())))
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -142,15 +144,15 @@ async function serveFile(t: ExecutionContext, file: () => string): Promise<strin
 
 testWithNamespace('a check reads new content at the real path while others read the old', async t => {
   let path = ''
-  const ask = await serveFile(t, () => path)
-  const check = `grep -q good "$FILE" || { echo "$(cat "$FILE") $(${ask})" >> "$OUT"; exit 1; }`
+  const fetchCommand = await serveFile(t, () => path)
+  const check = `grep -q good "$FILE" || { echo "$(cat "$FILE") $(${fetchCommand})" >> "$OUT"; exit 1; }`
   const { run, file, change } = await reloading(t, { check })
   path = file
   t.is(await change('bad'), 'rejected the check exited 1')
   t.deepEqual(run.lines(), ['bad good'])
 })
 
-testWithNamespace('a check that asks another process to read the file still checks new content', async t => {
+testWithNamespace('a check that has another process read the file still checks new content', async t => {
   let path = '/dev/null'
   const { file, change } = await reloading(t, { check: `[ "$(${await serveFile(t, () => path)})" != bad ]` })
   path = file
@@ -182,7 +184,7 @@ testWithNamespace('a check that fails everywhere does not expose the new content
 })
 
 test('a restarted command that fails verification runs with the previous values again', async t => {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const verify = 'until grep -q "$RATE_LIMIT" "$OUT"; do sleep 0.01; done 2>/dev/null; [ "$RATE_LIMIT" != 2 ]'
   const done = run.start(SERVICE, { verify })
@@ -199,7 +201,7 @@ test('a restarted command that fails verification runs with the previous values 
 
 for (const onChange of ['restart', 'signal:HUP'])
   test(`${onChange}: with --verify, a change that makes the command exit with 0 is rejected`, async t => {
-    const run = await prepared(t)
+    const run = await setupRun(t)
     run.groups.activate('g', { 'rate-limit': 1 })
     const script = `[ "$RATE_LIMIT" = 2 ] && exit 0
       trap 'exit 0' HUP; echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done`
@@ -218,7 +220,7 @@ for (const onChange of ['restart', 'signal:HUP'])
   })
 
 test('a command that is slow to start keeps running until it passes verification', async t => {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const done = run.start(SERVICE, { verify: 'test -e "$OUT.ready"', clock: eagerClock })
   await until(() => outcomes(run).length === 1 && run.lines().length === 1)

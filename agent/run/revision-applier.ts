@@ -10,7 +10,7 @@ import {
 } from './check-staged-files.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
 import { type HookContext, runHook } from './hook-command.ts'
-import { listKeys, programVariables, secretReferenceKeys } from './program-variables.ts'
+import { listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
 import {
   anyFileDiffers,
   type RenderedFile,
@@ -18,7 +18,7 @@ import {
   type ReplacedFiles,
   replaceFiles,
 } from './rendered-files.ts'
-import type { GivenFile } from './run-command-options.ts'
+import type { FileSpec } from './run-command-options.ts'
 
 export const SETTLE_DEFAULT_MS = 1_000
 const VERIFY_RETRY_MS = 250
@@ -26,51 +26,51 @@ const VERIFY_RETRY_MS = 250
 const VERIFY_TIMEOUT_MS = 10_000
 const WARNINGS_REMEMBERED_MAX = 256
 
-/** After these failures the program may be running with the rejected revision. */
+/** After these failures the process may be running with the rejected revision. */
 const NEEDS_RESTORE: ReadonlySet<string> = new Set([
   'KONOR_RUN_RELOAD_FAILED',
   'KONOR_RUN_VERIFY_FAILED',
   'KONOR_RUN_DAEMONIZED',
 ])
 
-/** A revision in the forms that a program receives. */
+/** A revision in the forms that a process receives. */
 export interface RenderedRevision extends Pick<Snapshot, 'revision' | 'digest' | 'values'> {
   readonly variables: Readonly<Record<string, string>>
   readonly files: readonly RenderedFile[]
 }
 
-/** The program that a revision is applied to. */
+/** The process that a revision is applied to. */
 export interface Target {
-  /** Whether the program may be running, and so may read its files at any time. */
+  /** Whether the process may be running, and so may read its files at any time. */
   readonly mayBeRunning: boolean
-  /** Makes the program use a revision whose files are in place: by a start, a signal or a reload command. */
+  /** Makes the process use a revision whose files are written, through a start, a signal or a reload command. */
   activate(revision: RenderedRevision, hasChangedFiles: boolean): Promise<void>
-  /** Whether the program must survive the settle time even without `--verify`. */
+  /** Whether the process must survive the settle time even without `--verify`. */
   readonly settles: boolean
-  /** Waits while the program runs. Resolves with false if it finishes successfully first. Throws if it crashes. */
+  /** Waits while the process runs. Resolves with false if it exits successfully first. Throws if it crashes. */
   watch(durationMs: number): Promise<boolean>
 }
 
 export interface ApplierOptions {
-  readonly files: readonly GivenFile[]
-  /** Whether `konor run` starts the program. */
+  readonly files: readonly FileSpec[]
+  /** Whether `konor run` starts the process. */
   readonly hasCommand: boolean
   readonly newFileMode?: number
   readonly check?: string | undefined
   readonly reload?: string | undefined
   readonly verify?: string | undefined
   readonly settleMs?: number | undefined
-  /** The variables that the entries are added to. */
+  /** The base environment that the entries are added to. */
   readonly environment: NodeJS.ProcessEnv
   readonly clock: Clock
-  /** Aborted when `konor run` is stopping. A running hook is killed then, and its failure is ignored. */
+  /** Aborted when `konor run` is stopping. A running hook is then killed, and its failure is ignored. */
   readonly ending?: AbortSignal
   readonly warn: (message: string) => void
 }
 
 /**
- * Applies revisions as one unit each: render, check, replace the files, activate, verify, and restore on failure. All
- * modes of `konor run` use it, and differ only in their `Target`. Calls must not overlap.
+ * Applies each revision as a unit: render, check, replace the files, activate, verify, and restore on failure. All
+ * modes of `konor run` use it and differ only in their `Target`. Calls must not overlap.
  */
 export class RevisionApplier {
   readonly #options: ApplierOptions
@@ -83,7 +83,7 @@ export class RevisionApplier {
     this.#options = options
   }
 
-  /** The digest of the revision that was activated last and not restored since, whether or not it passed. */
+  /** The digest of the last revision that was activated and not reverted since, whether or not it passed. */
   get activeDigest(): string | undefined {
     return this.#activeDigest
   }
@@ -104,7 +104,7 @@ export class RevisionApplier {
     }
   }
 
-  /** The last step of `apply`, for a program that already runs with the revision. */
+  /** Runs the last step of `apply` for a process that already runs with the revision. */
   async confirm(snapshot: Snapshot, target: Target): Promise<void> {
     const current = this.render(snapshot)
     this.#activeDigest = current.digest
@@ -112,12 +112,14 @@ export class RevisionApplier {
     this.#good = current
   }
 
-  /** Renders the variables and files without writing anything. Throws for values that the program cannot be given. */
+  /**
+   * Renders the variables and files without writing anything. Throws for values that cannot be passed to the process.
+   */
   render({ revision, digest, values }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): RenderedRevision {
     const { files, hasCommand, check, reload, verify } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
     const hasVariables = hasCommand || (check ?? reload ?? verify) !== undefined
-    const variables = hasVariables ? programVariables(values, files, warn) : {}
+    const variables = hasVariables ? processVariables(values, files, warn) : {}
     const rendered = renderFiles(files, values, hasCommand, warn)
     const references = secretReferenceKeys(hasVariables ? values : entriesInFiles(values, files))
     if (references.length > 0)
@@ -146,7 +148,7 @@ export class RevisionApplier {
     return this.#options.ending?.aborted === true
   }
 
-  /** Resolves with undefined if `konor run` began to stop during the check. The files are unchanged then. */
+  /** Resolves with undefined, and leaves the files unchanged, if `konor run` starts to stop during the check. */
   async #checkAndReplace(next: RenderedRevision, target: Target): Promise<ReplacedFiles | undefined> {
     const { check: script, newFileMode, warn } = this.#options
     if (script === undefined) return replaceFiles(next.files, newFileMode, warn)
@@ -178,8 +180,8 @@ export class RevisionApplier {
   }
 
   /**
-   * `--verify` is retried until it passes, and runs once more when the settle time is over. That last result counts,
-   * because an early attempt may reach a program that has not reloaded yet.
+   * Retries `--verify` until it passes, and runs it once more at the end of the settle time. Only that last result
+   * counts, because an early attempt may reach a process that has not reloaded yet.
    */
   async #settle(revision: RenderedRevision, target: Target): Promise<void> {
     const { verify, settleMs = SETTLE_DEFAULT_MS, clock } = this.#options
@@ -200,11 +202,13 @@ export class RevisionApplier {
     }
   }
 
-  /** The node does not wait for central's rollback, which a policy may delay or never send. */
+  /**
+   * Restores the last good revision without waiting for central's rollback, which a policy may delay or never start.
+   */
   async #restore(rejected: RenderedRevision, replaced: ReplacedFiles, target: Target): Promise<void> {
     const { newFileMode, hasCommand, warn } = this.#options
     const good = this.#good
-    // Before the first good revision, only a program that was already running has files to return to.
+    // Before the first good revision, only a process that was already running has files to restore.
     const canRestore =
       good === undefined ? !hasCommand && replaced.hasChanged : good.digest !== rejected.digest
     if (!canRestore) return
@@ -232,7 +236,7 @@ async function checkInPlace(check: StagedCheck): Promise<void> {
   if (failure !== undefined) throw failure
 }
 
-function entriesInFiles(values: Entries, files: readonly GivenFile[]): Entries {
+function entriesInFiles(values: Entries, files: readonly FileSpec[]): Entries {
   const isWritten = (key: string): boolean => files.some(file => 'format' in file || file.key === key)
   return withoutKeys(
     values,

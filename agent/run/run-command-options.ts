@@ -9,55 +9,55 @@ import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
 
-/** What `konor run` is told. */
+/** The options of `konor run`. */
 export interface RunCommandOptions {
   readonly group: string
-  /** The program and its arguments. */
+  /** The executable and its arguments. */
   readonly command: readonly string[]
   /** `restart` (default), `signal:HUP` or `none`. */
   readonly onChange?: string
-  /** Also write the entries here: `PATH` by its extension, or one entry as it is with `KEY=PATH`. */
+  /** Also write the entries to files: `PATH` in the format of its extension, or `KEY=PATH` for one entry verbatim. */
   readonly file?: string | readonly string[]
-  /** Give the command a file, named in `KONOR_REPORT`, for lines such as `errorRate=0.002`, and report them. */
+  /** Report lines such as `errorRate=0.002` that the command writes to the file in `KONOR_REPORT`. */
   readonly report?: boolean
-  /** A change restarts the copies of the program, here and on other nodes, one after the other within this time. */
+  /** The window over which a change restarts the instances of the process, one at a time across all nodes. */
   readonly spreadMs?: number
   /** A shell command, such as `nginx -t`, that new values have to pass before they take effect. */
   readonly check?: string
-  /** A shell command that makes the program load a change. It takes the place of `onChange`. */
+  /** A shell command that makes the process load a change. Overrides `onChange`. */
   readonly reload?: string
   /** A shell command that has to pass after a change has taken effect. */
   readonly verify?: string
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
-  /** Give the command the entries and what every program needs (PATH, HOME, LANG, …), nothing else of ours. */
+  /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
   readonly cleanEnvironment?: boolean
-  /** Path of the agent's socket; default `KONOR_SOCKET`, then the usual place. */
+  /** Path of the agent's socket. Defaults to `KONOR_SOCKET`, then the standard path. */
   readonly socket?: string
-  /** What the agent calls this program; default the name of the command. */
+  /** The process name reported to the agent. Defaults to the command's name. */
   readonly process?: string
-  /** How long the command must live with new values until they count as applied; default 1,000. */
+  /** How long the command must run with new values before they count as applied. Default: 1,000. */
   readonly settleMs?: number
-  /** How long a command may take to end after the stop signal when a change replaces it; default 10,000. */
+  /** How long the command may take to exit after the stop signal when a change restarts it. Default: 10,000. */
   readonly graceMs?: number
-  /** How long to wait for the first revision of the group; default 60,000. */
+  /** How long to wait for the group's first revision. Default: 60,000. */
   readonly startTimeoutMs?: number
   readonly clock?: Clock
   readonly random?: Random
   readonly signals?: SignalSource
   readonly environment?: NodeJS.ProcessEnv
-  /** Lines for the person at the terminal; default standard error. */
+  /** Prints status lines for the user. Defaults to standard error. */
   readonly say?: (line: string) => void
 }
 
-/** The default of `say`. */
+/** Prints a status line to standard error. */
 export function printRunNote(line: string): void {
   process.stderr.write(`konor run: ${visibleText(line)}\n`)
 }
 
-/** How values reach the command besides its environment, and how a change does. */
+/** How values and changes reach the command, in addition to its environment. */
 export interface Delivery {
-  readonly files: readonly GivenFile[]
+  readonly files: readonly FileSpec[]
   readonly onChange: OnChange
   readonly stopSignal: NodeJS.Signals | undefined
 }
@@ -70,7 +70,7 @@ export function deliveryOf({
   stopSignal,
 }: RunCommandOptions): Delivery {
   return {
-    files: [file].flat().map(parseGivenFile),
+    files: [file].flat().map(parseFileSpec),
     onChange: reload === undefined ? parseOnChange(onChange) : { does: 'reload' },
     stopSignal: stopSignal === undefined ? undefined : parseStopSignal(stopSignal),
   }
@@ -83,14 +83,14 @@ export type OnChange =
   | { readonly does: 'reload' }
   | { readonly does: 'nothing' }
 
-/** Reads `restart`, `none` or `signal:HUP` (or `signal:SIGHUP`). Throws `KONOR_RUN_USAGE`. */
+/** Parses `restart`, `none`, `signal:HUP` or `signal:SIGHUP`. Throws `KONOR_RUN_USAGE`. */
 export function parseOnChange(text: string): OnChange {
   if (text === 'restart') return { does: 'restart' }
   if (text === 'none') return { does: 'nothing' }
   const isSignal = text.startsWith('signal:')
   const signal = isSignal ? signalNamed(text.slice('signal:'.length)) : undefined
   if (signal !== undefined) return { does: 'signal', signal }
-  // The text is not repeated: a command line may contain a password.
+  // Do not echo the text, because a command line may contain a password.
   const advice = isSignal
     ? `${text} is not a known signal`
     : 'To run a command after each change, use --reload COMMAND'
@@ -114,8 +114,8 @@ function signalNamed(text: string): NodeJS.Signals | undefined {
   return Object.hasOwn(constants.signals, name) ? (name as NodeJS.Signals) : undefined
 }
 
-/** A file that `konor run` writes: with all entries in a format, or with one entry as it is. */
-export type GivenFile =
+/** A file that `konor run` writes: all entries in a format, or one entry verbatim. */
+export type FileSpec =
   | { readonly path: string; readonly format: EntriesFormat }
   | { readonly path: string; readonly key: string }
 
@@ -130,10 +130,10 @@ const FORMATS: Readonly<Record<string, EntriesFormat>> = {
 }
 
 /**
- * Reads what stands after `--file`: `PATH`, whose extension chooses the format, or `KEY=PATH` for one entry. Throws
+ * Parses the argument of `--file`: `PATH`, whose extension selects the format, or `KEY=PATH` for one entry. Throws
  * `KONOR_RUN_USAGE`.
  */
-export function parseGivenFile(text: string): GivenFile {
+export function parseFileSpec(text: string): FileSpec {
   const at = text.indexOf('=')
   const key = text.slice(0, Math.max(0, at))
   if (key !== '' && !key.includes('/')) {
@@ -143,7 +143,7 @@ export function parseGivenFile(text: string): GivenFile {
   return { path: text, format: formatOfFile(text) }
 }
 
-/** The format that a path asks for. Throws `KONOR_RUN_USAGE` for another extension. */
+/** Returns the format for a path's extension. Throws `KONOR_RUN_USAGE` for an unknown one. */
 export function formatOfFile(path: string): EntriesFormat {
   const format = formatOf(path)
   if (format !== undefined) return format
@@ -153,8 +153,8 @@ export function formatOfFile(path: string): EntriesFormat {
   )
 }
 
-/** The text of a file. Throws `KONOR_SOCKET_KEY_UNKNOWN` when the entry that it is to hold is not there. */
-export function textOfGivenFile(file: GivenFile, entries: Entries): string {
+/** Renders a file's content. Throws `KONOR_SOCKET_KEY_UNKNOWN` if its entry is missing. */
+export function renderFileSpec(file: FileSpec, entries: Entries): string {
   if ('format' in file) return renderEntries(entries, file.format)
   const value: CborValue | undefined = Object.hasOwn(entries, file.key) ? entries[file.key] : undefined
   if (value === undefined)
@@ -164,7 +164,7 @@ export function textOfGivenFile(file: GivenFile, entries: Entries): string {
     )
   const isTree = typeof value === 'object' && value !== null && !Array.isArray(value)
   const format = formatOf(file.path)
-  // A map is written as the program reads it; text is what somebody wrote for this very file.
+  // Render a map in the file's format. A string is already the file's content.
   return isTree && format !== undefined ? renderInOrder(value as Entries, format) : variableText(value)
 }
 

@@ -7,14 +7,14 @@ import {
   SERVICE,
   SETTLE_MS,
   outcomes,
-  prepared,
+  setupRun,
   settlingClock,
   until,
-  patientClock,
+  lenientClock,
 } from './command-run.test.kit.ts'
 
-test('a command gets the entries and its code is the answer', async t => {
-  const run = await prepared(t)
+test('a command receives the entries, and its exit code is returned', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 7, list: [1] })
   t.is(await run.start('echo "$RATE_LIMIT $LIST" >> "$OUT"; exit 0'), 0)
   t.deepEqual(run.lines(), ['7 [1]'])
@@ -22,8 +22,8 @@ test('a command gets the entries and its code is the answer', async t => {
   t.deepEqual(outcomes(run), ['1 ok'])
 })
 
-test('a first start that crashes is rejected in a rollout, and its code is the answer, without bye', async t => {
-  const run = await prepared(t)
+test('a crash at first start during a rollout is a rejection, returns the exit code and sends no bye', async t => {
+  const run = await setupRun(t)
   run.groups.isRollingOut = true
   run.groups.activate('g', { a: 1 })
   t.is(await run.start('echo "no such region" >&2; exit 7', { settleMs: 60_000 }), 7)
@@ -32,8 +32,8 @@ test('a first start that crashes is rejected in a rollout, and its code is the a
   t.is(run.groups.count('bye'), 0)
 })
 
-test('a first start that crashes while nothing is rolled out is told with its last lines', async t => {
-  const run = await prepared(t)
+test('a crash at first start outside a rollout is reported with the last output', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { a: 1 })
   t.is(await run.start('echo "no such region" >&2; exit 7', { settleMs: 60_000 }), 7)
   await run.groups.until(() => run.groups.count('disconnected') === 1)
@@ -42,8 +42,8 @@ test('a first start that crashes while nothing is rolled out is told with its la
   t.deepEqual(status, { state: 'failed', said: 'exited 7: no such region' })
 })
 
-test('a program that is not there has no opinion on values, and is not missed', async t => {
-  const run = await prepared(t)
+test('a missing executable rejects nothing and leaves with bye', async t => {
+  const run = await setupRun(t)
   run.groups.isRollingOut = true
   run.groups.activate('g', { a: 1 })
   await t.throwsAsync(run.start('', { command: ['/nowhere/biling'] }), { code: 'KONOR_RUN_START_FAILED' })
@@ -51,8 +51,8 @@ test('a program that is not there has no opinion on values, and is not missed', 
   t.is(run.groups.count('bye'), 1)
 })
 
-test('a change restarts the command and counts when the new one lived', async t => {
-  const run = await prepared(t)
+test('a change restarts the command and is applied once the new process settles', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const done = run.start(SERVICE)
   await run.groups.until(() => outcomes(run).length === 1)
@@ -67,10 +67,10 @@ test('a change restarts the command and counts when the new one lived', async t 
   t.is(run.groups.count('bye'), 1)
 })
 
-test('a change that the new command does not survive is rejected, and the next one is taken', async t => {
-  const run = await prepared(t)
+test('a change that crashes the new process is rejected, and the next change is applied', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
-  // It lives well with everything but 2.
+  // The command accepts every value except 2.
   const script = '[ "$RATE_LIMIT" = 2 ] && exit 3; echo "$RATE_LIMIT" >> "$OUT"; exec sleep 600'
   let lives = 1
   const clock = settlingClock(run, () => lives)
@@ -87,8 +87,8 @@ test('a change that the new command does not survive is rejected, and the next o
   t.deepEqual(run.lines().at(-1), '1')
 })
 
-test('values that the check refuses touch neither the command nor its file', async t => {
-  const run = await prepared(t)
+test('values that fail the check affect neither the command nor its file', async t => {
+  const run = await setupRun(t)
   const file = join(run.folder, 'values.json')
   run.groups.activate('g', { 'rate-limit': 1 })
   const done = run.start(SERVICE, { file, check: `[ "$RATE_LIMIT" != 2 ] && grep -q "$RATE_LIMIT" ${file}` })
@@ -105,8 +105,8 @@ test('values that the check refuses touch neither the command nor its file', asy
   t.is(await done, 128 + 15)
 })
 
-test('a job that ends well while a change is checked is not started again', async t => {
-  const run = await prepared(t)
+test('a job that exits successfully while a change is being checked is not restarted', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = 'echo "$RATE_LIMIT" >> "$OUT"; while [ ! -e "$OUT.done" ]; do sleep 0.01; done'
   const check = '[ "$RATE_LIMIT" = 1 ] || { echo checking >> "$OUT"; touch "$OUT.done"; sleep 1; }'
@@ -118,8 +118,8 @@ test('a job that ends well while a change is checked is not started again', asyn
   t.deepEqual(outcomes(run), ['1 ok', '2 ok'])
 })
 
-test('a first start that the check refuses leaves the files as the user had them', async t => {
-  const run = await prepared(t)
+test("a failed check at first start leaves the user's files unchanged", async t => {
+  const run = await setupRun(t)
   const [own, none] = [join(run.folder, 'own.json'), join(run.folder, 'none.env')]
   const bytes = Buffer.from([0x6f, 0x77, 0x6e, 0xff])
   await writeFile(own, bytes)
@@ -134,10 +134,10 @@ test('a first start that the check refuses leaves the files as the user had them
   t.false(existsSync(none))
 })
 
-test('a service that crashes leaves without bye and is started again as a new instance', async t => {
-  const run = await prepared(t)
+test('a crashed service disconnects without bye and restarts as a new instance', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
-  // The first one waits to be told to crash; the second lives on.
+  // The first instance waits for the trigger to crash. The second keeps running.
   const script = `echo start >> "$OUT"; [ "$(grep -c start "$OUT")" = 1 ] || exec sleep 600
     while [ ! -e "$OUT.crash" ]; do sleep 0.01; done; exit 9`
   const done = run.start(script, { file: join(run.folder, 'values.json') })
@@ -153,8 +153,8 @@ test('a service that crashes leaves without bye and is started again as a new in
   t.is(await done, 128 + 2)
 })
 
-test('a signal on change reaches the command, after the file was written', async t => {
-  const run = await prepared(t)
+test('the change signal reaches the command after the file is written', async t => {
+  const run = await setupRun(t)
   const file = join(run.folder, 'values.env')
   run.groups.activate('g', { a: 'one' })
   const script = `trap 'cat ${file} >> "$OUT"' HUP; echo ready >> "$OUT"; while :; do sleep 0.01; done`
@@ -169,12 +169,12 @@ test('a signal on change reaches the command, after the file was written', async
   t.is(await done, 128 + 15)
 })
 
-test('with none the command is left alone, and it is told what it cannot have', async t => {
-  const run = await prepared(t)
+test('with none the command keeps running, and a warning names the changes that it cannot see', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1, own: 'a' })
-  const told: string[] = []
+  const printed: string[] = []
   const file = `own=${join(run.folder, 'own.txt')}`
-  const done = run.start(SERVICE, { onChange: 'none', file, say: line => told.push(line) })
+  const done = run.start(SERVICE, { onChange: 'none', file, say: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   for (const changed of [
     { 'rate-limit': 1, own: 'b' },
@@ -185,7 +185,7 @@ test('with none the command is left alone, and it is told what it cannot have', 
   }
   await until(() => run.lines().length === 1)
   t.deepEqual(run.lines(), ['1'])
-  const [atStart = '', later = '', ...more] = told.filter(line => line.includes('--file'))
+  const [atStart = '', later = '', ...more] = printed.filter(line => line.includes('--file'))
   t.regex(atStart, /^the program reads environment variables only at startup/)
   t.regex(later, /^rate-limit changed, but no --file contains it/)
   t.deepEqual(more, [])
@@ -193,13 +193,13 @@ test('with none the command is left alone, and it is told what it cannot have', 
   await done
 })
 
-test('a value that no variable can hold is in the file alone, and named once', async t => {
-  const run = await prepared(t)
+test('a value too large for a variable is only in the file, with one warning', async t => {
+  const run = await setupRun(t)
   const file = join(run.folder, 'values.json')
   const large = 'x'.repeat(200_000)
   run.groups.activate('g', { 'rate-limit': 1, large })
-  const told: string[] = []
-  const done = run.start(SERVICE, { file, say: line => told.push(line) })
+  const printed: string[] = []
+  const done = run.start(SERVICE, { file, say: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   run.groups.activate('g', { 'rate-limit': 2, large })
   await run.groups.until(() => outcomes(run).length === 2)
@@ -207,13 +207,13 @@ test('a value that no variable can hold is in the file alone, and named once', a
   t.deepEqual(outcomes(run), ['1 ok', '2 ok'])
   t.deepEqual(run.lines(), ['1', '2'])
   t.deepEqual(JSON.parse(readFileSync(file, 'utf8')), { 'rate-limit': 2, large })
-  t.is(told.filter(line => line.includes('large')).length, 1)
+  t.is(printed.filter(line => line.includes('large')).length, 1)
   run.signals.emit('SIGTERM')
   await done
 })
 
-test('a collision is refused before the start, and later costs only the change', async t => {
-  const run = await prepared(t)
+test('a name collision fails the start, and later rejects only that change', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'a-b': 1, 'a.b': 2 })
   await t.throwsAsync(run.start(SERVICE), { code: 'KONOR_RUN_ENV_COLLISION' })
   t.regex(outcomes(run)[0] ?? '', /1 rejected the keys/)
@@ -229,8 +229,8 @@ test('a collision is refused before the start, and later costs only the change',
   t.deepEqual(run.lines(), ['1'])
 })
 
-test('a command that does not heed SIGTERM is ended after the grace time', async t => {
-  const run = await prepared(t)
+test('a command that ignores SIGTERM is killed after the grace period', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = 'trap "" TERM; echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done'
   const done = run.start(script, { graceMs: 50 })
@@ -241,7 +241,7 @@ test('a command that does not heed SIGTERM is ended after the grace time', async
   await until(() => run.lines().length === 2)
   let hasEnded = false
   void done.finally(() => (hasEnded = true))
-  // Orders that come at once are one; a later one means it.
+  // Signals in quick succession count as one. A later one forces the kill.
   await until(() => {
     run.signals.emit('SIGTERM')
     return hasEnded
@@ -249,8 +249,8 @@ test('a command that does not heed SIGTERM is ended after the grace time', async
   t.is(await done, 128 + 9)
 })
 
-test('a program that answers SIGQUIT with its threads lives on, and takes what comes', async t => {
-  const run = await prepared(t)
+test('a process that dumps its threads on SIGQUIT keeps running and receives later changes', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `trap 'echo threads >> "$OUT"' QUIT; trap 'sleep 0.3; echo bye >> "$OUT"; exit 0' TERM
     echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done`
@@ -267,12 +267,12 @@ test('a program that answers SIGQUIT with its threads lives on, and takes what c
   t.deepEqual(run.lines(), ['1', 'threads', 'bye', '2', 'bye'])
 })
 
-test('a program that ends of SIGQUIT has ended as it was told', async t => {
-  const run = await prepared(t)
+test('an exit caused by SIGQUIT counts as a requested stop', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `trap 'exit 2' QUIT; echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done`
-  // However slow the machine is, the program ends at once.
-  const done = run.start(script, { clock: { ...patientClock, monotonicMs: () => 0 } })
+  // Freeze the clock so that the exit counts as immediate on a slow machine.
+  const done = run.start(script, { clock: { ...lenientClock, monotonicMs: () => 0 } })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   let code: number | undefined
@@ -282,11 +282,11 @@ test('a program that ends of SIGQUIT has ended as it was told', async t => {
   t.deepEqual([code, run.lines(), run.groups.count('bye')], [2, ['1'], 1])
 })
 
-test('the command goes on while the agent is away, and that is said', async t => {
-  const run = await prepared(t)
-  const said: string[] = []
+test('the command keeps running while the agent is unreachable, and a note is printed', async t => {
+  const run = await setupRun(t)
+  const printed: string[] = []
   run.groups.activate('g', { 'rate-limit': 1 })
-  const done = run.start(SERVICE, { say: line => void said.push(line) })
+  const done = run.start(SERVICE, { say: line => void printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await run.server.close()
@@ -296,19 +296,19 @@ test('the command goes on while the agent is away, and that is said', async t =>
   await until(() => run.lines().length === 2)
   run.signals.emit('SIGTERM')
   t.is(await done, 128 + 15)
-  t.regex(said.join('\n'), /updates are paused[^]*receiving updates again/)
+  t.regex(printed.join('\n'), /updates are paused[^]*receiving updates again/)
 })
 
-test('an order to end does not wait for an agent that is away', async t => {
-  const run = await prepared(t)
+test('a stop signal does not wait for an unreachable agent', async t => {
+  const run = await setupRun(t)
   await run.server.close()
   const timers = new Set<symbol>()
   const clock: Clock = {
-    ...patientClock,
+    ...lenientClock,
     startTimer(delayMs, fire) {
       const timer = Symbol(`${delayMs} ms`)
       timers.add(timer)
-      const cancel = patientClock.startTimer(delayMs, () => {
+      const cancel = lenientClock.startTimer(delayMs, () => {
         timers.delete(timer)
         fire()
       })
@@ -318,17 +318,17 @@ test('an order to end does not wait for an agent that is away', async t => {
       }
     },
   }
-  const told: string[] = []
-  const done = run.start(SERVICE, { clock, say: line => told.push(line) })
-  await until(() => told.length === 1)
+  const printed: string[] = []
+  const done = run.start(SERVICE, { clock, say: line => printed.push(line) })
+  await until(() => printed.length === 1)
   run.signals.emit('SIGINT')
   t.is(await done, 128 + 2)
   t.deepEqual([...timers], [], 'nothing keeps the process alive')
-  t.deepEqual(told, ['waiting for an agent that serves group g'])
+  t.deepEqual(printed, ['waiting for an agent that serves group g'])
 })
 
-test('while the agent is away it starts with the values of the last run', async t => {
-  const run = await prepared(t)
+test('the command starts with the values of the last run if the agent is unreachable', async t => {
+  const run = await setupRun(t)
   const file = join(run.folder, 'values.json')
   await writeFile(file, '{\n  "rate-limit": 5\n}\n')
   await run.server.close()
@@ -344,8 +344,8 @@ test('while the agent is away it starts with the values of the last run', async 
   t.is(await done, 128 + 15)
 })
 
-test('what cannot run says so with its code', async t => {
-  const run = await prepared(t)
+test('a command that cannot run throws a coded error', async t => {
+  const run = await setupRun(t)
   await t.throwsAsync(run.start('', { startTimeoutMs: 1 }), { code: 'KONOR_RUN_NO_REVISION' })
   run.groups.activate('g', { a: 1 })
   const nowhere = { command: ['/nowhere/at-all'] }
@@ -355,9 +355,9 @@ test('what cannot run says so with its code', async t => {
   await t.throwsAsync(run.start('', { onChange: 'signal:NONE' }), { code: 'KONOR_RUN_USAGE' })
 })
 
-test('what a command writes to its report file is reported', async t => {
+test('measurements that a command writes to its report file are reported', async t => {
   const taken: unknown[] = []
-  const run = await prepared(t, { onMeasured: measured => void taken.push(measured) })
+  const run = await setupRun(t, { onMeasured: measured => void taken.push(measured) })
   run.groups.activate('g', { a: 1 })
   const script = 'while :; do echo errorRate=0.5 >> "$KONOR_REPORT"; sleep 0.1; done'
   const done = run.start(script, { report: true })

@@ -6,7 +6,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
-import { NO_WORD } from '../sdk/client-core.ts'
+import { NO_ACK } from '../sdk/client-core.ts'
 import { type SocketClient, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
@@ -16,29 +16,35 @@ import { ReportFile } from './report-file.ts'
 import { isHookNotRunnable } from './hook-command.ts'
 import { processSignals } from './run-signals.ts'
 import { SignalRelay } from './signal-relay.ts'
-import { type CommandExit, exitCodeOf, exitText, isProgramAway, stalenessText } from './running-command.ts'
+import {
+  type CommandExit,
+  exitCodeOf,
+  exitText,
+  isExecutableUnavailable,
+  stalenessText,
+} from './running-command.ts'
 import { SupervisedCommand } from './supervised-command.ts'
 
-/** Starts after a crash, in a row; one that lived for the steady time, or took other values, begins a new row. */
+/** Maximum consecutive restarts after crashes. The count resets after `STEADY_MS` of uptime or a successful change. */
 export const RESTARTS_MAX = 10
-/** Ten of them take at least a minute: as long as a database may need to come back. */
+/** Ten restarts span at least a minute, which is enough for a database to recover. */
 const RESTARTS = { minMs: 250, maxMs: 30_000 }
 export const STEADY_MS = 30_000
-/** Within this time all copies of a program restart after a change, unless told. */
+/** The default window over which all instances of a process restart after a change. */
 const SPREAD_MS = 6_000
-/** The pause before a failed `--verify` is repeated, when there was no revision to restore. */
+/** The delay before a failed `--verify` is retried, if there was no revision to restore. */
 const REVERIFY_MS = 5_000
-/** How long the agent may be away when the command is started for the first time, and when it is started again. */
+/** How long to wait for the agent at the command's first start, and at a restart. */
 const FIRST_CONNECT_TIMEOUT_MS = 10_000
-const AGAIN_CONNECT_TIMEOUT_MS = 2_000
-/** When it tells that it waits for the agent. */
-const TELL_OF_WAIT_MS = 1_000
+const RECONNECT_TIMEOUT_MS = 2_000
+/** The delay before printing that it is waiting for the agent. */
+const WAIT_NOTICE_MS = 1_000
 
 /**
- * Runs a command with a group's entries as its environment, and puts every change into effect. Resolves with the exit
- * code for `konor run`: the command's own, or 128 and the signal's number. A command that crashes at its first start
- * ends the run; one that has worked before is started again, at most 10 times in a row, as a new instance, after the
- * old one left without `bye`. Throws `KONOR_RUN_…`, `KONOR_SOCKET_UNREACHABLE` and `KONOR_SOCKET_GROUP_UNKNOWN`.
+ * Runs a command with a group's entries as its environment, and applies every change. Resolves with the command's exit
+ * code, or 128 plus the signal number. A crash at the first start ends the run. A command that has worked before
+ * disconnects without `bye` and restarts as a new instance, at most 10 times in a row. Throws `KONOR_RUN_…`,
+ * `KONOR_SOCKET_UNREACHABLE` and `KONOR_SOCKET_GROUP_UNKNOWN`.
  */
 export async function runCommand(options: RunCommandOptions): Promise<number> {
   if (options.command.length === 0) throw new KonorError('KONOR_RUN_USAGE', 'specify a command after --')
@@ -50,29 +56,29 @@ class CommandRun {
   readonly #delivery: Delivery
   readonly #clock: Clock
   readonly #random: Random
-  readonly #say: (line: string) => void
+  readonly #print: (line: string) => void
   readonly #command: SupervisedCommand
   readonly #reports: ReportFile | undefined
   readonly #relay: SignalRelay
   #client: SocketClient | undefined
   #connecting: Promise<void> | undefined
-  /** Aborted when the run is over: nobody waits for the agent any more. */
+  /** Aborted when the run ends, which cancels any wait for the agent. */
   readonly #over = new AbortController()
-  /** What the command is to run with. */
-  #held: Snapshot | undefined
-  /** What it was started with last. */
-  #given: Snapshot | undefined
-  /** True while the agent waits to hear what came of an activation: a crash is told in that answer. */
-  #answering = false
+  /** The snapshot that the command should run with. */
+  #desired: Snapshot | undefined
+  /** The snapshot that the command last received. */
+  #delivered: Snapshot | undefined
+  /** True while the agent awaits the response to an activation. That response reports any crash. */
+  #isResponding = false
   #worked = false
   #finished = false
   #crashes = 0
   #startedMs = 0
   #hasReportedKill = false
   #finish: (result: unknown) => void = () => undefined
-  /** There while a change waits for its turn. */
+  /** Set while a change waits for its staggered restart. */
   #stopWaiting: (() => void) | undefined
-  /** The turn came for a change that was replaced by then: it is that of the next one. */
+  /** The stagger delay elapsed for a change that was superseded, so the next change does not wait. */
   #hasTurn = false
   #cancelTimer: () => void = () => undefined
 
@@ -81,7 +87,7 @@ class CommandRun {
     this.#delivery = deliveryOf(options)
     this.#clock = options.clock ?? nodeClock
     this.#random = options.random ?? nodeRandom
-    this.#say = options.say ?? printRunNote
+    this.#print = options.say ?? printRunNote
     this.#reports = options.report === true ? this.#openReports() : undefined
     const ours = options.environment ?? process.env
     const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours
@@ -90,9 +96,9 @@ class CommandRun {
       ...this.#delivery,
       environment: this.#reports ? { ...environment, KONOR_REPORT: this.#reports.path } : environment,
       clock: this.#clock,
-      onEnded: exit => void this.#ended(exit, this.#answering),
+      onEnded: exit => void this.#onExit(exit, this.#isResponding),
       onStopped: killed => this.#reportKill(killed),
-      warn: this.#say,
+      warn: this.#print,
     })
     this.#relay = new SignalRelay({
       source: options.signals ?? processSignals(),
@@ -113,7 +119,7 @@ class CommandRun {
     this.#stopWaiting?.()
     this.#cancelTimer()
     this.#reports?.close()
-    // What was asked of the command last is waited for: its outcome is told, and nothing is left running behind.
+    // Wait for the last operation on the command, so that its outcome is reported and no process is left running.
     await this.#client?.idle()
     await this.#client?.close()
     await this.#command.idle()
@@ -134,57 +140,60 @@ class CommandRun {
     this.#hasReportedKill = killed !== undefined
   }
 
-  /** On a disk that is read-only the program runs all the same, and is told why it has no file for its numbers. */
+  /** On a read-only disk the process still runs, with a warning that it has no report file. */
   #openReports(): ReportFile | undefined {
     const report = (metric: string, value: number): void => this.#client?.report(metric, value)
     try {
-      return new ReportFile({ clock: this.#clock, report, warn: this.#say })
+      return new ReportFile({ clock: this.#clock, report, warn: this.#print })
     } catch (cause) {
-      this.#say(`KONOR_REPORT is unavailable: ${String(cause)}. Set TMPDIR to a writable directory`)
+      this.#print(`KONOR_REPORT is unavailable: ${String(cause)}. Set TMPDIR to a writable directory`)
       return undefined
     }
   }
 
   async #connect(): Promise<void> {
-    const first = this.#held === undefined
+    const first = this.#desired === undefined
     const last = first ? await lastVariables(this.#delivery.files) : undefined
-    const patience = first && last === undefined ? FIRST_CONNECT_TIMEOUT_MS : AGAIN_CONNECT_TIMEOUT_MS
+    const timeoutMs = first && last === undefined ? FIRST_CONNECT_TIMEOUT_MS : RECONNECT_TIMEOUT_MS
     let client: SocketClient
-    let isAway = false
+    let isAgentUnreachable = false
     try {
-      client = await this.#openClient(first, patience)
+      client = await this.#openClient(first, timeoutMs)
     } catch (thrown) {
-      const isAlone = !this.#finished && isKonorError(thrown, 'KONOR_SOCKET_UNREACHABLE')
-      if (last === undefined || !isAlone) throw thrown
-      this.#say('agent unreachable: starting with the values from the last run')
+      const isUnreachable = !this.#finished && isKonorError(thrown, 'KONOR_SOCKET_UNREACHABLE')
+      if (last === undefined || !isUnreachable) throw thrown
+      this.#print('agent unreachable: starting with the values from the last run')
       client = await this.#openClient(false, 0)
-      isAway = true
+      isAgentUnreachable = true
     }
     if (this.#finished) return client.close()
     this.#client = client
-    client.onStale(isStale => this.#say(stalenessText(isStale)))
+    client.onStale(isStale => this.#print(stalenessText(isStale)))
     client.onChange(async ({ next }) => {
-      // What the old copy measures while it waits for its end says nothing of the new values.
+      // Measurements from the old instance do not describe the new values.
       this.#reports?.pause()
-      if (!this.#hasTurn) await this.#itsTurn(client, next)
-      // It ended in the meantime, and is not to be started any more.
+      if (!this.#hasTurn) await this.#awaitTurn(client, next)
+      // The run ended in the meantime, so do not start the command.
       if (this.#isOver) return
-      // Values that were replaced while they waited, as by a rollback, are passed over: the newest follow at once.
+      // Skip values that were superseded during the wait, for example by a rollback. The newest follow immediately.
       this.#hasTurn = client.snapshot.digest !== next.digest
       if (this.#hasTurn) throw new Error('superseded by a newer revision before it was applied')
-      await this.#answer(client, next, true, 'change')
+      await this.#applyAndRespond(client, next, true, 'change')
     })
     if (client.snapshot.activation > 0) return
-    // The agent is away: the command goes on with what it had, and with the agent's word when that comes.
-    if (this.#held !== undefined) await this.#putIntoEffect(this.#held, 'begin')
-    else if (last !== undefined && isAway) await this.#beginWith(last)
+    // The agent is unreachable. The command continues with its last values until the agent sends new ones.
+    if (this.#desired !== undefined) await this.#apply(this.#desired, 'begin')
+    else if (last !== undefined && isAgentUnreachable) await this.#startWith(last)
     else this.#awaitFirstRevision()
   }
 
-  /** One that is alone, or runs with these values already, does not wait; of several some stay up. */
-  async #itsTurn(client: SocketClient, next: Snapshot): Promise<void> {
+  /**
+   * Staggers restarts so that some instances stay up. A single instance, or one that already has these values, does
+   * not wait.
+   */
+  async #awaitTurn(client: SocketClient, next: Snapshot): Promise<void> {
     if (this.#delivery.onChange.does !== 'restart' || !this.#command.running) return
-    if (next.digest === this.#given?.digest) return
+    if (next.digest === this.#delivered?.digest) return
     const waitMs = client.turnMs(this.#options.spreadMs ?? SPREAD_MS)
     if (waitMs === 0 || this.#relay.isStopping) return
     let cancel = (): void => undefined
@@ -200,37 +209,37 @@ class CommandRun {
     const { group, command, socket } = this.#options
     const name = this.#options.process ?? basename(command[0] ?? '')
     let why = ''
-    const stopTelling = this.#clock.startTimer(TELL_OF_WAIT_MS, () =>
-      this.#say(`waiting for an agent that serves group ${group}${why}`),
+    const cancelNotice = this.#clock.startTimer(WAIT_NOTICE_MS, () =>
+      this.#print(`waiting for an agent that serves group ${group}${why}`),
     )
     const opening: Promise<SocketClient> = connectClient(
       { group, process: name, require, connectTimeoutMs, ...(socket === undefined ? {} : { socket }) },
       {
         clock: this.#clock,
         random: this.#random,
-        warn: this.#say,
-        onStart: (next, owed) => this.#answer(opening, next, owed, 'begin'),
+        warn: this.#print,
+        onStart: (next, owed) => this.#applyAndRespond(opening, next, owed, 'begin'),
         onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
         signal: this.#over.signal,
       },
-    ).finally(stopTelling)
+    ).finally(cancelNotice)
     return opening
   }
 
-  async #beginWith(last: Readonly<Record<string, string>>): Promise<void> {
+  async #startWith(last: Readonly<Record<string, string>>): Promise<void> {
     this.#startedMs = this.#clock.monotonicMs()
     try {
       await this.#command.beginWith(last)
       this.#worked = true
     } catch (thrown) {
-      // `#ended` hears of a crash.
+      // `#onExit` handles a crash.
       if (thrown instanceof KonorError) throw thrown
     }
   }
 
   #awaitFirstRevision(): void {
     const { group, startTimeoutMs = 60_000 } = this.#options
-    this.#say(`group ${group} has no revision yet: waiting for the first one`)
+    this.#print(`group ${group} has no revision yet: waiting for the first one`)
     this.#cancelTimer = this.#clock.startTimer(startTimeoutMs, () =>
       this.#finish(
         new KonorError('KONOR_RUN_NO_REVISION', `group ${group} had no revision after ${startTimeoutMs} ms`),
@@ -239,71 +248,76 @@ class CommandRun {
   }
 
   /**
-   * Applies a snapshot for the agent, and throws the reason for rejecting it. Outside a rollout, a crash at a start is
-   * not a rejection: `#ended` reports it, and the agent counts crashes. A missing program rejects nothing either.
+   * Applies a snapshot for the agent, and throws the reason for rejecting it. Outside a rollout, a crash at startup is
+   * not a rejection: `#onExit` reports it, and the agent counts crashes. A missing executable is not a rejection
+   * either.
    */
-  async #answer(
+  async #applyAndRespond(
     connection: SocketClient | Promise<SocketClient>,
     snapshot: Snapshot,
     owed: boolean,
     how: 'begin' | 'change',
-  ): Promise<typeof NO_WORD | void> {
-    // After a rejection the agent still waits for an acknowledgement, so its guard counts a crash then.
-    this.#answering = owed && how === 'change'
+  ): Promise<typeof NO_ACK | void> {
+    // After a rejection the agent still awaits an acknowledgement, so its guard counts a crash.
+    this.#isResponding = owed && how === 'change'
     try {
-      await this.#putIntoEffect(snapshot, how)
+      await this.#apply(snapshot, how)
     } catch (thrown) {
       const client = await connection
       const isCrash = !(thrown instanceof KonorError)
       if (!this.#worked && client.mayWithdraw && (!this.#command.running || isHookNotRunnable(thrown))) {
         if (!isCrash) this.#finish(thrown)
-        return NO_WORD
+        return NO_ACK
       }
       if (!isCrash) this.#failed(snapshot, thrown)
-      if (how === 'begin' && (isProgramAway(thrown) || (isCrash && client.deadlineMs === undefined)))
-        return NO_WORD
+      if (
+        how === 'begin' &&
+        (isExecutableUnavailable(thrown) || (isCrash && client.deadlineMs === undefined))
+      )
+        return NO_ACK
       throw thrown
     } finally {
-      this.#answering = false
+      this.#isResponding = false
     }
   }
 
   #failed(snapshot: Snapshot, error: KonorError): void {
-    if (this.#command.running) this.#say(`rejected revision ${snapshot.revision}: ${error.message}`)
-    if (!this.#command.runsWith(snapshot)) return this.#tryAgainLater(error)
-    // There was no revision to restore. The program keeps running, because it may only be slow to start.
-    this.#held = this.#given = snapshot
+    if (this.#command.running) this.#print(`rejected revision ${snapshot.revision}: ${error.message}`)
+    if (!this.#command.runsWith(snapshot)) return this.#scheduleRestart(error)
+    // There was no revision to restore. The process keeps running, because it may just be slow to start.
+    this.#desired = this.#delivered = snapshot
     this.#worked = true
     this.#acknowledgeLater(snapshot, REVERIFY_MS)
   }
 
-  async #putIntoEffect(snapshot: Snapshot, how: 'begin' | 'change'): Promise<void> {
+  async #apply(snapshot: Snapshot, how: 'begin' | 'change'): Promise<void> {
     this.#cancelTimer()
-    this.#held = snapshot
-    if (this.#command.running) this.#forgiveSteady()
+    this.#desired = snapshot
+    if (this.#command.running) this.#resetCrashesIfSteady()
     this.#startedMs = this.#clock.monotonicMs()
     this.#reports?.pause()
     try {
       await this.#command[how](snapshot)
-      // Whatever it died of before, it lives with these: a refused change and its rollback leave nothing behind.
-      if (snapshot.activation !== this.#given?.activation) this.#crashes = 0
-      this.#given = snapshot
+      // The command runs with new values, so reset the crash count. A rejected change and its rollback then leave no
+      // trace.
+      if (snapshot.activation !== this.#delivered?.activation) this.#crashes = 0
+      this.#delivered = snapshot
       this.#worked = true
     } catch (thrown) {
-      // Values that cannot be given to a command: the one that runs, or is to be started again, keeps its own. A file
-      // of the program that is away says nothing against the values: they are tried again.
-      if (thrown instanceof KonorError && !isProgramAway(thrown)) this.#held = this.#given
-      else this.#given = snapshot
+      // If the values cannot be passed to the command, it retains its previous ones, also across a restart. A missing
+      // executable is not the fault of the values, so they are retried.
+      if (thrown instanceof KonorError && !isExecutableUnavailable(thrown)) this.#desired = this.#delivered
+      else this.#delivered = snapshot
       throw thrown
     } finally {
       this.#reports?.resume()
     }
   }
 
-  /** The command ended by itself. `judged`: its end was the answer to an activation, so the agent knows. */
-  async #ended(exit: CommandExit, judged: boolean): Promise<void> {
+  /** Handles an unrequested exit. `isReported`: the response to an activation already reports it to the agent. */
+  async #onExit(exit: CommandExit, isReported: boolean): Promise<void> {
     if (exit.code === 0 || this.#isOver) {
-      // Its work is done: a change that is being checked does not start it once more.
+      // The command is done, so a change that is being checked must not restart it.
       this.#command.stopStarting()
       return this.#finish(exitCodeOf(exit))
     }
@@ -311,32 +325,32 @@ class CommandRun {
       this.#finish(exitCodeOf(exit))
       return this.#relay.stop('SIGTERM')
     }
-    this.#say(`${this.#options.command[0]} ${exitText(exit)}`)
-    // The values that wait for their turn take the place of those that it died with.
+    this.#print(`${this.#options.command[0]} ${exitText(exit)}`)
+    // Restart with the change that is waiting, instead of the values that it crashed with.
     if (this.#stopWaiting !== undefined) return this.#stopWaiting()
-    // A command that never started properly, outside a rollout, leaves with `bye`: no rollout has to wait for it.
-    if (!this.#worked && this.#client?.mayWithdraw === true) await this.#command.lastWords()
-    else if (!judged || !this.#worked) {
-      this.#client?.status({ state: 'failed', said: await this.#command.lastWords() })
+    // Outside a rollout, a command that never started successfully leaves with `bye`, so that no rollout waits for it.
+    if (!this.#worked && this.#client?.mayWithdraw === true) await this.#command.describeExit()
+    else if (!isReported || !this.#worked) {
+      this.#client?.status({ state: 'failed', said: await this.#command.describeExit() })
       await this.#abandon()
     }
-    this.#forgiveSteady()
-    this.#tryAgainLater(exitCodeOf(exit))
+    this.#resetCrashesIfSteady()
+    this.#scheduleRestart(exitCodeOf(exit))
   }
 
-  /** Crashes before a long life are none in a row with those after it. */
-  #forgiveSteady(): void {
+  /** Resets the crash count after `STEADY_MS` of uptime. */
+  #resetCrashesIfSteady(): void {
     if (this.#clock.monotonicMs() - this.#startedMs > STEADY_MS) this.#crashes = 0
   }
 
-  /** An instance died: leaving without bye tells the agent, whose guard counts such deaths. */
+  /** Disconnects without `bye`, so that the agent's boot-loop guard counts a crash. */
   async #abandon(): Promise<void> {
     await this.#client?.abandon()
     this.#client = undefined
   }
 
-  /** After a crash, or an error that may have left the command or the agent behind; `result` ends the run at last. */
-  #tryAgainLater(result: unknown): void {
+  /** Schedules a restart or reconnect after a crash or error. If it gives up, the run ends with `result`. */
+  #scheduleRestart(result: unknown): void {
     if (this.#isOver) return
     const isDown = !this.#command.running
     if (!isDown && this.#client !== undefined) return
@@ -344,33 +358,33 @@ class CommandRun {
     if (isDown && !this.#worked) return this.#finish(result)
     if (isDown && this.#crashes > RESTARTS_MAX) {
       const last = result instanceof KonorError ? result.message : `it exited with ${String(result)}`
-      this.#say(`giving up after ${RESTARTS_MAX} failed restarts in a row: ${last}`)
+      this.#print(`giving up after ${RESTARTS_MAX} failed restarts in a row: ${last}`)
       return this.#finish(result)
     }
-    if (result instanceof KonorError) this.#say(`${result.message}: retrying`)
-    // Half of the longest pause at least, or bad luck would use all restarts up in seconds.
+    if (result instanceof KonorError) this.#print(`${result.message}: retrying`)
+    // Equal jitter: wait at least half the backoff, or bad luck could exhaust all restarts in seconds.
     const delayMs = backoffMs(RESTARTS, this.#crashes, (1 + this.#random.fraction()) / 2)
     this.#cancelTimer()
-    this.#cancelTimer = this.#clock.startTimer(delayMs, () => void this.#again())
+    this.#cancelTimer = this.#clock.startTimer(delayMs, () => void this.#restart())
   }
 
-  async #again(): Promise<void> {
+  async #restart(): Promise<void> {
     if (this.#isOver) return
     try {
-      // Only the agent knows what a command is to run with that has had nothing but the values of an earlier run.
-      if (this.#held === undefined) await this.#abandon()
+      // The command has only had values from an earlier run, so reconnect to get current ones from the agent.
+      if (this.#desired === undefined) await this.#abandon()
       if (this.#client === undefined) {
         this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined))
         await this.#connecting
-      } else if (this.#held !== undefined && !this.#command.running) {
-        await this.#putIntoEffect(this.#held, 'begin')
-        this.#acknowledgeLater(this.#held, STEADY_MS)
+      } else if (this.#desired !== undefined && !this.#command.running) {
+        await this.#apply(this.#desired, 'begin')
+        this.#acknowledgeLater(this.#desired, STEADY_MS)
       }
     } catch (thrown) {
-      // A crash is seen by `#ended`, which goes on.
+      // `#onExit` handles a crash.
       if (!(thrown instanceof KonorError)) return
-      if (this.#held === undefined) this.#tryAgainLater(thrown)
-      else this.#failed(this.#held, thrown)
+      if (this.#desired === undefined) this.#scheduleRestart(thrown)
+      else this.#failed(this.#desired, thrown)
     }
   }
 
@@ -391,7 +405,7 @@ class CommandRun {
 
   #stopRequested(signal: NodeJS.Signals): void {
     this.#stopWaiting?.()
-    // A requested stop is no evidence about the values.
+    // A requested stop is not evidence about the values.
     void this.#client?.close()
     if (!this.#command.running) this.#finish(128 + constants.signals[signal])
   }

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { prepared, type Run, until } from './command-run.test.kit.ts'
+import { setupRun, type Run, until } from './command-run.test.kit.ts'
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runOnce } from './run-once.ts'
 
@@ -17,8 +17,8 @@ function once(run: Run, script: string, options: Partial<RunCommandOptions> = {}
   })
 }
 
-test('a one-off command keeps the values of its start, never registers, and returns its exit code', async t => {
-  const run = await prepared(t)
+test('a one-off command retains its initial values, never registers, and returns its exit code', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { days: 1 })
   const file = join(run.folder, 'job.env')
   const script = `echo "$DAYS" >> "$OUT"; until [ -e "$OUT.end" ]; do sleep 0.01; done; cat ${file} >> "$OUT"; exit 4`
@@ -32,7 +32,7 @@ test('a one-off command keeps the values of its start, never registers, and retu
 })
 
 test('a one-off command waits for the agent, and receives stop requests', async t => {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   run.groups.activate('g', { days: 1 })
   await run.server.close()
   const notes: string[] = []
@@ -46,7 +46,7 @@ test('a one-off command waits for the agent, and receives stop requests', async 
 })
 
 test('a one-off command does not run without a revision, or after a failed check', async t => {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   const script = 'echo ran >> "$OUT"'
   await t.throwsAsync(once(run, script, { startTimeoutMs: 0 }), { code: 'KONOR_RUN_NO_REVISION' })
   const stopped = once(run, script)

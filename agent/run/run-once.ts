@@ -15,11 +15,11 @@ const CONNECT_TIMEOUT_MS = 10_000
 const POLL_MS = 250
 
 /**
- * `konor run --once` with a command: runs it once with the values that the node serves now, and resolves with its exit
- * code. It reads as an observer, so no rollout waits for it. Throws what `runCommand` throws.
+ * `konor run --once` with a command: runs it once with the currently served values, and resolves with its exit code.
+ * It reads as an observer, so no rollout waits for it. Throws the same errors as `runCommand`.
  */
 export async function runOnce(options: RunCommandOptions): Promise<number> {
-  const { clock = nodeClock, environment = process.env, say = printRunNote } = options
+  const { clock = nodeClock, environment = process.env, say: print = printRunNote } = options
   const delivery = deliveryOf(options)
   const stopping = new AbortController()
   let finish: (code: number) => void = () => undefined
@@ -31,7 +31,7 @@ export async function runOnce(options: RunCommandOptions): Promise<number> {
     check: options.check,
     clock,
     onEnded: exit => finish(exitCodeOf(exit)),
-    warn: say,
+    warn: print,
   })
   const relay = new SignalRelay({
     source: options.signals ?? processSignals(),
@@ -48,17 +48,17 @@ export async function runOnce(options: RunCommandOptions): Promise<number> {
     const snapshot = await firstRevision(options, clock, stopping.signal)
     if (snapshot !== undefined) await command.startOnce(snapshot)
     const code = await finished
-    // Waits until the last output of the command has been passed on.
-    await command.lastWords()
+    // Wait until the command's remaining output has been forwarded.
+    await command.describeExit()
     return code
   } finally {
     await relay.close()
   }
 }
 
-/** Waits for the agent and for the first revision of the group. Resolves with undefined when it is stopped first. */
+/** Waits for the agent and the group's first revision. Resolves with undefined if it is stopped first. */
 async function firstRevision(
-  { group, socket, startTimeoutMs = 60_000, say = printRunNote }: RunCommandOptions,
+  { group, socket, startTimeoutMs = 60_000, say: print = printRunNote }: RunCommandOptions,
   clock: Clock,
   stopping: AbortSignal,
 ): Promise<Snapshot | undefined> {
@@ -80,7 +80,7 @@ async function firstRevision(
         isKonorError(thrown) && thrown.spec.retryable && thrown.code.startsWith('KONOR_SOCKET')
       if (!isTemporary || waitedMs >= CONNECT_TIMEOUT_MS) throw thrown
     }
-    if (attempt * POLL_MS === 1_000) say(`waiting for an agent that serves a revision of group ${group}`)
+    if (attempt * POLL_MS === 1_000) print(`waiting for an agent that serves a revision of group ${group}`)
     await new Promise<void>(resolve => clock.startTimer(POLL_MS, resolve))
   }
   return undefined

@@ -1,21 +1,20 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
-/** Signals that `konor run` passes on to its command. */
+/** Signals that `konor run` forwards to its command. */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
 
-/** After these the command is not started again. SIGQUIT is none: a JVM prints its threads, and lives on. */
+/** The command is not restarted after these. SIGQUIT is excluded because a JVM dumps its threads and keeps running. */
 export const ENDING_SIGNALS: ReadonlySet<NodeJS.Signals> = new Set(['SIGTERM', 'SIGINT'])
 
-/** Where signals to this process come from; tests bring their own. */
+/** The source of this process's signals. Tests supply their own. */
 export interface SignalSource {
-  /** Whether the terminal sends Ctrl-C to the command as well: then it is not passed on a second time. */
+  /** Whether the terminal also sends Ctrl-C to the command, so that it must not be forwarded. */
   readonly terminalSendsInterrupt: boolean
   on(signal: NodeJS.Signals, listener: () => void): void
   off(signal: NodeJS.Signals, listener: () => void): void
 }
 
-/** The signals of this process. */
 export function processSignals(): SignalSource {
   return {
     terminalSendsInterrupt: process.stdin.isTTY === true,
@@ -24,23 +23,26 @@ export function processSignals(): SignalSource {
   }
 }
 
-/** Passes every forwarded signal to `take`. Returns a function that ends it. */
-export function listenForSignals(source: SignalSource, take: (signal: NodeJS.Signals) => void): () => void {
-  const listeners = FORWARDED_SIGNALS.map(signal => [signal, () => take(signal)] as const)
+/** Passes every forwarded signal to `onSignal`. Returns a function that stops listening. */
+export function listenForSignals(
+  source: SignalSource,
+  onSignal: (signal: NodeJS.Signals) => void,
+): () => void {
+  const listeners = FORWARDED_SIGNALS.map(signal => [signal, () => onSignal(signal)] as const)
   for (const [signal, listener] of listeners) source.on(signal, listener)
   return () => {
     for (const [signal, listener] of listeners) source.off(signal, listener)
   }
 }
 
-/** How much later than `konor run` the last process of a service may be told. */
-const EVERYBODY_WITHIN_MS = 200
+/** Maximum delay between a broadcast signal reaching `konor run` and reaching the last process of the service. */
+const BROADCAST_WINDOW_MS = 200
 const LINE_LENGTH_MAX = 4_096
 
 /**
- * A process that waits and does nothing. systemd signals every process of a service, a terminal every one of its group,
- * `pkill -f` all whose line holds a word: then the witness is hit as the program was, and `konor run` does not tell the
- * program again, which many take as an order to end at once.
+ * An idle process that detects broadcast signals. systemd signals every process of a service, a terminal its whole
+ * process group, and `pkill -f` every matching command line. If the witness was hit, so was the command. `konor run`
+ * then does not forward the signal, because many programs treat a second one as a forced exit.
  */
 export class SignalWitness {
   readonly #line: string
@@ -51,18 +53,18 @@ export class SignalWitness {
 
   constructor(command: readonly string[]) {
     this.#line = command.join(' ').replaceAll('\0', '').slice(0, LINE_LENGTH_MAX)
-    this.#begin()
+    this.#spawn()
   }
 
-  /** Whether a signal that has just come went to everybody. */
+  /** Whether the signal that just arrived was a broadcast. */
   async wasHit(clock: Clock): Promise<boolean> {
     if (this.#child === undefined) return false
     let cancel = (): void => undefined
-    const late = new Promise<void>(resolve => (cancel = clock.startTimer(EVERYBODY_WITHIN_MS, resolve)))
+    const late = new Promise<void>(resolve => (cancel = clock.startTimer(BROADCAST_WINDOW_MS, resolve)))
     await Promise.race([this.#hit, late])
     cancel()
     if (!this.#isHit) return false
-    this.#begin()
+    this.#spawn()
     return true
   }
 
@@ -71,10 +73,10 @@ export class SignalWitness {
     this.#child?.kill('SIGKILL')
   }
 
-  #begin(): void {
+  #spawn(): void {
     if (this.#closed) return
     this.#isHit = false
-    // It reads from us: when we are gone, however that came, it ends as well.
+    // It reads from our pipe, so it exits whenever this process does.
     const child = spawn('/bin/sh', ['-c', 'read -r _', 'konor run: witness of signals for', this.#line], {
       stdio: ['pipe', 'ignore', 'ignore'],
       env: {},
@@ -86,7 +88,7 @@ export class SignalWitness {
         resolve()
       })
     })
-    // Without a shell, as in the smallest containers, there is no witness, and nothing that signals all processes.
+    // Minimal containers have no shell and so no witness, but nothing there broadcasts signals either.
     child.once('error', () => (this.#child = undefined))
     child.stdin?.on('error', () => undefined)
     child.unref()

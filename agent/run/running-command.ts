@@ -3,51 +3,50 @@ import { closeSync } from 'node:fs'
 import { constants } from 'node:os'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { ProgramOutput } from './program-output.ts'
-import { MARK, MARK_FD, newMark, openMarkFile, ProgramTree } from './program-tree.ts'
+import { ProcessOutput } from './process-output.ts'
+import { MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
 
-/** Between two looks at what is left of a program that was told to end. */
-const LOOKS = { minMs: 10, maxMs: 250 }
-/** Looks after all were killed; a process that is left then waits for a disk, and no signal reaches it. */
-const LAST_LOOKS = 10
+/** Poll interval for the remaining processes of a stopping command. */
+const POLL_BACKOFF = { minMs: 10, maxMs: 250 }
+/** Maximum polls after SIGKILL. A process that remains is in uninterruptible disk wait. */
+const POLLS_AFTER_KILL_MAX = 10
 
-/** No file, one that may not be run yet, and one that is open for writing. */
-const AWAY: ReadonlySet<unknown> = new Set(['ENOENT', 'EACCES', 'ETXTBSY'])
+/** The executable is missing, not executable yet, or open for writing. */
+const EXECUTABLE_UNAVAILABLE: ReadonlySet<unknown> = new Set(['ENOENT', 'EACCES', 'ETXTBSY'])
 
-/** How a command ended: with a code, or by a signal. */
 export interface CommandExit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
 }
 
-/** How long a shell may go on after the program that it waited for. */
+/** How long a shell may keep running after its child has exited. */
 const SHELL_ENDS_MS = 300
 
 /** How long helper processes, such as a `tee`, may outlive the command without counting as a daemon. */
 const SURVIVORS_AFTER_MS = 500
 
-export interface EndingOrder {
+export interface StopOptions {
   readonly clock: Clock
-  /** After it everybody is killed; without one they may take their time. */
+  /** All processes are killed after this time. Without it there is no limit. */
   readonly graceMs?: number
-  /** Default SIGTERM. */
+  /** Default: SIGTERM. */
   readonly signal?: NodeJS.Signals
-  /** Whether all of them have got the signal already, as from a terminal. */
+  /** Whether all processes have already received the signal, for example from a terminal. */
   readonly hasSignal?: boolean
 }
 
-/** A command that was started, with all that it starts itself. It ends once. */
+/** One start of a command, including all its descendants. */
 export class RunningCommand {
   readonly ended: Promise<CommandExit>
-  readonly #tree: ProgramTree
-  readonly #output: ProgramOutput
+  readonly #tree: ProcessTree
+  readonly #output: ProcessOutput
   #exit: CommandExit | undefined
   #killed = false
   #exceededGrace = false
   #survivors: Promise<readonly number[]> | undefined
   #stopped: Promise<void> | undefined
 
-  /** Starts it; what it writes goes where our own output goes. Throws `KONOR_RUN_START_FAILED`. */
+  /** Starts the command and forwards its output to our own. Throws `KONOR_RUN_START_FAILED`. */
   static async start(
     command: readonly string[],
     environment: NodeJS.ProcessEnv,
@@ -55,7 +54,7 @@ export class RunningCommand {
   ): Promise<RunningCommand> {
     const [program = '', ...rest] = command
     const mark = newMark()
-    const output = await ProgramOutput.open(clock)
+    const output = await ProcessOutput.open(clock)
     const markFile = openMarkFile(mark)
     const unused = Array.from({ length: MARK_FD - output.stdio.length }, () => 'ignore' as const)
     const stdio = [...output.stdio, ...(markFile === undefined ? [] : [...unused, markFile])]
@@ -71,14 +70,14 @@ export class RunningCommand {
       const why = cause instanceof Error ? cause.message : String(cause)
       throw new KonorError('KONOR_RUN_START_FAILED', `cannot start ${program}: ${why}`, { cause })
     } finally {
-      output.handedOver()
+      output.closeWriteEnds()
       if (markFile !== undefined) closeSync(markFile)
     }
   }
 
-  private constructor(child: ChildProcess, mark: string, output: ProgramOutput) {
+  private constructor(child: ChildProcess, mark: string, output: ProcessOutput) {
     this.#output = output
-    this.#tree = new ProgramTree(child.pid ?? 0, mark)
+    this.#tree = new ProcessTree(child.pid ?? 0, mark)
     this.ended = new Promise(resolve => {
       child.once('exit', (code, signal) => {
         this.#exit = { code, signal }
@@ -97,65 +96,65 @@ export class RunningCommand {
     return this.#exceededGrace
   }
 
-  /** The topmost processes that still run shortly after the command has exited. Call it after the exit. */
+  /** Returns the root processes that are still running shortly after the command exited. Call it after the exit. */
   survivors(clock: Clock): Promise<readonly number[]> {
     this.#survivors ??= this.#findSurvivors(clock)
     return this.#survivors
   }
 
   async #findSurvivors(clock: Clock): Promise<readonly number[]> {
-    if (this.#tree.look().length === 0) return []
+    if (this.#tree.scan().length === 0) return []
     await new Promise<void>(resolve => clock.startTimer(SURVIVORS_AFTER_MS, resolve))
-    this.#tree.look()
-    return this.#tree.tops()
+    this.#tree.scan()
+    return this.#tree.roots()
   }
 
-  /** Tells the program, behind whatever shell or `npm` it was started. */
+  /** Signals the actual process behind any shell or `npm` wrapper. */
   signal(signal: NodeJS.Signals): void {
-    this.#tree.look()
-    for (const top of this.#tree.tops())
-      for (const pid of this.#tree.hearers(top, signal)) signalProcess(pid, signal)
+    this.#tree.scan()
+    for (const top of this.#tree.roots())
+      for (const pid of this.#tree.signalTargets(top, signal)) signalProcess(pid, signal)
   }
 
-  /** Ends everybody at once. */
+  /** Kills all its processes immediately. */
   kill(): void {
     this.#killed = true
-    for (const { pid } of this.#tree.look()) signalProcess(pid, 'SIGKILL')
+    for (const { pid } of this.#tree.scan()) signalProcess(pid, 'SIGKILL')
   }
 
   /**
-   * Asks it to end, and ends it when it has not after the grace time. Resolves when nobody is left of it. Calling it
-   * again is waiting for the same end.
+   * Signals the command to stop, and kills it after the grace period. Resolves when all its processes have exited.
+   * Repeated calls wait for the same stop.
    */
-  stop(order: EndingOrder): Promise<void> {
+  stop(order: StopOptions): Promise<void> {
     this.#stopped ??= this.#stop(order)
     return this.#stopped
   }
 
-  async #stop({ clock, graceMs, signal = 'SIGTERM', hasSignal = false }: EndingOrder): Promise<void> {
+  async #stop({ clock, graceMs, signal = 'SIGTERM', hasSignal = false }: StopOptions): Promise<void> {
     const killLate = (): void => {
-      this.#exceededGrace = this.#tree.look().length > 0
+      this.#exceededGrace = this.#tree.scan().length > 0
       this.kill()
     }
     const cancel = graceMs === undefined ? () => undefined : clock.startTimer(graceMs, killLate)
     const signalled = new Set<number>()
-    const tell = (pids: readonly number[]): void => {
+    const signalOnce = (pids: readonly number[]): void => {
       for (const pid of pids) if (!signalled.has(pid)) signalProcess(pid, signal)
       for (const pid of pids) signalled.add(pid)
     }
     const seenTops = new Set<number>()
     let idleMs = 0
-    let lastLooks = 0
-    for (let pauseMs = LOOKS.minMs; ; pauseMs = Math.min(2 * pauseMs, LOOKS.maxMs)) {
-      if (this.#tree.look().length === 0 || (this.#killed && ++lastLooks > LAST_LOOKS)) break
-      // Each process gets the signal once: a parent first, since it may pass it on; what it leaves behind after its
-      // end.
-      for (const top of hasSignal ? [] : this.#tree.tops()) {
-        const all = this.#tree.below(top)
+    let pollsAfterKill = 0
+    for (let pauseMs = POLL_BACKOFF.minMs; ; pauseMs = Math.min(2 * pauseMs, POLL_BACKOFF.maxMs)) {
+      if (this.#tree.scan().length === 0 || (this.#killed && ++pollsAfterKill > POLLS_AFTER_KILL_MAX)) break
+      // Signal each process once. Parents come first because they may forward it, and orphans follow after their
+      // parent exits.
+      for (const top of hasSignal ? [] : this.#tree.roots()) {
+        const all = this.#tree.subtree(top)
         if (all.some(pid => signalled.has(pid))) idleMs = 0
-        else if (!seenTops.has(top)) tell(this.#tree.hearers(top, signal))
-        // The program has ended, and its shell goes on: to its last line, or to start the program once more.
-        else if (idleMs > SHELL_ENDS_MS) tell(all)
+        else if (!seenTops.has(top)) signalOnce(this.#tree.signalTargets(top, signal))
+        // The child has exited but its shell keeps running, to finish its script or to restart the child.
+        else if (idleMs > SHELL_ENDS_MS) signalOnce(all)
         seenTops.add(top)
       }
       await new Promise<void>(resolve => clock.startTimer(pauseMs, resolve))
@@ -163,18 +162,18 @@ export class RunningCommand {
     }
     cancel()
     await this.ended
-    await this.#output.passed()
+    await this.#output.drained()
   }
 
-  /** How it ended, and what it wrote last; all of that is passed on then. */
-  async lastWords(): Promise<string> {
+  /** Returns a description of the exit and the last output, after all output has been forwarded. */
+  async describeExit(): Promise<string> {
     const exit = await this.ended
-    await this.#output.passed()
+    await this.#output.drained()
     const lines = this.#output.lastLines()
     return lines === '' ? exitText(exit) : `${exitText(exit)}: ${lines}`
   }
 
-  /** Waits until it has lived for the settle time; the exit when it ended before. */
+  /** Waits for the settle time. Returns the exit if the command exited before that. */
   async settle(settleMs: number, clock: Clock): Promise<CommandExit | undefined> {
     let cancel = (): void => undefined
     const lived = new Promise<void>(resolve => (cancel = clock.startTimer(settleMs, resolve)))
@@ -184,20 +183,20 @@ export class RunningCommand {
   }
 }
 
-/** Whether a start failed because the program's file is away, or being written, whatever values it was to get. */
-export function isProgramAway(thrown: unknown): boolean {
+/** Whether a start failed because the executable is missing or being written, regardless of the values. */
+export function isExecutableUnavailable(thrown: unknown): boolean {
   if (!isKonorError(thrown, 'KONOR_RUN_START_FAILED')) return false
   const { cause } = thrown
-  return cause instanceof Error && 'code' in cause && AWAY.has(cause.code)
+  return cause instanceof Error && 'code' in cause && EXECUTABLE_UNAVAILABLE.has(cause.code)
 }
 
-/** The exit code that a shell would give: the command's own, or 128 and the number of the signal. */
+/** Returns the exit code as a shell would: the command's own, or 128 plus the signal number. */
 export function exitCodeOf({ code, signal }: CommandExit): number {
   if (signal !== null) return 128 + (constants.signals[signal] ?? 0)
   return code ?? 1
 }
 
-/** An exit in words, as the reason of a rejection. */
+/** Describes an exit for a rejection reason. */
 export function exitText({ code, signal }: CommandExit): string {
   return signal === null ? `exited ${code}` : `was killed by ${signal}`
 }
@@ -206,11 +205,11 @@ function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
   } catch {
-    // It ended in this moment, or runs as another user, which we may not signal.
+    // It just exited, or it belongs to another user and cannot be signaled.
   }
 }
 
-/** What `konor run` says when nobody keeps its values fresh, and when that is over. */
+/** Returns the message that `konor run` prints when its values become stale or fresh. */
 export function stalenessText(isStale: boolean): string {
   return isStale
     ? 'values are stale and updates are paused: the agent or central is unreachable, or this node is no longer in the group'

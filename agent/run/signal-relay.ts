@@ -3,9 +3,9 @@ import { ENDING_SIGNALS, listenForSignals, type SignalSource, SignalWitness } fr
 import type { CommandExit } from './running-command.ts'
 import type { SupervisedCommand } from './supervised-command.ts'
 
-/** Two stop requests within this time count as one: a service manager and `npm` may both send it. */
+/** Two stop requests within this time count as one, because a service manager and `npm` may both send it. */
 const ONE_REQUEST_MS = 200
-/** A program that exits within this time after SIGQUIT has exited because of it. */
+/** An exit within this time after SIGQUIT is attributed to the signal. */
 const QUIT_MS = 5_000
 
 export interface SignalRelayOptions {
@@ -26,20 +26,20 @@ export class SignalRelay {
   readonly #stopListening: () => void
   #stopRequestedMs: number | undefined
   #stopped: Promise<void> | undefined
-  /** The start of the command that received SIGQUIT last, and when. */
+  /** Which start of the command last received SIGQUIT, and when. */
   #quit = { start: 0, atMs: 0 }
 
   constructor(options: SignalRelayOptions) {
     this.#options = options
     this.#witness = new SignalWitness(options.commandLine)
-    this.#stopListening = listenForSignals(options.source, signal => void this.#take(signal))
+    this.#stopListening = listenForSignals(options.source, signal => void this.#onSignal(signal))
   }
 
   get isStopping(): boolean {
     return this.#stopRequestedMs !== undefined
   }
 
-  /** SIGQUIT ends some programs and makes others print diagnostics. Only the exit that follows shows which. */
+  /** SIGQUIT stops some programs and makes others print diagnostics. Only a subsequent exit distinguishes them. */
   causedByQuit({ signal }: CommandExit): boolean {
     const { command, clock } = this.#options
     if (this.#quit.start !== command.starts) return false
@@ -57,23 +57,23 @@ export class SignalRelay {
     onStop(signal)
   }
 
-  /** Waits until a requested stop has ended every process of the command, then stops listening. */
+  /** Waits until a requested stop has terminated every process of the command, then stops listening. */
   async close(): Promise<void> {
     await this.#stopped
     this.#witness.close()
     this.#stopListening()
   }
 
-  async #take(signal: NodeJS.Signals): Promise<void> {
+  async #onSignal(signal: NodeJS.Signals): Promise<void> {
     const { source, command, clock } = this.#options
     const isTerminal = source.terminalSendsInterrupt
     const delivered = this.#witness.wasHit(clock).then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
     const isStopRequest =
       ENDING_SIGNALS.has(signal) ||
-      // The terminal was closed, so a restarted program would have no reader for its output.
+      // The terminal was closed, so a restarted process would have no reader for its output.
       (signal === 'SIGHUP' && isTerminal) ||
-      // No program is running that the signal could be meant for.
-      (signal === 'SIGQUIT' && !command.isThere)
+      // No process is running that the signal could be meant for.
+      (signal === 'SIGQUIT' && !command.hasProcess)
     if (signal === 'SIGQUIT') this.#quit = { start: command.starts, atMs: clock.monotonicMs() }
     const requestedMs = this.#stopRequestedMs
     if (isStopRequest && requestedMs === undefined) return this.stop(signal, delivered)

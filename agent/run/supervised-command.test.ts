@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { outcomes, prepared, SERVICE, SETTLE_MS, settlingClock, until } from './command-run.test.kit.ts'
-import { keepFiles } from './keep-files.ts'
+import { outcomes, setupRun, SERVICE, SETTLE_MS, settlingClock, until } from './command-run.test.kit.ts'
+import { syncFiles } from './sync-files.ts'
 
 const LOOP = 'echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done'
 
@@ -14,8 +14,8 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test('the stop signal is used for a restart and in place of SIGTERM', async t => {
-  const run = await prepared(t)
+test('the stop signal is used for a restart and instead of SIGTERM', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const done = run.start(`trap 'echo usr1 >> "$OUT"; exit 0' USR1; ${LOOP}`, { stopSignal: 'USR1' })
   await until(() => run.lines().length === 1)
@@ -26,8 +26,8 @@ test('the stop signal is used for a restart and in place of SIGTERM', async t =>
   t.deepEqual(run.lines(), ['1', 'usr1', '2', 'usr1'])
 })
 
-test('a kill after the grace period is reported to the operator and to the agent', async t => {
-  const run = await prepared(t)
+test('a kill after the grace period is reported to the user and to the agent', async t => {
+  const run = await setupRun(t)
   const notes: string[] = []
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `[ "$RATE_LIMIT" = 1 ] && trap "" TERM; ${LOOP}`
@@ -43,7 +43,7 @@ test('a kill after the grace period is reported to the operator and to the agent
 })
 
 test('a daemon is reported even if it has cleared its environment', async t => {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   const notes: string[] = []
   run.groups.activate('g', { a: 1 })
   const script = 'env -i sleep 600 >/dev/null 2>&1 & echo $! >> "$OUT"'
@@ -53,8 +53,8 @@ test('a daemon is reported even if it has cleared its environment', async t => {
   t.regex(notes.join('\n'), new RegExp(`sh daemonized: .* left process ${pid} in the background`))
 })
 
-test('a change that makes the program daemonize is rejected, and the daemon is stopped', async t => {
-  const run = await prepared(t)
+test('a change that makes the process daemonize is rejected, and the daemon is stopped', async t => {
+  const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `[ "$RATE_LIMIT" = 2 ] && { sleep 600 & echo $! >> "$OUT"; exit 0; }; ${SERVICE}`
   let lives = 1
@@ -71,7 +71,7 @@ test('a change that makes the program daemonize is rejected, and the daemon is s
 })
 
 test('no variable hides a list of a .properties file from Spring Boot', async t => {
-  const run = await prepared(t)
+  const run = await setupRun(t)
   run.groups.activate('g', { hosts: ['a'], none: null, port: 1 })
   const file = join(run.folder, 'application.properties')
   await run.start('echo "${HOSTS-unset} ${NONE-unset} $PORT" >> "$OUT"', { file })
@@ -79,7 +79,7 @@ test('no variable hides a list of a .properties file from Spring Boot', async t 
 })
 
 test('a mistyped first start outside a rollout leaves with bye and rejects nothing', async t => {
-  const run = await prepared(t, { mayWithdraw: () => true })
+  const run = await setupRun(t, { mayWithdraw: () => true })
   run.groups.activate('g', { a: 1 })
   t.is(await run.start('exit 7', { settleMs: 60_000 }), 7)
   for (const [options, code] of [
@@ -89,13 +89,13 @@ test('a mistyped first start outside a rollout leaves with bye and rejects nothi
   ] as const)
     await t.throwsAsync(run.start(SERVICE, options), { code })
   const { signal } = new AbortController()
-  const reloading = keepFiles({ group: 'g', socket: run.path, files: [], reload: 'exit 1', signal })
+  const reloading = syncFiles({ group: 'g', socket: run.path, files: [], reload: 'exit 1', signal })
   await t.throwsAsync(reloading, { code: 'KONOR_RUN_RELOAD_FAILED' })
   t.deepEqual([outcomes(run), run.groups.count('bye'), run.groups.count('disconnected')], [[], 5, 0])
 })
 
-test('a crash after a proper start is a disconnect, even outside a rollout', async t => {
-  const run = await prepared(t, { mayWithdraw: () => true })
+test('a crash after a successful start is a disconnect, even outside a rollout', async t => {
+  const run = await setupRun(t, { mayWithdraw: () => true })
   run.groups.activate('g', { a: 1 })
   const done = run.start('echo $$ >> "$OUT"; exec sleep 600')
   await until(() => outcomes(run).length === 1 && run.lines().length === 1)

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import type { Entries } from './entries-as-environment.ts'
-import { listKeys } from './program-variables.ts'
+import { listKeys } from './process-variables.ts'
 import { anyFileDiffers } from './rendered-files.ts'
 import {
   type ApplierOptions,
@@ -12,9 +12,9 @@ import {
   type Target,
 } from './revision-applier.ts'
 import type { Delivery } from './run-command-options.ts'
-import { type CommandExit, isProgramAway, RunningCommand } from './running-command.ts'
+import { type CommandExit, isExecutableUnavailable, RunningCommand } from './running-command.ts'
 
-/** How long a change waits for a program whose file is being replaced, and how often it retries. */
+/** How long a change waits for an executable that is being replaced, and how often it retries. */
 const REPLACING_MS = 10_000
 const REPLACING_RETRY_MS = 250
 const GRACE_DEFAULT_MS = 10_000
@@ -32,23 +32,26 @@ export interface SupervisedCommandOptions
 }
 
 /**
- * The one command of `konor run`, as the target of a `RevisionApplier`. A method that throws has not applied its
- * snapshot. A method that returns has, and the command has survived the settle time.
+ * The command of `konor run`, as the target of a `RevisionApplier`. If a method throws, its snapshot was not applied.
+ * If it returns, the snapshot was applied and the command survived the settle time.
  */
 export class SupervisedCommand {
   readonly #options: SupervisedCommandOptions
   readonly #applier: RevisionApplier
   #running: RunningCommand | undefined
-  /** The newest that was started. Its children may outlive it. */
+  /** The most recently started command. Its children may outlive it. */
   #latest: RunningCommand | undefined
   #starts = 0
   #digest: string | undefined
   #variables: Readonly<Record<string, string>> = {}
   /** The entries that the running command was started with. */
   #startedWith: Entries = {}
-  /** The digest of a change to a foreground program. Daemonizing rejects it, and so does an exit under `--verify`. */
+  /**
+   * The digest of a change in progress for a foreground process. Daemonizing rejects it, and so does an exit under
+   * `--verify`.
+   */
   #replacingWith: string | undefined
-  /** Aborted when the command is not to be started any more. */
+  /** Aborted when the command must no longer be started. */
   readonly #ending = new AbortController()
   /** Serializes starts and stops, so that there is never a second command. */
   #work: Promise<void> = Promise.resolve()
@@ -62,13 +65,13 @@ export class SupervisedCommand {
     return this.#running !== undefined
   }
 
-  /** How often it was started. */
+  /** The number of starts so far. */
   get starts(): number {
     return this.#starts
   }
 
-  /** Whether the command has a process, even one that was asked to stop. */
-  get isThere(): boolean {
+  /** Whether the command has a process, even one that is stopping. */
+  get hasProcess(): boolean {
     return this.#latest !== undefined && this.#latest.exit === undefined
   }
 
@@ -76,7 +79,7 @@ export class SupervisedCommand {
     return this.running && this.#digest === digest
   }
 
-  /** Starts the command, unless it runs with these values already. */
+  /** Starts the command unless it already runs with these values. */
   begin(snapshot: Snapshot): Promise<void> {
     return this.#next(() => this.#begin(snapshot))
   }
@@ -91,12 +94,12 @@ export class SupervisedCommand {
     })
   }
 
-  /** Starts a one-off command. It has no settle time: only `onEnded` reports its exit. */
+  /** Starts a one-off command. It has no settle time, so only `onEnded` reports its exit. */
   startOnce(snapshot: Snapshot): Promise<void> {
     return this.#next(() => this.#applier.apply(snapshot, { ...this.#target(true), settles: false }))
   }
 
-  /** Applies a change in the way that the user chose. */
+  /** Applies a change as `--on-change` specifies. */
   change(snapshot: Snapshot): Promise<void> {
     return this.#next(() =>
       this.#running === undefined || this.#options.onChange.does === 'restart'
@@ -110,32 +113,35 @@ export class SupervisedCommand {
     return this.#next(() => this.#applier.confirm(snapshot, this.#target(true)))
   }
 
-  /** How the newest start ended, and its last output. */
-  async lastWords(): Promise<string> {
-    return (await this.#latest?.lastWords()) ?? ''
+  /** Returns a description of the latest exit and its last output. */
+  async describeExit(): Promise<string> {
+    return (await this.#latest?.describeExit()) ?? ''
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (this.isThere) this.#latest?.signal(signal)
+    if (this.hasProcess) this.#latest?.signal(signal)
   }
 
-  /** Ends the command and all that it started at once. */
+  /** Kills the command and all its descendants immediately. */
   kill(): void {
     this.#latest?.kill()
   }
 
-  /** Asks the command to stop, and resolves when all its processes have ended. `hasSignal`: they were already asked. */
+  /**
+   * Signals the command to stop, and resolves when all its processes have exited. `hasSignal`: they were already
+   * signaled.
+   */
   async end(signal: NodeJS.Signals, hasSignal: boolean): Promise<void> {
     this.#ending.abort()
     await this.#latest?.stop({ clock: this.#options.clock, signal, hasSignal })
   }
 
-  /** Resolves when nothing that was asked for is under way. */
+  /** Resolves when no operation is in progress. */
   idle(): Promise<void> {
     return this.#work
   }
 
-  /** From now on the command is not started any more. */
+  /** Prevents any further start of the command. */
   stopStarting(): void {
     this.#ending.abort()
   }
@@ -206,7 +212,7 @@ export class SupervisedCommand {
     this.#startedWith = values
   }
 
-  /** The old command has ended, with all that it started, before the new one begins. */
+  /** The old command and all its descendants exit before the new one starts. */
   async #start(variables: Readonly<Record<string, string>>): Promise<void> {
     // The caller that requested the stop waits for it.
     if (this.#ending.signal.aborted) return
@@ -219,7 +225,7 @@ export class SupervisedCommand {
     if (this.#ending.signal.aborted) return this.#stopWithinGrace(started)
     this.#running = started
     this.#variables = variables
-    void started.ended.then(exit => this.#ended(started, exit))
+    void started.ended.then(exit => this.#onExit(started, exit))
   }
 
   async #stopWithinGrace(running: RunningCommand): Promise<void> {
@@ -239,7 +245,7 @@ export class SupervisedCommand {
     onStopped?.(killed)
   }
 
-  /** A program that has run before and is missing now is being upgraded. That is no reason to reject a change. */
+  /** An executable that ran before and is now missing is being upgraded, which is no reason to reject a change. */
   async #startReplaced(environment: NodeJS.ProcessEnv): Promise<RunningCommand> {
     const { command, clock, warn } = this.#options
     const beganMs = clock.monotonicMs()
@@ -247,7 +253,7 @@ export class SupervisedCommand {
       try {
         return await RunningCommand.start(command, environment, clock)
       } catch (thrown) {
-        const isReplaced = this.#latest !== undefined && isProgramAway(thrown)
+        const isReplaced = this.#latest !== undefined && isExecutableUnavailable(thrown)
         if (!isReplaced || clock.monotonicMs() - beganMs > REPLACING_MS) throw thrown
         if (!hasWarned) warn(`${thrown instanceof Error ? thrown.message : ''}: waiting for its file`)
         await new Promise<void>(resolve => clock.startTimer(REPLACING_RETRY_MS, resolve))
@@ -256,13 +262,12 @@ export class SupervisedCommand {
     }
   }
 
-  /** As `Target.watch`. */
   async #watch(durationMs: number): Promise<boolean> {
     const latest = this.#latest
     if (latest === undefined || (!this.running && this.#ending.signal.aborted)) return false
     const exit = await latest.settle(durationMs, this.#options.clock)
     if (exit === undefined) return true
-    if (exit.code !== 0) throw new Error(await latest.lastWords())
+    if (exit.code !== 0) throw new Error(await latest.describeExit())
     if (!this.#isReplacing) return false
     const daemon = await this.#describeDaemon(latest)
     if (daemon !== undefined) throw new KonorError('KONOR_RUN_DAEMONIZED', daemon)
@@ -275,7 +280,7 @@ export class SupervisedCommand {
     return this.#digest !== undefined && this.#digest === this.#replacingWith && !this.#ending.signal.aborted
   }
 
-  async #ended(command: RunningCommand, exit: CommandExit): Promise<void> {
+  async #onExit(command: RunningCommand, exit: CommandExit): Promise<void> {
     if (this.#running !== command) return
     this.#running = undefined
     const isReplacing = this.#isReplacing

@@ -7,14 +7,13 @@ const NEW_FILE_MODE = 0o600
 const MODE_BITS = 0o7777
 const LINKS_MAX = 40
 
-/** Why a file cannot be replaced by another: it is mounted, or its folder or owner is not ours. */
+/** Errors that prevent an atomic replace: the file is a mount point, or its folder or owner is not ours. */
 const IN_PLACE = new Set(['EACCES', 'EBUSY', 'ENOTSUP', 'EPERM', 'EROFS', 'EXDEV'])
 
 /**
- * Gives a file a new text so that a reader sees the old one or the new, whole, also after a crash: written beside it,
- * synced, renamed, and the folder synced. What the file was it stays: its mode, owner and group, and the place that a
- * link leads to. Where that cannot be kept, as for a file that is mounted into a container, it is written in place. A
- * new one gets `newMode`: for its owner alone, unless given. Resolves with whether the text was another. Throws
+ * Replaces a file's content atomically and durably: write a temporary file, fsync, rename, fsync the folder. Preserves
+ * the mode, owner, group and symlinks. If that is impossible, as for a file mounted into a container, it writes in
+ * place. A new file gets `newMode`, which defaults to owner-only. Resolves with whether the content changed. Throws
  * `KONOR_RUN_FILE_FAILED`.
  */
 export async function writeEntriesFile(
@@ -23,11 +22,11 @@ export async function writeEntriesFile(
   newMode = NEW_FILE_MODE,
 ): Promise<boolean> {
   try {
-    const target = await behindLinks(path)
-    const there = await unlessMissing(stat(target))
-    if (there?.isFile() && (await readsAs(target, text))) return false
-    if (there !== undefined && (!there.isFile() || there.nlink > 1)) await writeInPlace(target, text)
-    else await replaceOrWrite(target, text, there, newMode)
+    const target = await resolveLinks(path)
+    const existing = await unlessMissing(stat(target))
+    if (existing?.isFile() && (await readsAs(target, text))) return false
+    if (existing !== undefined && (!existing.isFile() || existing.nlink > 1)) await writeInPlace(target, text)
+    else await replaceOrWrite(target, text, existing, newMode)
     return true
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
@@ -36,13 +35,13 @@ export async function writeEntriesFile(
 }
 
 /**
- * Looks at a file before it is written for the first time. What it returns puts back what stood there, and removes a
- * file that was not there. A pipe, or a file that we may not read, stays as it is then.
+ * Snapshots a file before it is written. The returned function restores the content, or removes the file if it did not
+ * exist. It leaves a pipe or an unreadable file unchanged.
  */
 export async function rememberFile(path: string): Promise<() => Promise<void>> {
-  const there = await stat(path).catch(codeOf)
-  if (there === 'ENOENT') return async () => rm(await behindLinks(path), { force: true })
-  if (typeof there === 'string' || !there.isFile()) return () => Promise.resolve()
+  const existing = await stat(path).catch(codeOf)
+  if (existing === 'ENOENT') return async () => rm(await resolveLinks(path), { force: true })
+  if (typeof existing === 'string' || !existing.isFile()) return () => Promise.resolve()
   const bytes = await readFile(path).catch(() => undefined)
   return async () => {
     if (bytes !== undefined) await writeEntriesFile(path, bytes)
@@ -52,18 +51,18 @@ export async function rememberFile(path: string): Promise<() => Promise<void>> {
 async function replaceOrWrite(
   path: string,
   text: string | Buffer,
-  there: Belonging | undefined,
+  existing: Ownership | undefined,
   newMode: number,
 ): Promise<void> {
   try {
-    await replace(path, text, there, newMode)
+    await replace(path, text, existing, newMode)
   } catch (cause) {
-    if (there === undefined || !IN_PLACE.has(codeOf(cause))) throw cause
+    if (existing === undefined || !IN_PLACE.has(codeOf(cause))) throw cause
     await writeInPlace(path, text)
   }
 }
 
-interface Belonging {
+interface Ownership {
   readonly mode: number
   readonly uid: number
   readonly gid: number
@@ -72,23 +71,23 @@ interface Belonging {
 async function replace(
   path: string,
   text: string | Buffer,
-  there: Belonging | undefined,
+  existing: Ownership | undefined,
   newMode: number,
 ): Promise<void> {
-  const beside = `${path}.${process.pid}.new`
+  const tempPath = `${path}.${process.pid}.new`
   try {
-    const file = await open(beside, 'w', there === undefined ? newMode : NEW_FILE_MODE)
+    const file = await open(tempPath, 'w', existing === undefined ? newMode : NEW_FILE_MODE)
     try {
-      if (there !== undefined) await takeOver(file, there)
+      if (existing !== undefined) await copyOwnership(file, existing)
       await file.writeFile(text)
       await file.sync()
     } finally {
       await file.close()
     }
-    await rename(beside, path)
+    await rename(tempPath, path)
   } catch (cause) {
-    // It may not be there; the failure that counts is the one before.
-    await unlink(beside).catch(() => undefined)
+    // The temporary file may not exist. The original error is the one to report.
+    await unlink(tempPath).catch(() => undefined)
     throw cause
   }
   const folder = await open(dirname(path), 'r')
@@ -99,14 +98,14 @@ async function replace(
   }
 }
 
-/** The mode comes last: a change of the owner takes bits away. */
-async function takeOver(file: FileHandle, { mode, uid, gid }: Belonging): Promise<void> {
+/** Sets the mode last, because `chown` clears some mode bits. */
+async function copyOwnership(file: FileHandle, { mode, uid, gid }: Ownership): Promise<void> {
   const made = await file.stat()
   if (made.uid !== uid || made.gid !== gid) await file.chown(uid, gid)
   await file.chmod(mode & MODE_BITS)
 }
 
-/** The new text comes before the file is cut, so that it is never empty. */
+/** Writes before truncating, so that the file is never empty. */
 async function writeInPlace(path: string, text: string | Buffer): Promise<void> {
   const file = await open(path, constants.O_WRONLY)
   try {
@@ -120,8 +119,8 @@ async function writeInPlace(path: string, text: string | Buffer): Promise<void> 
   }
 }
 
-/** Where a link leads, also when nothing is there yet. */
-async function behindLinks(path: string): Promise<string> {
+/** Resolves symlinks, even if the target does not exist yet. */
+async function resolveLinks(path: string): Promise<string> {
   let target = path
   for (let followed = 0; (await unlessMissing(lstat(target)))?.isSymbolicLink(); followed++) {
     if (followed > LINKS_MAX) throw new Error('too many levels of symbolic links')
@@ -131,7 +130,7 @@ async function behindLinks(path: string): Promise<string> {
   return target
 }
 
-/** What is so already is let be: a program that watches its file is not woken. */
+/** Used to skip unchanged files, so that a process that watches them is not woken. */
 async function readsAs(path: string, text: string | Buffer): Promise<boolean> {
   const held = await readFile(path).catch(() => undefined)
   return held !== undefined && held.equals(Buffer.from(text))
@@ -139,13 +138,13 @@ async function readsAs(path: string, text: string | Buffer): Promise<boolean> {
 
 /** Whether a path is a regular file with this content. It never reads from a pipe. */
 export async function hasContent(path: string, text: string): Promise<boolean> {
-  const there = await stat(path).catch(() => undefined)
-  return there?.isFile() === true && readsAs(path, text)
+  const existing = await stat(path).catch(() => undefined)
+  return existing?.isFile() === true && readsAs(path, text)
 }
 
-async function unlessMissing<T>(look: Promise<T>): Promise<T | undefined> {
+async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
-    return await look
+    return await operation
   } catch (cause) {
     if (codeOf(cause) === 'ENOENT') return undefined
     throw cause

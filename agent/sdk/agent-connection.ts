@@ -10,13 +10,12 @@ import { dialUnixSocket } from '../socket/unix-socket.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 
-/** Requests of one connection that may wait for their answer at a time. */
+/** Maximum number of pending requests per connection. */
 export const REQUESTS_WAITING_MAX = 64
-/** How long an answer may take. */
 export const REQUEST_TIMEOUT_MS = 10_000
 
-/** Of all that is sent with `tell`; requests count from 1. */
-const TOLD_ID = 0
+/** The ID of every message sent with `send`. Request IDs start at 1. */
+const ONE_WAY_ID = 0
 
 export type Fields = Readonly<Record<string, CborValue>>
 
@@ -25,11 +24,11 @@ export interface AgentConnectionOptions {
   readonly clock: Clock
   /** Default: a Unix socket. */
   readonly dial?: DialLocal
-  /** Called for every push, in order. */
+  /** Called for every pushed event, in order. */
   readonly onEvent: (event: string, fields: Fields) => void
-  /** Called when the agent refuses what was sent with `tell`. */
+  /** Called when the agent rejects a message sent with `send`. */
   readonly onRefused?: (reason: KonorError) => void
-  /** Called once, with what ended the connection. */
+  /** Called once, with the reason that the connection closed. */
   readonly onClosed: (reason: KonorError) => void
 }
 
@@ -39,7 +38,7 @@ interface Waiting {
   readonly cancelTimeout: () => void
 }
 
-/** Connects to the agent; throws `KONOR_SOCKET_UNREACHABLE` when nobody answers there. */
+/** Connects to the agent. Throws `KONOR_SOCKET_UNREACHABLE` if no agent is listening. */
 export function openAgentConnection(options: AgentConnectionOptions): Promise<AgentConnection> {
   return new Promise((resolve, reject) => {
     const { dial = dialUnixSocket } = options
@@ -60,29 +59,29 @@ export function openAgentConnection(options: AgentConnectionOptions): Promise<Ag
   })
 }
 
-/** One connection of the socket protocol, seen from the process: requests with their answers, and pushed events. */
+/** The process's side of a socket protocol connection: requests, responses and pushed events. */
 export class AgentConnection {
   readonly #socket: LocalStream
   readonly #options: AgentConnectionOptions
   readonly #reader = new FrameReader()
   readonly #waiting = new Map<number, Waiting>()
   #nextId = 1
-  #heardMs: number
+  #lastReceivedMs: number
   #broken: Error | undefined
   #closed: KonorError | undefined
 
   constructor(socket: LocalStream, options: AgentConnectionOptions) {
     this.#socket = socket
     this.#options = options
-    this.#heardMs = options.clock.monotonicMs()
+    this.#lastReceivedMs = options.clock.monotonicMs()
     socket.on('data', chunk => this.#receive(chunk))
     socket.on('error', cause => (this.#broken ??= cause))
     socket.once('close', () => this.#finish())
   }
 
-  /** When anything was last received, on the monotonic clock. */
-  get heardMs(): number {
-    return this.#heardMs
+  /** When data was last received, on the monotonic clock. */
+  get lastReceivedMs(): number {
+    return this.#lastReceivedMs
   }
 
   get closed(): boolean {
@@ -90,7 +89,7 @@ export class AgentConnection {
   }
 
   /**
-   * Sends one operation. Resolves with the fields of its answer; throws the agent's own coded error,
+   * Sends a request and resolves with the fields of its response. Throws the agent's coded error,
    * `KONOR_SOCKET_REQUEST_TIMEOUT`, `KONOR_SOCKET_DISCONNECTED` or `KONOR_SOCKET_REQUESTS_FULL`.
    */
   request(op: string, fields: Readonly<Record<string, CborValue>> = {}): Promise<Fields> {
@@ -116,25 +115,25 @@ export class AgentConnection {
     })
   }
 
-  /** Sends an operation and awaits no answer. If the agent refuses it, `onRefused` hears. */
-  tell(op: string, fields: Readonly<Record<string, CborValue>>): void {
+  /** Sends an operation without awaiting a response. A rejection goes to `onRefused`. */
+  send(op: string, fields: Readonly<Record<string, CborValue>>): void {
     if (this.#closed === undefined)
-      this.#socket.write(frameOf(encodeCanonical({ id: TOLD_ID, op, ...fields, quiet: true })))
+      this.#socket.write(frameOf(encodeCanonical({ id: ONE_WAY_ID, op, ...fields, quiet: true })))
   }
 
-  /** Breaks the connection off because of `reason`. */
+  /** Closes the connection with `reason` as its error. */
   fail(reason: KonorError): void {
     this.#broken ??= reason
     this.#socket.destroy()
   }
 
-  /** Breaks the connection off without `bye`. */
+  /** Closes the connection without `bye`. */
   destroy(): void {
     this.#socket.destroy()
   }
 
   #receive(chunk: Uint8Array): void {
-    this.#heardMs = this.#options.clock.monotonicMs()
+    this.#lastReceivedMs = this.#options.clock.monotonicMs()
     try {
       this.#reader.push(chunk)
       for (let body = this.#reader.next(); body !== undefined; body = this.#reader.next()) this.#handle(body)
@@ -148,11 +147,11 @@ export class AgentConnection {
     const { id, event } = fields
     if (typeof event === 'string') return this.#options.onEvent(event, fields)
     if (typeof id !== 'number') {
-      // An error that answers no request is the agent's last word on this connection.
+      // An error without a request ID is the agent's final message on this connection.
       this.#broken ??= errorOf(fields)
       return
     }
-    if (id === TOLD_ID && fields['ok'] !== true) return this.#options.onRefused?.(errorOf(fields))
+    if (id === ONE_WAY_ID && fields['ok'] !== true) return this.#options.onRefused?.(errorOf(fields))
     const waiting = this.#waiting.get(id)
     if (waiting === undefined) return
     this.#waiting.delete(id)
@@ -194,12 +193,12 @@ function unreachable(path: string, cause: Error): KonorError {
   return new KonorError('KONOR_SOCKET_UNREACHABLE', message, { cause, details: { path } })
 }
 
-/** Largest bundle that a process takes: the 16 MiB of a group with room for its keys. */
+/** Maximum bundle size: a group's 16 MiB plus room for its keys. */
 const BUNDLE_MAX_BYTES = 32 * 1024 * 1024
 
 /**
- * Fetches the bundle of one activation in pieces and verifies it. Throws `KONOR_SOCKET_DIGEST_MISMATCH` when what came
- * is not what was announced, and whatever the agent answers.
+ * Fetches an activation's bundle in chunks and verifies it. Throws `KONOR_SOCKET_DIGEST_MISMATCH` if it does not match
+ * the digest, and any error that the agent returns.
  */
 export async function fetchBundle(
   connection: AgentConnection,

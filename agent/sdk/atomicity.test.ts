@@ -6,7 +6,7 @@ const CLIENTS = 10
 const REVISIONS = process.env['KONOR_TEST'] === 'full' ? 500 : 40
 const KEYS = Array.from({ length: 500 }, (_, index) => `key-${index}`)
 
-test('while revisions roll, no read sees a mix and nothing goes backward', async t => {
+test('during rapid revisions, reads never mix revisions and never regress', async t => {
   const { path, groups } = await serveGroups(t)
   const roll = (n: number): number => groups.activate('g', Object.fromEntries(KEYS.map(key => [key, n])))
   roll(1)
@@ -25,7 +25,7 @@ test('while revisions roll, no read sees a mix and nothing goes backward', async
   const reader = async (konor: (typeof clients)[number]): Promise<void> => {
     for (let held = 0; rolling;) {
       const { activation, values } = konor.snapshot
-      // The same moment through both doors: the snapshot and the single reads.
+      // Read the same moment through both APIs: the snapshot and single keys.
       const seen = new Set(KEYS.flatMap(key => [values[key], konor.get(key, -1)]))
       if (seen.size !== 1 || !seen.has(activation)) t.fail(`a mix of ${[...seen].join()} at ${activation}`)
       if (activation < held) t.fail(`from ${held} back to ${activation}`)
@@ -38,7 +38,7 @@ test('while revisions roll, no read sees a mix and nothing goes backward', async
   await groups.until(() => groups.acknowledgements('g').length === CLIENTS)
   for (let n = 2; n <= REVISIONS; n++) {
     const activation = roll(n)
-    // Every second one waits for all, the others overtake each other.
+    // Every second revision waits for all clients. The others overtake each other.
     if (n % 2 === 0) await groups.until(() => countOf(activation) === CLIENTS)
   }
   await groups.until(() => countOf(REVISIONS) === CLIENTS)

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { Change, Snapshot } from './snapshot.ts'
-import { CHANGES_WAITING_MAX, ClientCore, type ProcessAnswer } from './client-core.ts'
+import { CHANGES_WAITING_MAX, ClientCore, type ProcessOutcome } from './client-core.ts'
 import type { Rejection } from './konor-client.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 200
@@ -11,7 +11,7 @@ const SETTLE_MS = 200
 
 const step = fc.record({
   do: fc.constantFrom('change', 'change', 'change', 'prepare', 'burst', 'link', 'link', 'pass', 'pass'),
-  /** A listener that is called next takes so many turns, and objects or not. */
+  /** The next listener call takes this many event loop turns, and rejects if `objects` is set. */
   turns: fc.integer({ min: 0, max: 6 }),
   objects: fc.integer({ min: 0, max: 4 }).map(draw => draw === 0),
 })
@@ -22,17 +22,17 @@ function snapshotOf(activation: number): Snapshot {
   return { group: 'web', revision: activation, digest: digestOf(values), activation, stale: false, values }
 }
 
-/** A program with one listener, and the agent that tells it of changes, and hears what came of them. */
+/** Models a process with one listener, and the agent that sends it changes and receives the outcomes. */
 class Program {
   readonly wrong: string[] = []
   readonly #clock = new VirtualClock()
   readonly #core: ClientCore
-  /** What the listener was led to, and what it makes of what comes next. */
+  /** The last snapshot that the listener received. */
   #known: Snapshot
   #isBusy = false
   #mood: Pick<Step, 'turns' | 'objects'> = { turns: 0, objects: false }
   readonly #objected = new Set<string>()
-  readonly #said = new Set<string>()
+  readonly #reported = new Set<string>()
   readonly #asked = new Set<number>()
   #served = snapshotOf(1)
   #number = 1
@@ -43,10 +43,10 @@ class Program {
       group: 'web',
       clock: this.#clock,
       settleMs: SETTLE_MS,
-      acknowledge: outcome => this.#hear(outcome),
+      acknowledge: outcome => this.#onOutcome(outcome),
       warn() {},
     })
-    this.#core.meet(this.#served, true, true)
+    this.#core.handleHello(this.#served, true, true)
     this.#known = this.#core.snapshot
     this.#core.onChange(change => this.#listen(change, 'applied'))
     this.#core.onPrepare(change => this.#listen(change, 'prepare'))
@@ -67,10 +67,10 @@ class Program {
     return objects ? { reject: 'no' } : undefined
   }
 
-  #hear({ phase, activation, outcome }: ProcessAnswer): void {
+  #onOutcome({ phase, activation, outcome }: ProcessOutcome): void {
     if (!this.#isLinked) return
     const what = `${phase} ${activation}`
-    this.#said.add(what)
+    this.#reported.add(what)
     if (outcome === 'ok' && this.#objected.has(what)) this.wrong.push(`says yes to ${what}, and was told no`)
   }
 
@@ -96,14 +96,14 @@ class Program {
     this.#core.prepare(snapshotOf(this.#number))
   }
 
-  /** What is said while the connection is broken is lost; on the next one the agent asks again for what it lacks. */
+  /** Outcomes sent while disconnected are lost. After a reconnect the agent requests the missing ones. */
   #link(): void {
     this.#isLinked = !this.#isLinked
     if (!this.#isLinked) {
       this.#asked.clear()
       return this.#core.setStale(true)
     }
-    this.#core.meet(this.#served, !this.#said.has(`applied ${this.#served.activation}`), false)
+    this.#core.handleHello(this.#served, !this.#reported.has(`applied ${this.#served.activation}`), false)
   }
 
   async calm(): Promise<void> {
@@ -116,11 +116,11 @@ class Program {
     if (this.#known.activation !== activation)
       this.wrong.push(`has led its listener to ${this.#known.activation}, and ${activation} is served`)
     for (const what of [`applied ${activation}`, ...[...this.#asked].map(asked => `prepare ${asked}`)])
-      if (!this.#said.has(what)) this.wrong.push(`never says what came of it: ${what}`)
+      if (!this.#reported.has(what)) this.wrong.push(`never says what came of it: ${what}`)
   }
 }
 
-test('however fast changes come, a listener is led from one to the next, and the agent hears what it said', async t => {
+test('at any rate of change, a listener sees a gapless sequence and the agent receives its outcomes', async t => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40 }), async steps => {
       const program = new Program()

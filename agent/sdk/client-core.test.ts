@@ -1,6 +1,6 @@
 import test from 'ava'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
-import { ClientCore, type ProcessAnswer } from './client-core.ts'
+import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import type { Snapshot } from './snapshot.ts'
 
 function snapshotOf(activation: number, timeout: number): Snapshot {
@@ -8,8 +8,8 @@ function snapshotOf(activation: number, timeout: number): Snapshot {
   return { group: 'web', revision: activation, digest, activation, stale: false, values: { timeout } }
 }
 
-test('a change with a lower activation than the one that is held is turned down and not swapped in', async t => {
-  const outcomes: ProcessAnswer[] = []
+test('a change with a lower activation than the current one is rejected and not swapped in', async t => {
+  const outcomes: ProcessOutcome[] = []
   const core = new ClientCore({
     group: 'web',
     clock: new VirtualClock(),
@@ -17,20 +17,20 @@ test('a change with a lower activation than the one that is held is turned down 
     acknowledge: outcome => outcomes.push(outcome),
     warn: () => undefined,
   })
-  const told: number[] = []
-  core.onChange(({ next }) => void told.push(next.activation))
-  core.meet(snapshotOf(5, 50), false, true)
+  const notified: number[] = []
+  core.onChange(({ next }) => void notified.push(next.activation))
+  core.handleHello(snapshotOf(5, 50), false, true)
   core.change(snapshotOf(4, 40))
   core.change(snapshotOf(6, 60))
   await core.idle()
   t.like(outcomes[0], { activation: 4, phase: 'applied', outcome: 'rejected' })
   t.like(outcomes[1], { activation: 6, phase: 'applied', outcome: 'ok' })
-  t.deepEqual(told, [6])
+  t.deepEqual(notified, [6])
   t.is(core.snapshot.activation, 6)
   t.is(core.get('timeout', 0), 60)
 })
 
-test('a listener for staleness may fail in its own time, and hears nothing after the end', async t => {
+test('an async staleness listener may fail, and is not called after close', async t => {
   const warnings: string[] = []
   const warned = new Promise<void>(resolve => {
     const core = new ClientCore({
@@ -44,7 +44,7 @@ test('a listener for staleness may fail in its own time, and hears nothing after
       },
     })
     core.onStale(() => Promise.reject(new Error('no health page')))
-    core.meet(snapshotOf(1, 10), false, true)
+    core.handleHello(snapshotOf(1, 10), false, true)
     core.close()
     core.setStale(true)
   })

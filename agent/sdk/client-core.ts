@@ -11,33 +11,33 @@ import {
 } from './snapshot.ts'
 import type { ChangeListener, PrepareListener, Rejection, StaleListener, Widened } from './konor-client.ts'
 
-/** Changes and candidates that may wait while a listener runs; beyond it the waiting changes become one. */
+/** Maximum number of changes and candidates queued while a listener runs. Further changes are coalesced. */
 export const CHANGES_WAITING_MAX = 16
-/** As long as a program may take to start: until then each new listener is told of all that changed since `connect`. */
+/** The startup window. A listener that is added within it receives everything that changed since `connect`. */
 const STARTING_MS = 60_000
 
-export interface ProcessAnswer {
+export interface ProcessOutcome {
   readonly activation: number
   readonly phase: 'prepare' | 'applied'
   readonly outcome: 'ok' | 'rejected'
   readonly reason?: string
 }
 
-/** What a start listener returns when the agent is to hear nothing from it: the end of the process says it all. */
-export const NO_WORD = Symbol('no word')
+/** Returned by a start listener to send no acknowledgement, because the process's exit reports the outcome. */
+export const NO_ACK = Symbol('no word')
 
-/** Puts the first snapshot that a process meets into effect; throwing rejects it. */
+/** Applies the first snapshot that a process receives. Throwing rejects it. */
 export type StartListener = (snapshot: Snapshot, owed: boolean) => unknown
 
 export interface ClientCoreOptions {
   readonly group: string
   readonly clock: Clock
-  /** How long a process lives with the first snapshot it meets until that counts as applied. */
+  /** How long a process must run with its first snapshot before that counts as applied. */
   readonly settleMs: number
   readonly onStart?: StartListener | undefined
-  /** Carries an outcome to the agent, or drops it while there is none: the agent will ask again. */
-  readonly acknowledge: (outcome: ProcessAnswer) => void
-  /** Tells the developer of a value that has another type than the code expects. */
+  /** Sends an outcome to the agent. It is dropped while disconnected, because the agent requests it again. */
+  readonly acknowledge: (outcome: ProcessOutcome) => void
+  /** Warns the developer about a value whose type differs from what the code expects. */
   readonly warn: (message: string) => void
 }
 
@@ -48,14 +48,14 @@ type Job =
       readonly previous: Snapshot
       readonly next: Snapshot
       readonly owed: boolean
-      /** The one listener that it is for, which missed it. */
+      /** The only listener to call, because it was added after this change. */
       readonly late?: ChangeListener
     }
   | { readonly kind: 'prepare'; readonly next: Snapshot; readonly owed: boolean }
 
 /**
- * What a client does, whatever carries it: holds the snapshot, runs the listeners one at a time, and says what came of
- * each activation. The socket client and the test client are this with different carriers.
+ * The transport-independent part of a client. It holds the snapshot, runs listeners serially and reports the outcome
+ * of each activation. The socket client and the test client both wrap it.
  */
 export class ClientCore {
   readonly #options: ClientCoreOptions
@@ -66,15 +66,15 @@ export class ClientCore {
   readonly #warned = new Set<string>()
   #snapshot: Snapshot
   #values: ReadonlyMap<string, CborValue> = new Map()
-  /** What a program knows whose listener is still to come. */
+  /** The snapshot that a listener added later catches up from. */
   #known: Snapshot
   readonly #startedMs: number
   #running: Job | undefined
   #idle: Promise<void> = Promise.resolve()
   #closed = false
-  #met = false
-  #lastOutcome: ProcessAnswer | undefined
-  /** A snapshot that nobody keeps fresh, and the same one that says so. */
+  #hasFirstSnapshot = false
+  #lastOutcome: ProcessOutcome | undefined
+  /** Caches the stale-marked copy of a snapshot. */
   #older: { readonly of: Snapshot; readonly aged: Snapshot } | undefined
   #cancelSettle: () => void = () => undefined
 
@@ -89,7 +89,7 @@ export class ClientCore {
     return this.#snapshot
   }
 
-  /** For a program that cannot have heard of anything since then: what it holds may not be what the agent serves. */
+  /** Returns the snapshot marked as stale since `ranMs`, for a process that cannot have received updates since then. */
   snapshotAsOf(ranMs: number): Snapshot {
     if (this.#snapshot.stale) return this.#snapshot
     if (this.#older?.of !== this.#snapshot) {
@@ -130,7 +130,7 @@ export class ClientCore {
     return () => this.#staleListeners.delete(listener)
   }
 
-  /** What still waits is told to all; what came before that, a new listener has missed. */
+  /** Sends a new listener the changes that it missed. Queued changes reach all listeners anyway. */
   #catchUp(late: ChangeListener): void {
     const waiting = this.#jobs.find(job => job.kind === 'change' && !isLate(job))
     const next = waiting?.kind === 'change' ? waiting.previous : this.#snapshot
@@ -141,30 +141,30 @@ export class ClientCore {
     if (this.#running === undefined) this.#idle = this.#run()
   }
 
-  /** Once it has started, a program with a listener hears of everything: old values need not be kept for it. */
+  /** After startup, a process with a listener receives every change, so old values need not be retained. */
   #forgetStart(): void {
     const isStarting = this.#options.clock.monotonicMs() - this.#startedMs < STARTING_MS
     if (!isStarting && this.#changeListeners.size > 0) this.#known = this.#snapshot
   }
 
-  /** What the agent said in answer to hello. `first` while `connect` has not given the client out. */
-  meet(state: Snapshot, owed: boolean, first: boolean): void {
+  /** Handles the state in the agent's response to `hello`. `first` is true until `connect` has returned the client. */
+  handleHello(state: Snapshot, owed: boolean, first: boolean): void {
     const held = this.#snapshot.activation
     const isOther = state.digest !== this.#snapshot.digest
     if (state.activation < held || (state.activation === held && held > 0 && isOther))
-      return this.#countAnew(state, owed)
+      return this.#resetActivations(state, owed)
     if (state.activation > held)
-      return first && !this.#met ? this.#begin(state, owed) : this.change(state, owed)
+      return first && !this.#hasFirstSnapshot ? this.#begin(state, owed) : this.change(state, owed)
     this.setStale(state.stale, state.staleSinceMs)
-    if (owed) this.#owe(held)
+    if (owed) this.#ensureAcknowledged(held)
   }
 
   /**
-   * The agent's directory was restored, or made anew, and its numbers began lower. What it serves now counts, and an
-   * outcome of before must not pass for one of an activation that has the same number. Only a refusal of the very
-   * values that are served again goes on under their new number: the program has not taken them since.
+   * Handles activation numbers that restart lower because the agent's directory was restored or recreated. The agent's
+   * current state wins, and an earlier outcome must not be mistaken for one with the same number. Only a rejection of
+   * the same values carries over to their new number, because the process has still not accepted them.
    */
-  #countAnew(state: Snapshot, owed: boolean): void {
+  #resetActivations(state: Snapshot, owed: boolean): void {
     const last = this.#lastOutcome
     const isRefused = last?.outcome === 'rejected' && last.activation === this.#snapshot.activation
     this.#jobs.splice(0, Infinity, ...this.#jobs.map(job => ({ ...job, owed: false })))
@@ -173,15 +173,15 @@ export class ClientCore {
     this.#cancelSettle()
     this.#known = { ...this.#known, activation: 0 }
     this.#snapshot = Object.freeze({ ...this.#snapshot, activation: 0 })
-    // A node that has nothing yet takes nothing away.
+    // Retain the current values if the node has none yet.
     if (state.activation === 0) return this.setStale(true)
     if (state.digest !== this.#snapshot.digest) return this.change(state)
     this.#swap(state)
     if (isRefused) this.#lastOutcome = { ...last, activation: state.activation }
-    if (owed) this.#owe(state.activation)
+    if (owed) this.#ensureAcknowledged(state.activation)
   }
 
-  /** The agent activated something: swapped at once, then told to the listeners. */
+  /** Handles an activation: swaps the snapshot immediately, then queues the listeners. */
   change(next: Snapshot, owed = true): void {
     const previous = this.#snapshot
     const { activation } = next
@@ -189,15 +189,15 @@ export class ClientCore {
       const reason = `activation ${activation} is out of order: this process already has activation ${previous.activation}`
       return this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason })
     }
-    if (activation === previous.activation) return owed ? this.#owe(activation) : undefined
-    if (!this.#met && this.#options.onStart !== undefined) return this.#begin(next, owed)
-    this.#met = true
+    if (activation === previous.activation) return owed ? this.#ensureAcknowledged(activation) : undefined
+    if (!this.#hasFirstSnapshot && this.#options.onStart !== undefined) return this.#begin(next, owed)
+    this.#hasFirstSnapshot = true
     this.#swap(next)
     this.#forgetStart()
     this.#enqueue({ kind: 'change', previous, next: this.#snapshot, owed })
   }
 
-  /** The agent would activate this. */
+  /** Handles a candidate that the agent wants validated. */
   prepare(candidate: Snapshot): void {
     this.#enqueue({ kind: 'prepare', next: frozenSnapshot(candidate), owed: true })
   }
@@ -205,10 +205,10 @@ export class ClientCore {
   setStale(stale: boolean, sinceMs = this.#options.clock.wallMs()): void {
     if (stale === this.#snapshot.stale) return
     this.#snapshot = agedSnapshot(this.#snapshot, stale ? sinceMs : undefined)
-    this.#tellStale()
+    this.#notifyStale()
   }
 
-  /** What was refused has taken effect since: the agent takes that word back. */
+  /** Withdraws a rejection because the values have since taken effect. */
   appliedAfterAll(): void {
     const { activation } = this.#snapshot
     const last = this.#lastOutcome
@@ -216,7 +216,7 @@ export class ClientCore {
       this.#conclude({ activation, phase: 'applied', outcome: 'ok' })
   }
 
-  /** The program cannot run with what it holds. */
+  /** Rejects the current snapshot, because the process cannot run with it. */
   refuse(reason: string): void {
     const { activation } = this.#snapshot
     this.#cancelSettle()
@@ -224,18 +224,18 @@ export class ClientCore {
       this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason: cut(reason) })
   }
 
-  /** Whether a listener is at work on a change that the agent waits for. */
+  /** Whether a listener is handling a change that the agent is waiting for. */
   get isChanging(): boolean {
     const { activation } = this.#snapshot
-    return this.#inWork(activation)
+    return this.#isInProgress(activation)
   }
 
-  /** Resolves when no listener runs or waits to be run, as of now. */
+  /** Resolves when the listeners that are running or queued now have finished. */
   idle(): Promise<void> {
     return this.#idle
   }
 
-  /** No listener is begun and nothing is acknowledged any more. */
+  /** Stops all further listener calls and acknowledgements. */
   close(): void {
     this.#closed = true
     this.#jobs.length = 0
@@ -243,11 +243,11 @@ export class ClientCore {
   }
 
   #begin(next: Snapshot, owed: boolean): void {
-    this.#met = true
+    this.#hasFirstSnapshot = true
     this.#swap(next)
     this.#known = this.#snapshot
     if (this.#options.onStart !== undefined) this.#enqueue({ kind: 'start', next: this.#snapshot, owed })
-    else if (owed) this.#owe(next.activation)
+    else if (owed) this.#ensureAcknowledged(next.activation)
   }
 
   #swap(next: Snapshot): void {
@@ -255,17 +255,17 @@ export class ClientCore {
     const wasStale = this.#snapshot.stale
     this.#values = new Map(Object.entries(next.values))
     this.#snapshot = frozenSnapshot(next)
-    if (wasStale !== next.stale) this.#tellStale()
+    if (wasStale !== next.stale) this.#notifyStale()
   }
 
-  #tellStale(): void {
+  #notifyStale(): void {
     if (this.#closed) return
     const { stale } = this.#snapshot
-    for (const listener of this.#staleListeners) void this.#tellOfStale(listener, stale)
+    for (const listener of this.#staleListeners) void this.#callStaleListener(listener, stale)
   }
 
-  /** Never rejects: nobody waits for the listener, and one that is async would end the program. */
-  async #tellOfStale(listener: StaleListener, stale: boolean): Promise<void> {
+  /** Never rejects. No caller awaits the listener, so an async failure would crash the process. */
+  async #callStaleListener(listener: StaleListener, stale: boolean): Promise<void> {
     try {
       await listener(stale)
     } catch (error) {
@@ -273,17 +273,17 @@ export class ClientCore {
     }
   }
 
-  /** The agent awaits an acknowledgement of what is held already: the one lost on the way, or the first. */
-  #owe(activation: number): void {
+  /** Acknowledges the current snapshot, for the first time or because an earlier acknowledgement was lost. */
+  #ensureAcknowledged(activation: number): void {
     if (this.#lastOutcome?.activation === activation) return this.#options.acknowledge(this.#lastOutcome)
-    if (this.#inWork(activation)) return
+    if (this.#isInProgress(activation)) return
     this.#cancelSettle()
     this.#cancelSettle = this.#options.clock.startTimer(this.#options.settleMs, () =>
       this.#conclude({ activation, phase: 'applied', outcome: 'ok' }),
     )
   }
 
-  #inWork(activation: number): boolean {
+  #isInProgress(activation: number): boolean {
     const jobs = this.#running === undefined ? this.#jobs : [this.#running, ...this.#jobs]
     return jobs.some(job => job.kind !== 'prepare' && job.owed && job.next.activation === activation)
   }
@@ -291,12 +291,12 @@ export class ClientCore {
   #enqueue(job: Job): void {
     if (this.#closed) return
     if (this.#jobs.length < CHANGES_WAITING_MAX) this.#jobs.push(job)
-    else this.#enqueueCrowded(job)
+    else this.#enqueueCoalesced(job)
     if (this.#running === undefined) this.#idle = this.#run()
   }
 
-  /** The listeners are far behind: one change from what they last knew to the newest replaces those in between. */
-  #enqueueCrowded(job: Job): void {
+  /** Handles a full queue by coalescing the new change with the last queued one. */
+  #enqueueCoalesced(job: Job): void {
     const { activation } = job.next
     if (job.kind === 'prepare') {
       const reason = `${CHANGES_WAITING_MAX} changes are already queued for the listeners of this process`
@@ -311,16 +311,16 @@ export class ClientCore {
   async #run(): Promise<void> {
     for (let job = this.#jobs.shift(); job !== undefined; job = this.#jobs.shift()) {
       this.#running = job
-      const reason = await this.#reasonAgainst(job)
+      const reason = await this.#runListeners(job)
       const { owed } = this.#running
       this.#running = undefined
-      if (reason === NO_WORD) continue
+      if (reason === NO_ACK) continue
       if (owed) this.#concludeJob(job, reason)
       else if (isLate(job) && reason !== undefined) this.#refuseLate(job, reason)
     }
   }
 
-  /** A listener that came late and cannot take what is there already refuses it, too. */
+  /** A late listener that fails on the current snapshot also rejects it. */
   #refuseLate(job: Job, reason: string): void {
     const { activation, group } = job.next
     this.#options.warn(`${group}: a listener failed on a change from before it was registered: ${reason}`)
@@ -336,17 +336,17 @@ export class ClientCore {
     else this.#conclude({ activation, phase, outcome: 'rejected', reason })
   }
 
-  /** Runs every listener, so that none misses a change; the first objection counts. */
-  #reasonAgainst(job: Job): Promise<string | undefined | typeof NO_WORD> | undefined {
-    if (job.kind === 'start') return firstObjection([() => this.#options.onStart?.(job.next, job.owed)])
+  /** Runs every listener, so that none misses a change. The first rejection wins. */
+  #runListeners(job: Job): Promise<string | undefined | typeof NO_ACK> | undefined {
+    if (job.kind === 'start') return firstRejection([() => this.#options.onStart?.(job.next, job.owed)])
     const late = job.kind === 'change' && job.late !== undefined ? new Set([job.late]) : undefined
     const listeners = late ?? (job.kind === 'prepare' ? this.#prepareListeners : this.#changeListeners)
     if (listeners.size === 0) return undefined
     const change: Change = changeBetween(job.kind === 'change' ? job.previous : this.#snapshot, job.next)
-    return firstObjection([...listeners].map(listener => () => listener(change)))
+    return firstRejection([...listeners].map(listener => () => listener(change)))
   }
 
-  #conclude(outcome: ProcessAnswer): void {
+  #conclude(outcome: ProcessOutcome): void {
     if (this.#closed) return
     if (outcome.phase === 'applied') this.#lastOutcome = outcome
     this.#options.acknowledge(outcome)
@@ -365,14 +365,14 @@ function isLate(job: Job): boolean {
   return job.kind === 'change' && job.late !== undefined
 }
 
-async function firstObjection(
+async function firstRejection(
   calls: readonly (() => unknown)[],
-): Promise<string | undefined | typeof NO_WORD> {
+): Promise<string | undefined | typeof NO_ACK> {
   let objection: string | undefined
   for (const call of calls) {
     try {
       const verdict: unknown = await call()
-      if (verdict === NO_WORD) return NO_WORD
+      if (verdict === NO_ACK) return NO_ACK
       if (isRejection(verdict)) objection ??= cut(verdict.reject)
     } catch (thrown) {
       objection ??= cut(thrown instanceof Error ? thrown.message || thrown.name : String(thrown))

@@ -17,7 +17,7 @@ async function client(
   internals: ConnectInternals = {},
 ): Promise<SocketClient> {
   const opened = await connectClient(
-    // A busy machine may take longer than the patience of a client that starts.
+    // A busy machine may exceed the default connect timeout.
     { group: 'g', process: 'p', socket, settleMs: 1, connectTimeoutMs: 60_000, ...options },
     internals,
   )
@@ -25,7 +25,7 @@ async function client(
   return opened
 }
 
-/** Resolves when the next change has been told. */
+/** Resolves after the next change notification. */
 function nextChange(konor: SocketClient): Promise<void> {
   return new Promise(resolve => {
     const off = konor.onChange(() => {
@@ -35,7 +35,7 @@ function nextChange(konor: SocketClient): Promise<void> {
   })
 }
 
-test('a client reads what the agent serves, typed and with its default', async t => {
+test('a client reads the served values with their types and defaults', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { 'rate-limit': 1000, name: 'x', list: [1], nothing: null })
   const konor = await client(t, path)
@@ -51,7 +51,7 @@ test('a client reads what the agent serves, typed and with its default', async t
   t.throws(() => ((konor.snapshot as { revision: number }).revision = 2))
 })
 
-test('a program whose event loop stood still for long says since when its values may be old', async t => {
+test('a process whose event loop stalled reports since when its values may be stale', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { limit: 1 })
   let aheadMs = 0
@@ -65,7 +65,7 @@ test('a program whose event loop stood still for long says since when its values
   t.is(konor.get('limit', 0), 1)
 })
 
-test('a listener that comes late may still refuse what it cannot take', async t => {
+test('a late listener may still reject the current snapshot', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { limit: 1 })
   const konor = await client(t, path)
@@ -78,7 +78,7 @@ test('a listener that comes late may still refuse what it cannot take', async t 
   t.like(groups.acknowledgements('g').at(-1), { activation: 2, phase: 'applied', reason: 'two are too many' })
 })
 
-test('so many requests may wait at once, and any number be asked one after the other', async t => {
+test('concurrent requests are limited, but sequential requests are not', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', {})
   const agent = await openAgentConnection({ path, clock: nodeClock, onEvent() {}, onClosed() {} })
@@ -91,21 +91,21 @@ test('so many requests may wait at once, and any number be asked one after the o
   t.is((await Promise.all(crowd)).length, REQUESTS_WAITING_MAX)
 })
 
-test('a connection lives on, however many changes have come over it', async t => {
+test('a connection survives any number of changes', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', {})
   const konor = await client(t, path)
-  let told = (): void => {}
-  konor.onChange(() => told())
+  let notify = (): void => {}
+  konor.onChange(() => notify())
   for (let change = 0; change <= EVENTS_WAITING_MAX; change++)
     await new Promise<void>(resolve => {
-      told = resolve
+      notify = resolve
       groups.activate('g', { change })
     })
   t.is(groups.count('disconnected'), 0)
 })
 
-test('a value of another type than the code expects gives the default', async t => {
+test('a value of an unexpected type returns the default', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { 'rate-limit': '1000' })
   const konor = await client(t, path)
@@ -116,7 +116,7 @@ test('a value of another type than the code expects gives the default', async t 
   t.is(konor.get('rate-limit', undefined), '1000')
 })
 
-test('the snapshot is swapped before the listener, and applied is what the listener made of it', async t => {
+test('the snapshot is swapped before the listener runs, and the listener decides the outcome', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { a: 1, gone: 1, same: [1] })
   const konor = await client(t, path)
@@ -168,7 +168,7 @@ test('a process with no listener acknowledges when the snapshot is swapped', asy
   )
 })
 
-test('a candidate can be turned down in two ways', async t => {
+test('a candidate can be rejected by return value or by throwing', async t => {
   const { path, groups } = await serveGroups(t)
   const konor = await client(t, path)
   konor.onPrepare(({ next }) => (next.values['a'] === 1 ? { reject: 'not one' } : undefined))
@@ -186,7 +186,7 @@ test('a candidate can be turned down in two ways', async t => {
   t.is(konor.snapshot.activation, 0)
 })
 
-test('a large bundle is fetched, verified and swapped as one', async t => {
+test('a large bundle is fetched, verified and swapped atomically', async t => {
   const { path, groups } = await serveGroups(t)
   const values = Object.fromEntries(
     Array.from({ length: 10_000 }, (_, index) => [`key-${index}`, 'v'.repeat(300)]),
@@ -201,7 +201,7 @@ test('a large bundle is fetched, verified and swapped as one', async t => {
   t.deepEqual(konor.snapshot.values, second)
 })
 
-test('without an agent the client is empty and stale, then fills and tells its listeners', async t => {
+test('without an agent the client is empty and stale, then fills and notifies its listeners', async t => {
   const path = await socketPath(t)
   const konor = await client(t, path, { connectTimeoutMs: 1 })
   t.is(konor.get('a', 5), 5)
@@ -214,7 +214,7 @@ test('without an agent the client is empty and stale, then fills and tells its l
   await groups.until(() => groups.acknowledgements('g').length === 1)
 })
 
-test('require and refusals reject with their codes', async t => {
+test('require and agent errors reject with their codes', async t => {
   const path = await socketPath(t)
   const options = { group: 'nowhere', socket: path }
   await t.throwsAsync(connectClient({ ...options, require: true, connectTimeoutMs: 1 }), {
@@ -225,7 +225,7 @@ test('require and refusals reject with their codes', async t => {
   await t.throwsAsync(connectClient({ ...options, group: '' }), { code: 'KONOR_SOCKET_MALFORMED' })
 })
 
-test('while the agent is away the last good stays, and what was missed comes with the reconnect', async t => {
+test('the last good values stay while the agent is unreachable, and missed changes arrive on reconnect', async t => {
   const { path, groups, server, restart } = await serveGroups(t)
   groups.activate('g', { a: 1 })
   const konor = await client(t, path)
@@ -243,7 +243,7 @@ test('while the agent is away the last good stays, and what was missed comes wit
   t.is(groups.acknowledgements('g')[1]?.activation, 2)
 })
 
-test('an acknowledgement that was lost is given again after the reconnect', async t => {
+test('a lost acknowledgement is resent after a reconnect', async t => {
   const { path, groups, server, restart } = await serveGroups(t)
   const konor = await client(t, path)
   let applied: () => void = () => undefined
@@ -267,7 +267,7 @@ test('an acknowledgement that was lost is given again after the reconnect', asyn
   ])
 })
 
-test('stale and fresh are seen, close says bye, abandon does not', async t => {
+test('staleness changes are visible, close sends bye and abandon does not', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { a: 1 })
   const konor = await client(t, path)
@@ -284,7 +284,7 @@ test('stale and fresh are seen, close says bye, abandon does not', async t => {
   await groups.until(() => groups.count('disconnected') === 1)
 })
 
-test('the fault points around an acknowledgement are passed', async t => {
+test('the fault points around an acknowledgement are hit', async t => {
   const { path, groups } = await serveGroups(t)
   const hits: FaultPoint[] = []
   await client(t, path, {}, { faults: { hit: point => void hits.push(point) } })
@@ -297,11 +297,11 @@ function until(condition: () => boolean): Promise<true> {
   return pollUntil('the client shows it', condition)
 }
 
-// From the compiled test back to the repository.
+// The repository root, relative to the compiled test.
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
-/** What the agent heard of a program, in order, once it has ended: its statuses, then how it left. */
-async function heardOf(
+/** Runs a script to its exit and returns what the agent received: its statuses, then how it disconnected. */
+async function receivedFrom(
   t: ExecutionContext,
   code: string,
   meanwhile?: (served: ServedGroups) => Promise<void>,
@@ -324,26 +324,26 @@ async function heardOf(
   })
 }
 
-test('a program that dies of a value at its start names it', async t => {
+test('a process that crashes on a value at startup reports the error', async t => {
   const code = `if (konor.get('pool.size', 10) > 50) throw new Error('pool.size must be at most 50')`
-  t.deepEqual(await heardOf(t, code), ['failed: pool.size must be at most 50', 'disconnected'])
+  t.deepEqual(await receivedFrom(t, code), ['failed: pool.size must be at most 50', 'disconnected'])
 })
 
-test('a program that ends with a code says so, and one that ends well leaves in good order', async t => {
-  t.deepEqual(await heardOf(t, 'process.exit(3)'), ['failed: exited 3', 'disconnected'])
-  t.deepEqual(await heardOf(t, 'process.exit()'), ['bye'])
+test('a nonzero exit code is reported, and a clean exit sends bye', async t => {
+  t.deepEqual(await receivedFrom(t, 'process.exit(3)'), ['failed: exited 3', 'disconnected'])
+  t.deepEqual(await receivedFrom(t, 'process.exit()'), ['bye'])
 })
 
-test('a program may refuse what it met before it ends', async t => {
+test('a process may reject its first snapshot before it exits', async t => {
   const code = `konor.refuse('no such region'); process.exit()`
-  t.deepEqual(await heardOf(t, code), ['rejected: no such region', 'bye'])
+  t.deepEqual(await receivedFrom(t, code), ['rejected: no such region', 'bye'])
 })
 
-test('a program that ends to be started again with a change leaves the verdict to its next start', async t => {
+test('a process that exits to restart with a change leaves the outcome to its next start', async t => {
   const code = `konor.onChange(() => process.exit()); setInterval(() => {}, 1_000)`
-  const heard = await heardOf(t, code, async ({ groups }) => {
+  const received = await receivedFrom(t, code, async ({ groups }) => {
     await groups.until(() => groups.acknowledgements('g').length === 1)
     groups.activate('g', { 'pool.size': 40 })
   })
-  t.deepEqual(heard, ['ok: undefined', 'disconnected'])
+  t.deepEqual(received, ['ok: undefined', 'disconnected'])
 })

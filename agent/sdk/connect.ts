@@ -13,75 +13,82 @@ import { GroupFeed, type ProgramStatus } from './group-feed.ts'
 import type { KonorClient } from './konor-client.ts'
 import { MeasuredFeed } from './measured-feed.ts'
 
-/** How long `connect` waits for the agent before it goes on without. */
+/** How long `connect` waits for the agent before it continues without one. */
 export const CONNECT_TIMEOUT_MS = 2_000
-/** How long a process lives with the first values it meets until they count as applied. */
+/** How long a process must run with its first values before they count as applied. */
 export const SETTLE_MS = 1_000
 
 export interface ConnectOptions {
   readonly group: string
-  /** What this program is called; all its copies share the name. Default: the name of the script. */
+  /** The process name, shared by all its instances. Default: the name of the script. */
   readonly process?: string
-  /** Tells copies and restarts apart. Default: random. */
+  /** Distinguishes instances and restarts. Default: random. */
   readonly instance?: string
-  /** Path of the agent's socket. Default: `KONOR_SOCKET`, then the place where an agent of this user puts it. */
+  /** Path of the agent's socket. Default: `KONOR_SOCKET`, then the standard path for this user's agent. */
   readonly socket?: string
-  /** Whether to be asked before activations. Default true; without a listener the answer is yes at once. */
+  /**
+   * Whether to validate candidates before activation. Default: true. Without a listener, they are accepted
+   * immediately.
+   */
   readonly prepare?: boolean
-  /** Fail with `KONOR_SOCKET_UNREACHABLE` instead of going on with an empty, stale snapshot. Default false. */
+  /** Fail with `KONOR_SOCKET_UNREACHABLE` instead of continuing with an empty, stale snapshot. Default: false. */
   readonly require?: boolean
-  /** Default 2,000. */
+  /** How long to wait for the agent. Default: 2,000. */
   readonly connectTimeoutMs?: number
-  /** Default 1,000. */
+  /** How long the process must run with its first values before they count as applied. Default: 1,000. */
   readonly settleMs?: number
 }
 
-/** What runners and tests set besides. */
+/** Additional options for `konor run` and tests. */
 export interface ConnectInternals {
-  /** Hears why an attempt failed, or a connection ended. */
+  /** Called with the reason when a connection attempt fails or a connection closes. */
   readonly onParted?: (reason: KonorError) => void
   readonly clock?: Clock
   readonly random?: Random
   readonly faults?: Faults
   /** Default: a Unix socket. */
   readonly dial?: DialLocal
-  /** Default: that of this program. */
+  /** Default: the current process ID. */
   readonly pid?: number
-  /** Tells of measurements that cannot be taken; default: a process warning. */
+  /** Reports invalid measurements. Default: a process warning. */
   readonly warn?: (message: string) => void
-  /** Puts the first snapshot into effect instead of the settle time. */
+  /** Applies the first snapshot, instead of waiting for the settle time. */
   readonly onStart?: StartListener
-  /** Called when the program closes the client. */
+  /** Called when the process closes the client. */
   readonly onClose?: () => void
-  /** Ends the wait for the agent, as if nobody answered. */
+  /** Aborts the wait for the agent, as if it were unreachable. */
   readonly signal?: AbortSignal
 }
 
-/** A client that can also end as a process does that dies: without `bye`. */
+/** A client that can also disconnect without `bye`, as a crashed process does. */
 export interface SocketClient extends KonorClient {
-  /** How long this copy waits with a restart for the last change when all copies restart within `spreadMs`. */
+  /** Returns this instance's restart delay for the last change, if all instances restart within `spreadMs`. */
   turnMs(spreadMs: number): number
-  /** How long the agent waits for the last change, from when it told of it; undefined before there was one. */
+  /** The agent's timeout for the last change, measured from its notification. Undefined before the first change. */
   readonly deadlineMs: number | undefined
-  /** Whether a failed start may end with `bye`: no rollout runs here, and the agent has no record of the program. */
+  /**
+   * Whether a failed start may exit with `bye`: no rollout is running here, and the agent has no record of the
+   * process.
+   */
   readonly mayWithdraw: boolean
-  /** What was refused has taken effect since. */
+  /** Withdraws a rejection because the values have since taken effect. */
   appliedAfterAll(): void
-  /** Whether a listener is at work on a change that the agent waits for. */
+  /** Whether a listener is handling a change that the agent is waiting for. */
   readonly isChanging: boolean
-  /** Says what is so of the program, until it says something else. */
+  /** Reports the process's status, which holds until the next call. */
   status(status: ProgramStatus): void
-  /** Resolves when no listener runs. */
+  /** Resolves when no listener is running. */
   idle(): Promise<void>
-  /** Waits for the listeners that run now, so that the agent hears their outcome, then breaks off. */
+  /** Waits for running listeners so that the agent receives their outcome, then disconnects without `bye`. */
   abandon(): Promise<void>
 }
 
 /**
- * Connects a process to one group through the local agent. Resolves with a client as soon as the agent answered, or
- * after `connectTimeoutMs` with an empty snapshot that is `stale` and fills once the agent is there. Rejects when the
- * agent is there and refuses (`KONOR_SOCKET_GROUP_UNKNOWN` after the time; what cannot change at once), and with
- * `require` when it is not there.
+ * Connects a process to one group through the local agent. Resolves with a client as soon as the agent responds. After
+ * `connectTimeoutMs` it resolves with an empty, `stale` snapshot, which fills once the agent is reachable.
+ *
+ * Rejects immediately if the agent returns a permanent error, and after the timeout for `KONOR_SOCKET_GROUP_UNKNOWN`.
+ * With `require`, it also rejects if the agent is unreachable.
  */
 export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
   const client: SocketClient = await connectClient(options, { onClose: () => unwatchExit(client) })
@@ -89,7 +96,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
   return client as unknown as KonorClient<Config>
 }
 
-/** `connect` with the parts that only this package uses. */
+/** `connect` with the package-internal options. */
 export async function connectClient(
   options: ConnectOptions,
   internals: ConnectInternals = {},
@@ -144,11 +151,11 @@ export async function connectClient(
   feed.start()
   const cancel = clock.startTimer(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
     const refused = isKonorError(refusal, 'KONOR_SOCKET_GROUP_UNKNOWN') || options.require === true
-    // A caller with its own `warn` tells of the absent agent itself.
-    if (!refused && awaited && internals.warn === undefined) warnOfAbsence(refusal ?? noAnswer())
-    settle(refused ? (refusal ?? noAnswer()) : undefined)
+    // A caller with its own `warn` reports the unreachable agent itself.
+    if (!refused && awaited && internals.warn === undefined) warnOfAbsence(refusal ?? noResponse())
+    settle(refused ? (refusal ?? noResponse()) : undefined)
   })
-  const giveUp = (): void => settle(noAnswer())
+  const giveUp = (): void => settle(noResponse())
   internals.signal?.addEventListener('abort', giveUp, { once: true })
   if (internals.signal?.aborted === true) giveUp()
   const refused = await settled
@@ -175,7 +182,7 @@ function clientOf(
   return {
     ...coreMembers(core, close),
     get snapshot() {
-      const { deafSinceMs } = feed
+      const { stalledSinceMs: deafSinceMs } = feed
       return deafSinceMs === undefined ? core.snapshot : core.snapshotAsOf(deafSinceMs)
     },
     refuse: reason => core.refuse(reason),
@@ -211,29 +218,29 @@ function nameOfThisProgram(): string {
   return script === undefined ? 'node' : basename(script, extname(script)) || 'node'
 }
 
-function noAnswer(): KonorError {
+function noResponse(): KonorError {
   return new KonorError(
     'KONOR_SOCKET_UNREACHABLE',
     'the agent did not respond in time: check that it is running',
   )
 }
 
-/** What a client can still say when its process ends. */
+/** The part of a client that is used when the process exits. */
 export interface EndingClient {
   readonly isChanging: boolean
   status(status: { readonly state: 'failed'; readonly said: string }): void
   close(): Promise<void>
 }
 
-/** Clients of this process that nobody has closed. */
+/** The clients of this process that are not closed. */
 const openClients = new Set<EndingClient>()
-/** What nobody caught, and the process is about to end of. */
+/** The uncaught error that is about to terminate the process. */
 let uncaught: string | undefined
 
 /**
- * A program that ends by itself need not call `close`: with 0 it said all, and goes in good order. With another code,
- * or of an error that nobody caught, the agent hears of what. At that time only what is written at once leaves the
- * process, and a frame as short as these does. A signal that ends the program is heard by nobody here.
+ * Reports the process's exit to the agent, so that applications need not call `close`. Exit code 0 sends `bye`.
+ * Another code or an uncaught error is reported as a failure. Only synchronous writes leave an exiting process, and
+ * these frames are short enough. Termination by a signal is not observed here.
  */
 function watchExit(client: EndingClient): void {
   if (openClients.size === 0) {
@@ -243,7 +250,7 @@ function watchExit(client: EndingClient): void {
   openClients.add(client)
 }
 
-/** The client was closed: there is nothing left to say. */
+/** Stops reporting the exit for a closed client. */
 function unwatchExit(client: EndingClient): void {
   openClients.delete(client)
   if (openClients.size > 0) return
@@ -258,7 +265,7 @@ function noteUncaught(error: unknown): void {
 function reportExit(code: number): void {
   for (const client of openClients) {
     if (code !== 0) client.status({ state: 'failed', said: uncaught ?? `exited ${code}` })
-    // One that ends to be started again with a change has still to say what it thinks of it.
+    // A process that exits to restart with a change has yet to acknowledge it.
     else if (!client.isChanging) void client.close()
   }
 }

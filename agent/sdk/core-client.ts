@@ -3,7 +3,7 @@ import type { KonorClient } from './konor-client.ts'
 
 type CoreMembers = 'get' | 'onPrepare' | 'onChange' | 'onStale' | 'close' | typeof Symbol.asyncDispose
 
-/** The members of a client that are the same whether a socket or a test carries its core. */
+/** The client members that the socket client and the test client share. */
 export function coreMembers(core: ClientCore, close: () => Promise<void>): Pick<KonorClient, CoreMembers> {
   return {
     get: (key, fallback) => core.get(key, fallback),
@@ -15,11 +15,11 @@ export function coreMembers(core: ClientCore, close: () => Promise<void>): Pick<
   }
 }
 
-/** A value has another type than the code expects, or a listener failed. */
+/** Warns that a value has an unexpected type, or that a listener failed. */
 export const warnOfType = warningWith('KONOR_SDK_TYPE')
-/** Something was reported that cannot be a measurement. */
+/** Warns of an invalid measurement. */
 export const warnOfReport = warningWith('KONOR_SDK_REPORT')
-/** The program goes on without its agent. */
+/** Warns that the process is continuing without its agent. */
 export const warnOfNoAgent = warningWith('KONOR_SDK_NO_AGENT')
 
 function warningWith(code: string): (message: string) => void {

@@ -11,10 +11,10 @@ const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 60
 const SOCKET = '/run/konor.sock'
 const PROCESSES = ['api', 'job'] as const
 const SETTLE_MS = 200
-const AWAY_MS = 400
-/** Longer than any pause between two tries to connect. */
+const DOWNTIME_MS = 400
+/** Longer than any reconnect backoff. */
 const CALM_MS = 8_000
-/** More than travels inside a message. */
+/** Too large to be inlined in a message. */
 const LARGE_BYTES = 300_000
 
 const step = fc.record({
@@ -25,7 +25,7 @@ const step = fc.record({
 })
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
-/** The socket of an agent and the clients of some processes, as they ship, on a machine of their own. */
+/** The production socket server and several production clients on one simulated machine. */
 class Node {
   readonly #world: World
   readonly #machine: Machine
@@ -85,26 +85,26 @@ class Node {
     await this.#world.run(passMs)
   }
 
-  /** While the agent is away nobody may believe that what he holds is fresh. */
+  /** While the agent is down, no running client may report its snapshot as fresh. */
   async #restart(): Promise<void> {
     this.#agent?.kill('crash')
-    await this.#world.run(AWAY_MS)
+    await this.#world.run(DOWNTIME_MS)
     for (const { name, life } of this.#programs) {
-      const isStill = life.stands.some(({ toMs }) => toMs === undefined)
+      const isStill = life.suspensions.some(({ toMs }) => toMs === undefined)
       if (!isStill && this.#clients.get(name)?.snapshot.stale === false)
         this.wrong.push(`${name} has no agent, and calls fresh what it holds`)
     }
     this.#serve()
   }
 
-  /** All go on; answers the programs that hold something else than what is served, or have not acknowledged it. */
+  /** Resumes all processes, and returns those that do not hold or have not acknowledged the served state. */
   async calm(): Promise<readonly string[]> {
     for (const program of this.#programs) program.resume()
     await this.#world.run(CALM_MS)
     const served = this.#groups.state('web')
     return PROCESSES.flatMap(name => {
       const { activation, digest, stale, values } = this.#clients.get(name)?.snapshot ?? {}
-      const isSaid = this.#groups.happenings.some(
+      const isAcknowledged = this.#groups.happenings.some(
         one =>
           one.what === 'acknowledged' &&
           one.instance === name &&
@@ -115,13 +115,13 @@ class Node {
       return [
         ...(isHeld ? [] : [`${name} holds ${activation}, and ${served?.activation} is served`]),
         ...(values?.['number'] === (activation ?? 0) || activation === 1 ? [] : [`${name} holds a mixture`]),
-        ...(isSaid ? [] : [`${name} has not said that it holds ${served?.activation}`]),
+        ...(isAcknowledged ? [] : [`${name} has not said that it holds ${served?.activation}`]),
       ]
     })
   }
 }
 
-test('however connections break, each process is led on in order, and in the calm holds what is served', async t => {
+test('however connections break, each process sees changes in order and converges on the served state', async t => {
   await fc.assert(
     fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 25 }), async (seed, steps) => {
       const node = new Node(seed)

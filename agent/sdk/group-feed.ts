@@ -8,33 +8,33 @@ import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { DialLocal } from '../../runtime/lib/ports/local-stream.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { type AgentConnection, fetchBundle, type Fields, openAgentConnection } from './agent-connection.ts'
-import type { ClientCore, ProcessAnswer } from './client-core.ts'
+import type { ClientCore, ProcessOutcome } from './client-core.ts'
 import type { MeasuredMeans } from './measured-feed.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** As in the protocol's `status`. */
+/** The payload of the protocol's `status` operation. */
 export interface ProgramStatus {
   readonly state: 'running' | 'stale' | 'failed'
   readonly said?: string
 }
 
-/** Between two attempts to connect. */
+/** Backoff between connection attempts. */
 export const RECONNECTS = { minMs: 100, maxMs: 5_000 }
-/** A connection that lived so long lets the pauses begin small again. */
+/** A connection that lasts this long resets the backoff. */
 const STEADY_MS = 10_000
-/** Silence after which the agent is asked whether it lives. */
-const SILENCE_MS = 20_000
-/** The event loop is looked at so often. */
-const PULSE_MS = 5_000
-/** When it has not turned for so long, nobody knows whether the values are still what the agent serves. */
-const ASLEEP_MS = 15_000
-/** What an agent says that will not take a report, however often it is told. */
+/** Idle time after which the client pings the agent. */
+const IDLE_PING_MS = 20_000
+/** Interval of the event loop liveness check. */
+const LIVENESS_CHECK_MS = 5_000
+/** After an event loop stall of this length, the values may no longer be what the agent serves. */
+const STALL_MS = 15_000
+/** Errors with which the agent rejects a report itself, as opposed to connection failures. */
 const REPORT_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'KONOR_SOCKET_OP_UNKNOWN',
   'KONOR_SOCKET_REPORT_REFUSED',
   'KONOR_SOCKET_REPORTS_FAST',
 ])
-/** Pushed events that may wait for a bundle to be fetched. */
+/** Maximum number of pushed events queued behind a bundle fetch. */
 export const EVENTS_WAITING_MAX = 256
 
 export interface GroupFeedOptions {
@@ -49,37 +49,35 @@ export interface GroupFeedOptions {
   readonly faults: Faults
   readonly dial: DialLocal | undefined
   readonly core: ClientCore
-  /** Whether the program has not been given its client yet: then nobody can have read what the snapshot replaces. */
+  /** Whether `connect` has not returned yet, so that no code can have read the previous snapshot. */
   readonly isAwaited: () => boolean
-  /** Called after every attempt that ended, with its reason. */
+  /** Called with the reason whenever a connection attempt or connection ends. */
   readonly onParted: (reason: KonorError) => void
-  /** Tells the developer of measurements that the agent refuses. */
+  /** Warns the developer about measurements that the agent rejects. */
   readonly warn: (message: string) => void
-  /** Called whenever hello was answered and its state is in the core. */
+  /** Called whenever the state from a `hello` response has reached the core. */
   readonly onMet: () => void
 }
 
-/**
- * Keeps a client core fed from the agent: connects, says hello, takes events in order, and begins again after a loss.
- */
+/** Feeds a client core from the agent: connects, sends `hello`, handles events in order, and reconnects. */
 export class GroupFeed {
   readonly #options: GroupFeedOptions
   #connection: AgentConnection | undefined
-  /** Events are taken one after the other, also when one of them needs a bundle first. */
+  /** Serializes events, including those that must fetch a bundle first. */
   #work: Promise<void> = Promise.resolve()
   #waitingEvents = 0
   #attempts = 0
   #ended = false
-  #parting: Promise<void> | undefined
+  #disconnecting: Promise<void> | undefined
   #cancelPause: () => void = () => undefined
   #cancelWatch: () => void = () => undefined
-  /** Until the next connection, which may be to a newer agent. */
-  #takesNoReports = false
+  /** Reset on the next connection, which may be to a newer agent. */
+  #reportsUnsupported = false
   #turnMs: (spreadMs: number) => number = () => 0
   #deadlineMs: number | undefined
   #mayWithdraw = false
   #hasWarned = false
-  /** When this program last could hear of changes, on the monotonic clock. */
+  /** When this process was last able to receive changes, on the monotonic clock. */
   #ranMs = 0
   #status: ProgramStatus | undefined
 
@@ -88,86 +86,89 @@ export class GroupFeed {
   }
 
   start(): void {
-    void this.#attend()
+    void this.#connect()
   }
 
-  /** How long this copy waits with a restart when all copies restart within `spreadMs`, in time for the rollout. */
+  /**
+   * Returns this instance's restart delay if all instances restart within `spreadMs`, capped to meet the rollout's
+   * deadline.
+   */
   turnMs(spreadMs: number): number {
     return this.#turnMs(spreadMs)
   }
 
-  /** How long the agent waits for the last change that it told of, from then on. */
+  /** The agent's timeout for the last change, measured from its notification. */
   get deadlineMs(): number | undefined {
     return this.#deadlineMs
   }
 
-  /** `mayWithdraw` of the answer to `hello`. False after any change. */
+  /** `mayWithdraw` from the `hello` response. False after any change. */
   get mayWithdraw(): boolean {
     return this.#mayWithdraw
   }
 
-  /** Set when the event loop has stood still, and with it the program's ear: since then. */
-  get deafSinceMs(): number | undefined {
-    return this.#options.clock.monotonicMs() - this.#ranMs < ASLEEP_MS ? undefined : this.#ranMs
+  /** When the event loop stalled, if it has been stalled for too long to trust the values. */
+  get stalledSinceMs(): number | undefined {
+    return this.#options.clock.monotonicMs() - this.#ranMs < STALL_MS ? undefined : this.#ranMs
   }
 
-  /** Sends an outcome if the agent is there. If it is not, hello will tell that it is still owed. */
-  acknowledge(outcome: ProcessAnswer): void {
+  /** Sends an outcome if connected. Otherwise the next `hello` response requests it again. */
+  acknowledge(outcome: ProcessOutcome): void {
     const connection = this.#connection
     if (connection === undefined) return
     const { faults, group } = this.#options
     faults.hit('process.before-ack')
-    connection.tell('ack', { group, ...outcome })
+    connection.send('ack', { group, ...outcome })
     faults.hit('process.after-ack')
   }
 
-  /** Says what is so of the program, now and after each reconnect. An agent that is older does not take it. */
+  /** Reports the process's status now and after each reconnect. Older agents reject it. */
   status(status: ProgramStatus): void {
     this.#status = status
     const connection = this.#connection
-    if (connection !== undefined) this.#tellStatus(connection)
+    if (connection !== undefined) this.#sendStatus(connection)
   }
 
-  #tellStatus(connection: AgentConnection): void {
+  #sendStatus(connection: AgentConnection): void {
     const { state, said = null } = this.#status ?? { state: 'running' }
     connection.request('status', { group: this.#options.group, state, said }).catch(() => undefined)
   }
 
-  /** Sends measurements if the agent is there. One that is older than this program takes none. */
+  /** Sends measurements if connected. Older agents do not accept them. */
   measured({ revision, metrics }: MeasuredMeans): void {
     const connection = this.#connection
     const { core, group, warn } = this.#options
-    // Before hello was answered there is nothing that a measurement could be of.
-    if (connection === undefined || core.snapshot.activation === 0 || this.#takesNoReports) return
+    // Before the `hello` response there is no revision to attribute a measurement to.
+    if (connection === undefined || core.snapshot.activation === 0 || this.#reportsUnsupported) return
     connection.request('report', { group, revision, metrics }).catch((error: unknown) => {
-      // A connection that broke, or an agent that is slow: the next second's mean says as much.
+      // Ignore a broken connection or a slow agent. The next second's mean is just as informative.
       if (!isKonorError(error) || !REPORT_REFUSALS.has(error.code)) return
-      this.#takesNoReports = error.code === 'KONOR_SOCKET_OP_UNKNOWN'
-      const why = this.#takesNoReports ? 'the agent is older than this SDK' : error.message
+      this.#reportsUnsupported = error.code === 'KONOR_SOCKET_OP_UNKNOWN'
+      const why = this.#reportsUnsupported ? 'the agent is older than this SDK' : error.message
       if (!this.#hasWarned) warn(`${group}: cannot report measurements: ${why}`)
       this.#hasWarned = true
     })
   }
 
-  /** Says `bye`, as far as the agent listens, and ends. A second call waits for the same end. */
+  /** Sends `bye` on a best-effort basis and disconnects. A second call waits for the first. */
   close(): Promise<void> {
-    this.#parting ??= this.#part('bye')
-    return this.#parting
+    this.#disconnecting ??= this.#disconnect('bye')
+    return this.#disconnecting
   }
 
-  /** Ends without `bye`, as a process that dies does; what was sent before arrives. */
+  /** Disconnects without `bye`, as a crashed process does. Earlier messages are still delivered. */
   abandon(): Promise<void> {
-    // Answers come in order: after that of a ping the agent has read everything.
-    this.#parting ??= this.#part('ping')
-    return this.#parting
+    // Responses are ordered, so the response to a ping proves that the agent has read everything.
+    this.#disconnecting ??= this.#disconnect('ping')
+    return this.#disconnecting
   }
 
-  async #part(lastWord: 'bye' | 'ping'): Promise<void> {
+  async #disconnect(finalOp: 'bye' | 'ping'): Promise<void> {
     this.#end()
     const connection = this.#connection
     if (connection === undefined) return
-    // An agent that is gone or does not answer has nothing to hear.
-    await connection.request(lastWord).catch(() => undefined)
+    // Ignore an agent that is gone or unresponsive.
+    await connection.request(finalOp).catch(() => undefined)
     connection.destroy()
   }
 
@@ -177,7 +178,7 @@ export class GroupFeed {
     this.#cancelWatch()
   }
 
-  async #attend(): Promise<void> {
+  async #connect(): Promise<void> {
     const { clock, path, dial } = this.#options
     const beganMs = clock.monotonicMs()
     let parted: (reason: KonorError) => void = () => undefined
@@ -188,15 +189,15 @@ export class GroupFeed {
         path,
         clock,
         ...(dial === undefined ? {} : { dial }),
-        onEvent: (event, fields) => this.#queue(() => this.#take(event, fields)),
-        // What is no longer awaited needs no acknowledgement; a loss is made good after the next hello.
+        onEvent: (event, fields) => this.#queue(() => this.#onEvent(event, fields)),
+        // A stale acknowledgement is harmless. Any other loss is repaired after the next `hello`.
         onRefused: error => {
           if (error.code !== 'KONOR_SOCKET_STALE_ACK') this.#connection?.destroy()
         },
         onClosed: closed => parted(closed),
       })
       if (this.#ended) return connection.destroy()
-      reason = await this.#converse(connection, ended)
+      reason = await this.#runSession(connection, ended)
     } catch (thrown) {
       reason = asKonorError(thrown)
     }
@@ -207,16 +208,16 @@ export class GroupFeed {
     if (this.#ended) return
     if (clock.monotonicMs() - beganMs > STEADY_MS) this.#attempts = 0
     this.#options.onParted(reason)
-    this.#pause()
+    this.#scheduleReconnect()
   }
 
-  async #converse(connection: AgentConnection, ended: Promise<KonorError>): Promise<KonorError> {
+  async #runSession(connection: AgentConnection, ended: Promise<KonorError>): Promise<KonorError> {
     this.#connection = connection
     this.#ranMs = this.#options.clock.monotonicMs()
-    this.#takesNoReports = false
+    this.#reportsUnsupported = false
     this.#work = Promise.resolve()
     this.#waitingEvents = 0
-    // Queued before the answer can arrive: events that follow it wait until it is taken.
+    // Queued before the response can arrive, so that later events wait until it is handled.
     this.#queue(() => this.#hello(connection))
     this.#watch(connection)
     return ended
@@ -225,7 +226,7 @@ export class GroupFeed {
   async #hello(connection: AgentConnection): Promise<void> {
     const { group, process, instance, pid, prepare, core } = this.#options
     const held = core.snapshot.activation
-    const answer = await connection.request('hello', {
+    const response = await connection.request('hello', {
       protocol: [1, 1],
       process,
       instance,
@@ -233,22 +234,22 @@ export class GroupFeed {
       prepare,
       groups: [held === 0 ? { group } : { group, activation: held }],
     })
-    const state = (answer['groups'] as Fields | undefined)?.[group] as Fields
+    const state = (response['groups'] as Fields | undefined)?.[group] as Fields
     const snapshot = await this.#snapshotOf(connection, state)
     if (this.#connection !== connection) return
     this.#deadlineMs = state['deadlineMs'] as number | undefined
     this.#mayWithdraw = state['mayWithdraw'] === true
-    if (this.#status !== undefined) this.#tellStatus(connection)
-    this.#meet(snapshot, state['owesAck'] === true)
+    if (this.#status !== undefined) this.#sendStatus(connection)
+    this.#applyInitial(snapshot, state['owesAck'] === true)
   }
 
-  #meet(snapshot: Snapshot, owed: boolean): void {
+  #applyInitial(snapshot: Snapshot, owed: boolean): void {
     const { core, isAwaited, onMet } = this.#options
-    core.meet(snapshot, owed, isAwaited())
+    core.handleHello(snapshot, owed, isAwaited())
     onMet()
   }
 
-  async #take(event: string, fields: Fields): Promise<void> {
+  async #onEvent(event: string, fields: Fields): Promise<void> {
     const { core, group } = this.#options
     const connection = this.#connection
     if (connection === undefined) return
@@ -262,18 +263,18 @@ export class GroupFeed {
       this.#mayWithdraw = false
       const snapshot = await this.#snapshotOf(connection, fields)
       if (this.#connection !== connection) return
-      // What hello told of was replaced before it was fetched: this is the first that the program meets.
-      if (this.#options.isAwaited()) this.#meet(snapshot, true)
+      // The state from `hello` was superseded before it was fetched, so this is the process's first snapshot.
+      if (this.#options.isAwaited()) this.#applyInitial(snapshot, true)
       else core.change(snapshot)
     }
     if (event === 'prepare') {
-      // Nobody here looks at candidates: their values need not travel.
+      // Skip fetching a candidate's values if there is no prepare listener.
       const snapshot = await this.#snapshotOf(connection, fields, core.preparing)
       if (this.#connection === connection) core.prepare(snapshot)
     }
   }
 
-  /** The snapshot that a STATE describes; with values of another one where nobody reads them. */
+  /** Builds the snapshot for a STATE. Unless `isRead`, it reuses the current values instead of fetching. */
   async #snapshotOf(connection: AgentConnection, state: Fields, isRead = true): Promise<Snapshot> {
     const { group, core } = this.#options
     const activation = state['activation'] as number
@@ -296,7 +297,7 @@ export class GroupFeed {
     }
   }
 
-  /** Whatever goes wrong with one message ends the connection: the next hello brings everything in order again. */
+  /** Any failure to handle a message closes the connection. The next `hello` resynchronizes. */
   #queue(task: () => Promise<void>): void {
     const connection = this.#connection
     if (++this.#waitingEvents > EVENTS_WAITING_MAX) return connection?.destroy()
@@ -306,7 +307,7 @@ export class GroupFeed {
       try {
         await task()
       } catch (thrown) {
-        // A generation that was replaced while it was fetched: its successor's event follows.
+        // The generation was superseded during the fetch, and its successor's event follows.
         if (!isKonorError(thrown, 'KONOR_SOCKET_ACTIVATION_UNKNOWN')) connection?.fail(asKonorError(thrown))
       }
     })
@@ -314,15 +315,15 @@ export class GroupFeed {
 
   #watch(connection: AgentConnection): void {
     const { clock } = this.#options
-    this.#cancelWatch = clock.startTimer(PULSE_MS, () => {
+    this.#cancelWatch = clock.startTimer(LIVENESS_CHECK_MS, () => {
       const nowMs = clock.monotonicMs()
-      if (nowMs - connection.heardMs >= SILENCE_MS)
+      if (nowMs - connection.lastReceivedMs >= IDLE_PING_MS)
         connection.request('ping').catch(() => connection.destroy())
-      if (nowMs - this.#ranMs < ASLEEP_MS) {
+      if (nowMs - this.#ranMs < STALL_MS) {
         this.#ranMs = nowMs
         return this.#watch(connection)
       }
-      // The loop stood still. It reads what came meanwhile in the turn that begins now.
+      // The event loop stalled. It reads the pending input in the next turn.
       this.#cancelWatch = clock.startTimer(0, () => {
         this.#ranMs = clock.monotonicMs()
         this.#watch(connection)
@@ -330,10 +331,10 @@ export class GroupFeed {
     })
   }
 
-  #pause(): void {
+  #scheduleReconnect(): void {
     const { clock, random } = this.#options
     const delayMs = backoffMs(RECONNECTS, ++this.#attempts, random.fraction())
-    this.#cancelPause = clock.startTimer(delayMs, () => void this.#attend())
+    this.#cancelPause = clock.startTimer(delayMs, () => void this.#connect())
   }
 }
 

@@ -6,7 +6,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 
-// From the compiled test back to the repository.
+// The repository root, relative to the compiled test.
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const GUIDE = readFileSync(new URL('../../../docs/guides/develop/node.md', import.meta.url), 'utf8')
 const [service = '', checker = '', unitTest = ''] = [...GUIDE.matchAll(/^```js\n(.*?)^```/gms)].map(
@@ -14,10 +14,10 @@ const [service = '', checker = '', unitTest = ''] = [...GUIDE.matchAll(/^```js\n
 )
 const GROUP = 'payments-prod'
 
-/** What a real service has besides: it keeps Node alive. */
+/** Keeps Node alive, as a real service's listener would. */
 const SERVER = ";(await import('node:http')).createServer().listen(0, '127.0.0.1')"
 
-test('the service of the guide reads, follows a change and leaves in good order', async t => {
+test("the guide's service reads values, follows a change and exits cleanly", async t => {
   const { path, groups } = await serveGroups(t)
   groups.join(GROUP).activate(GROUP, { 'rate-limit': 7 })
   const program = programOf(t, `${service}${SERVER}`, path)
@@ -31,7 +31,7 @@ test('the service of the guide reads, follows a change and leaves in good order'
   t.is(groups.count('bye'), 1)
 })
 
-test('the checker of the guide turns a candidate down', async t => {
+test("the guide's validator rejects a candidate", async t => {
   const { path, groups } = await serveGroups(t)
   groups.join(GROUP).activate(GROUP, { 'rate-limit': 7 })
   const program = programOf(t, checker, path)
@@ -43,7 +43,7 @@ test('the checker of the guide turns a candidate down', async t => {
   t.is((await program.exited).code, 0)
 })
 
-test('the unit test of the guide passes', async t => {
+test("the guide's unit test passes", async t => {
   const program = programOf(t, unitTest, '/nowhere')
   t.is((await program.exited).code, 0, program.stderr)
 })

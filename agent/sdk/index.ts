@@ -1,4 +1,4 @@
-/** The package `konorkestra/sdk`: configuration for a process, through the agent on its node. */
+/** The `konorkestra/sdk` package, which reads a process's configuration from the agent on its node. */
 export type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 export { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 export type { Change, KeyChange } from './snapshot.ts'

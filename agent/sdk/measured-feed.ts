@@ -2,10 +2,10 @@ import { isMeasurable, isMetricName, meanOfMeasured } from '../../actors/vocabul
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import { METRICS_PER_REPORT_MAX } from '../socket/socket-limits.ts'
 
-/** What is reported within a second goes out as one number, its mean: a program may report each of its requests. */
+/** Measurements are averaged over this window, so a process may report every request. */
 export const MEASURED_SUM_MS = 1_000
 
-/** Finite numbers by name, measured while the process ran one revision. */
+/** Finite numbers by metric name, measured while the process ran one revision. */
 export interface MeasuredMeans {
   readonly revision: number
   readonly metrics: Readonly<Record<string, number>>
@@ -13,15 +13,15 @@ export interface MeasuredMeans {
 
 export interface MeasuredFeedOptions {
   readonly clock: Clock
-  /** The revision that the process runs now. */
+  /** Returns the revision that the process currently runs. */
   readonly revision: () => number
-  /** Carries it to the agent, or drops it while there is none. */
+  /** Sends the means to the agent, or drops them while disconnected. */
   readonly send: (means: MeasuredMeans) => void
-  /** Tells the developer, once, of what cannot be a measurement. */
+  /** Warns the developer once about an invalid measurement. */
   readonly warn: (message: string) => void
 }
 
-/** What a process measures, on its way to the agent. Nothing here throws: a program must not fail over its figures. */
+/** Aggregates a process's measurements for the agent. It never throws, because metrics must not crash a process. */
 export class MeasuredFeed {
   readonly #options: MeasuredFeedOptions
   readonly #sums = new Map<string, { count: number; sum: number }>()
@@ -39,7 +39,7 @@ export class MeasuredFeed {
     const problem = measuredProblem(metric, value)
     if (problem !== undefined) return this.#warnOnce(problem)
     const revision = this.#options.revision()
-    // What was measured before a change says nothing of what came with it.
+    // Measurements from before a change must not be attributed to the new revision.
     if (revision !== this.#revision) this.flush()
     this.#revision = revision
     const { count, sum } = this.#sums.get(metric) ?? { count: 0, sum: 0 }
@@ -49,7 +49,7 @@ export class MeasuredFeed {
     this.#cancel ??= this.#options.clock.startTimer(MEASURED_SUM_MS, () => this.flush())
   }
 
-  /** Sends what is summed up. */
+  /** Sends the accumulated means. */
   flush(): void {
     this.#cancel?.()
     this.#cancel = undefined
@@ -71,7 +71,7 @@ export class MeasuredFeed {
   }
 }
 
-/** What is wrong with a measurement, for the developer; undefined when it can be taken. */
+/** Returns why a measurement is invalid, or undefined if it is valid. */
 export function measuredProblem(metric: unknown, value: unknown): string | undefined {
   if (typeof metric !== 'string' || !isMetricName(metric))
     return `${JSON.stringify(metric)} is not a valid measurement name: use a name such as errorRate`

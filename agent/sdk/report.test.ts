@@ -13,7 +13,7 @@ import { connectClient } from './connect.ts'
 import { MEASURED_SUM_MS, MeasuredFeed, type MeasuredMeans } from './measured-feed.ts'
 import { createTestClient } from './test-client.ts'
 
-test('what a process reports reaches the agent, with the revision that the process ran', async t => {
+test('a measurement reaches the agent with the revision that the process ran', async t => {
   const taken: Measured[] = []
   const { path, groups } = await serveGroups(t, { onMeasured: measured => void taken.push(measured) })
   groups.activate('g', { a: 1 })
@@ -25,7 +25,7 @@ test('what a process reports reaches the agent, with the revision that the proce
   t.deepEqual(taken, [{ group: 'g', revision: 1, metrics: { errorRate: 0.5, latencyMs: 12 } }])
 })
 
-test('an older agent, and one that is away, cost a program nothing', async t => {
+test('reporting to an older or unreachable agent does not affect the process', async t => {
   const path = await socketPath(t)
   const asked: string[] = []
   const state = { revision: 3, digest: digestOf({}), activation: 1, size: 1, stale: false, owesAck: false }
@@ -60,7 +60,7 @@ test('an older agent, and one that is away, cost a program nothing', async t => 
   await away.close()
 })
 
-test('each second goes out as its mean, and a change of revision parts it', t => {
+test('each second is sent as its mean, and a revision change splits the window', t => {
   const clock = new VirtualClock()
   const sent: MeasuredMeans[] = []
   const warnings: string[] = []
@@ -95,7 +95,7 @@ test('each second goes out as its mean, and a change of revision parts it', t =>
   t.is(clock.pending, 0)
 })
 
-test('a test sees what its program reported', async t => {
+test('a test client records the reported measurements', async t => {
   const konor = createTestClient()
   konor.report('errorRate', 0.5)
   const warned = once(process, 'warning')

@@ -2,29 +2,29 @@ import { isDeepStrictEqual } from 'node:util'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 
-/** The entries of a group: of any kind, or as the program's own type says. Each may be missing. */
+/** The entries of a group, untyped or typed by `Config`. Any entry may be missing. */
 export type ValuesOf<Config> = unknown extends Config
   ? Readonly<Record<string, CborValue>>
   : Readonly<Partial<Config>>
 
-/** Everything a group holds at one moment. Never modified: a change makes a new one. */
+/** The state of a group at one moment. It is immutable: a change creates a new snapshot. */
 export interface Snapshot<Config = unknown> {
   readonly group: string
-  /** The group's revision; 0 before the first. */
+  /** The group's revision, or 0 before the first. */
   readonly revision: number
-  /** SHA-256 of the bundle, 64 hexadecimal digits. */
+  /** SHA-256 of the bundle, as 64 hexadecimal digits. */
   readonly digest: string
-  /** Rises with everything this node serves for the group, a rollback or a local fallback too. */
+  /** Increases with every activation of the group on this node, including a rollback or a local fallback. */
   readonly activation: number
-  /** True while the agent is away, or while it serves something else than what the group committed. */
+  /** True while the agent is unreachable or serves a revision other than the committed one. */
   readonly stale: boolean
-  /** Since when it is stale, in milliseconds since 1970 UTC; left out while it is fresh, and before the first. */
+  /** When it became stale, in milliseconds since the Unix epoch. Absent while fresh and before the first revision. */
   readonly staleSinceMs?: number
-  /** Key to value, frozen to its depths. */
+  /** The entries by key, deeply frozen. */
   readonly values: ValuesOf<Config>
 }
 
-/** What a process holds that has not met its agent yet. */
+/** Returns the snapshot of a process that has not reached its agent yet. */
 export function emptySnapshot(group: string): Snapshot {
   return Object.freeze({
     group,
@@ -36,14 +36,14 @@ export function emptySnapshot(group: string): Snapshot {
   })
 }
 
-/** The same values, stale since then; without a time they are fresh. */
+/** Returns a copy that is stale since `sinceMs`, or fresh if that is undefined. */
 export function agedSnapshot(snapshot: Snapshot, sinceMs: number | undefined): Snapshot {
   const { staleSinceMs: _before, ...same } = snapshot
   if (sinceMs === undefined) return Object.freeze({ ...same, stale: false })
   return Object.freeze({ ...same, stale: true, staleSinceMs: sinceMs })
 }
 
-/** A snapshot that nobody can modify, not even in the depths of a value. */
+/** Deeply freezes a snapshot. */
 export function frozenSnapshot(snapshot: Snapshot): Snapshot {
   deepFreeze(snapshot.values)
   return Object.freeze(snapshot)
@@ -56,7 +56,7 @@ function deepFreeze(value: CborValue): void {
   for (const item of Object.values(value)) deepFreeze(item as CborValue)
 }
 
-/** What became of one key. `previous` is absent for an added key, `next` for a removed one. */
+/** The change to one key. `previous` is absent for an added key, and `next` for a removed one. */
 export interface KeyChange {
   readonly key: string
   readonly kind: 'added' | 'changed' | 'removed'
@@ -64,19 +64,18 @@ export interface KeyChange {
   readonly next?: CborValue
 }
 
-/** What a listener is told. `changes` holds the keys that differ, sorted; it may be empty. */
+/** The argument of a listener. `changes` lists the keys that differ, sorted, and may be empty. */
 export interface Change<Config = unknown> {
   readonly previous: Snapshot<Config>
   readonly next: Snapshot<Config>
   readonly changes: readonly KeyChange[]
 }
 
-/** The change from one snapshot to another. */
 export function changeBetween(previous: Snapshot, next: Snapshot): Change {
   return Object.freeze({ previous, next, changes: Object.freeze(keyChanges(previous.values, next.values)) })
 }
 
-/** With the order of maps: of routes the first match wins. */
+/** Also compares key order, which matters for first-match tables such as routes. */
 function isSame(before: CborValue, value: CborValue): boolean {
   return isDeepStrictEqual(before, value) && JSON.stringify(before) === JSON.stringify(value)
 }

@@ -12,9 +12,9 @@ import { connect } from './connect.ts'
 import type { KonorClient } from './konor-client.ts'
 
 export interface SocketFigures {
-  /** One `get` over the socket to another process and back, in microseconds. */
+  /** Round-trip time of one `get` over the socket to another process, in microseconds. */
   readonly socketGetMicroseconds: { readonly p50: number; readonly p99: number; readonly p999: number }
-  /** The SDK's `get`: calls in a second, and the time of one in microseconds (with the clock's own cost in it). */
+  /** The SDK's `get`: calls per second, and microseconds per call including the clock's overhead. */
   readonly sdkGetsPerSecond: number
   readonly sdkGetMicroseconds: { readonly p50: number; readonly p99: number }
 }
@@ -25,7 +25,7 @@ const SOCKET_GETS = 20_000
 const SDK_GETS = 5_000_000
 const SDK_TIMED_GETS = 200_000
 
-/** Measures reads against a server in a process of its own. */
+/** Measures reads against a server in a separate process. */
 export async function benchSocket(): Promise<SocketFigures> {
   const folder = await mkdtemp(join(tmpdir(), 'konor-bench-'))
   const path = join(folder, 'agent.sock')
@@ -70,7 +70,7 @@ function measureSdkRate(client: KonorClient): number {
   const startMs = performance.now()
   for (let run = 0; run < SDK_GETS; run++) lengths += client.get(keys[run % KEYS] ?? '', '').length
   const elapsedMs = performance.now() - startMs
-  // The sum is used, so that no compiler may leave the reads out.
+  // Use the sum so that the compiler cannot eliminate the reads.
   return lengths === 0 ? 0 : Math.round(SDK_GETS / (elapsedMs / 1_000))
 }
 
@@ -88,6 +88,6 @@ function quantileUs(timesUs: Float64Array, fraction: number): number {
   return Math.round(quantile(timesUs, fraction) * 100) / 100
 }
 
-// Run by itself it prints its figures; the benchmark of the whole product imports the function.
+// Print the results when run directly. The product benchmark imports the function instead.
 if (process.argv[1] === fileURLToPath(import.meta.url))
   console.log(JSON.stringify(await benchSocket(), null, 2))

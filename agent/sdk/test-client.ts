@@ -1,7 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
-import { ClientCore, type ProcessAnswer } from './client-core.ts'
+import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import { coreMembers, warnOfReport, warnOfType } from './core-client.ts'
 import type { KonorClient } from './konor-client.ts'
 import { measuredProblem } from './measured-feed.ts'
@@ -9,7 +9,7 @@ import type { Snapshot, ValuesOf } from './snapshot.ts'
 
 const GROUP = 'test'
 
-/** What the process under test answered. */
+/** The response of the process under test. */
 export type TestOutcome =
   | { readonly outcome: 'ok' }
   | { readonly outcome: 'rejected'; readonly reason: string }
@@ -21,21 +21,21 @@ export interface TestMeasurement {
 }
 
 export interface TestClient<Config = unknown> extends KonorClient<Config> {
-  /** Activates these values, all of them, as the agent would; resolves with what the listeners made of it. */
+  /** Replaces all values, as an activation by the agent would. Resolves with the outcome of the change listeners. */
   push(values: ValuesOf<Config>): Promise<TestOutcome>
-  /** Offers these values without activating them; resolves with what the prepare listeners say. */
+  /** Offers these values as a candidate without activating them. Resolves with the outcome of the prepare listeners. */
   prepare(values: ValuesOf<Config>): Promise<TestOutcome>
-  /** What the program reported, oldest first; what the agent would refuse is left out, with a process warning. */
+  /** The reported measurements, oldest first. Invalid ones are omitted, with a process warning. */
   readonly reported: readonly TestMeasurement[]
-  /** Why the program refused what it met at its start; undefined while it has not. */
+  /** The reason passed to `refuse`, or undefined if it was not called. */
   readonly refused: string | undefined
-  /** Shows the snapshot as stale or fresh, as when central goes away and comes back. */
+  /** Marks the snapshot as stale or fresh, as an outage of central and its recovery would. */
   setStale(stale: boolean): void
 }
 
 /**
- * A client without an agent, for the unit tests of programs: it behaves as the real one does (swapped before the
- * listeners run, one change at a time, values encoded and decoded on the way), and `push` takes the place of a rollout.
+ * Creates a client without an agent, for unit tests. Like the real client, it swaps the snapshot before listeners run,
+ * delivers one change at a time, and copies the values. `push` simulates a rollout.
  */
 export function createTestClient(initialValues?: ValuesOf<unknown>): TestClient
 export function createTestClient<Config>(initialValues?: ValuesOf<Config>): TestClient<Config>
@@ -46,20 +46,24 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     clock: nodeClock,
     settleMs: 0,
     acknowledge: outcome => {
-      awaited.get(keyOf(outcome))?.(answerOf(outcome))
+      awaited.get(keyOf(outcome))?.(outcomeOf(outcome))
       awaited.delete(keyOf(outcome))
     },
     warn: warnOfType,
   })
-  core.meet(snapshotOf(initialValues, 1), false, true)
+  core.handleHello(snapshotOf(initialValues, 1), false, true)
   const reported: TestMeasurement[] = []
   let refused: string | undefined
   let closed = false
-  const ask = (phase: ProcessAnswer['phase'], activation: number, tell: () => void): Promise<TestOutcome> =>
+  const request = (
+    phase: ProcessOutcome['phase'],
+    activation: number,
+    deliver: () => void,
+  ): Promise<TestOutcome> =>
     new Promise((resolve, reject) => {
       if (closed) return reject(new Error('the test client is closed'))
       awaited.set(keyOf({ phase, activation }), resolve)
-      tell()
+      deliver()
     })
   const close = async (): Promise<void> => {
     closed = true
@@ -72,11 +76,11 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     },
     push: async values => {
       const next = snapshotOf(values, core.snapshot.activation + 1)
-      return ask('applied', next.activation, () => core.change(next))
+      return request('applied', next.activation, () => core.change(next))
     },
     prepare: async values => {
       const candidate = snapshotOf(values, core.snapshot.activation + 1)
-      return ask('prepare', candidate.activation, () => core.prepare(candidate))
+      return request('prepare', candidate.activation, () => core.prepare(candidate))
     },
     reported,
     report: (metric, value) => {
@@ -104,10 +108,10 @@ function snapshotOf(values: Readonly<Record<string, CborValue>>, activation: num
   }
 }
 
-function answerOf({ outcome, reason }: ProcessAnswer): TestOutcome {
+function outcomeOf({ outcome, reason }: ProcessOutcome): TestOutcome {
   return outcome === 'ok' ? { outcome } : { outcome, reason: reason ?? '' }
 }
 
-function keyOf({ phase, activation }: Pick<ProcessAnswer, 'phase' | 'activation'>): string {
+function keyOf({ phase, activation }: Pick<ProcessOutcome, 'phase' | 'activation'>): string {
   return `${phase}/${activation}`
 }

@@ -4,7 +4,7 @@ import { FRAME_BODY_MAX_BYTES, FRAME_HEADER_BYTES, FrameReader, frameOf } from '
 
 const body = fc.uint8Array({ minLength: 1, maxLength: 300 })
 
-test('whatever the cuts, the bodies come out as they went in', t => {
+test('bodies round-trip however the stream is split', t => {
   fc.assert(
     fc.property(fc.array(body), fc.array(fc.nat(200)), (bodies, cuts) => {
       const stream = Buffer.concat(bodies.map(frameOf))
@@ -23,7 +23,7 @@ test('whatever the cuts, the bodies come out as they went in', t => {
   )
 })
 
-test('a claim beyond the bound is refused with its fourth byte', t => {
+test('an oversized length is rejected at the fourth header byte', t => {
   const reader = new FrameReader()
   const header = Buffer.alloc(FRAME_HEADER_BYTES)
   header.writeUInt32BE(FRAME_BODY_MAX_BYTES + 1)
@@ -34,7 +34,7 @@ test('a claim beyond the bound is refused with its fourth byte', t => {
   t.throws(() => frameOf(new Uint8Array(FRAME_BODY_MAX_BYTES + 1)), { code: 'KONOR_SOCKET_FRAME_TOO_LARGE' })
 })
 
-test('the largest frame passes, an empty one does not', t => {
+test('the largest frame is accepted and an empty one is rejected', t => {
   const largest = new Uint8Array(FRAME_BODY_MAX_BYTES).fill(7)
   const reader = new FrameReader()
   reader.push(frameOf(largest))
@@ -43,7 +43,7 @@ test('the largest frame passes, an empty one does not', t => {
   t.throws(() => reader.next(), { code: 'KONOR_SOCKET_MALFORMED' })
 })
 
-test('a large claim with few bytes takes few bytes', t => {
+test('a large claimed length allocates memory only for the bytes received', t => {
   const readers = Array.from({ length: 2_000 }, () => new FrameReader())
   const header = Buffer.alloc(FRAME_HEADER_BYTES)
   header.writeUInt32BE(FRAME_BODY_MAX_BYTES)

@@ -2,10 +2,10 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 
 /** The 4-byte big-endian length before each CBOR map. */
 export const FRAME_HEADER_BYTES = 4
-/** Longest CBOR map of one frame, without its header. */
+/** Maximum size of a frame's CBOR map, excluding the header. */
 export const FRAME_BODY_MAX_BYTES = 2 * 1024 * 1024
 
-/** A body with its length in front, as one piece, so that a frame is one write. */
+/** Prefixes a body with its length in one buffer, so that a frame is one write. */
 export function frameOf(body: Uint8Array): Uint8Array {
   if (body.length > FRAME_BODY_MAX_BYTES) throw tooLarge(body.length)
   const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + body.length)
@@ -15,24 +15,24 @@ export function frameOf(body: Uint8Array): Uint8Array {
 }
 
 /**
- * Cuts a byte stream into frame bodies. It holds at most about twice what arrived of an unfinished frame, whatever
- * length its header claims, and refuses a claim beyond the bound as soon as the four bytes are there.
+ * Splits a byte stream into frame bodies. It buffers at most about twice the received bytes of an incomplete frame,
+ * whatever length the header claims. An oversized length is rejected as soon as the header arrives.
  */
 export class FrameReader {
   #bytes: Buffer = EMPTY
   #start = 0
   #end = 0
 
-  /** Bytes received and not yet given out. */
+  /** Bytes received and not yet returned. */
   get bufferedBytes(): number {
     return this.#end - this.#start
   }
 
-  /** Adds received bytes. Bodies given out before are no longer valid afterwards. */
+  /** Adds received bytes. This invalidates previously returned bodies. */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0) return
     if (this.#start === this.#end) {
-      // The usual case, a chunk that holds whole frames, is read in place.
+      // Fast path: read the chunk in place, since it usually holds whole frames.
       this.#bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
       this.#start = 0
       this.#end = chunk.length
@@ -44,8 +44,8 @@ export class FrameReader {
   }
 
   /**
-   * The next whole body, or undefined until more arrives. Throws `KONOR_SOCKET_FRAME_TOO_LARGE`, and
-   * `KONOR_SOCKET_MALFORMED` for an empty frame; the stream is of no use after that.
+   * Returns the next complete body, or undefined until more bytes arrive. Throws `KONOR_SOCKET_FRAME_TOO_LARGE`, or
+   * `KONOR_SOCKET_MALFORMED` for an empty frame. The stream is unusable after an error.
    */
   next(): Uint8Array | undefined {
     if (this.bufferedBytes < FRAME_HEADER_BYTES) return undefined
@@ -62,7 +62,7 @@ export class FrameReader {
   #reserve(sizeBytes: number): void {
     const held = this.bufferedBytes
     const needed = held + sizeBytes
-    // An adopted chunk may be a view into a larger slab that others write to: never append to it in place.
+    // An adopted chunk may be a view into a shared slab, so never append to it in place.
     const owned = this.#bytes.byteOffset === 0 && this.#bytes.length === this.#bytes.buffer.byteLength
     if (owned && this.#end + sizeBytes <= this.#bytes.length) return
     const grown = Buffer.allocUnsafeSlow(needed * 2)

@@ -10,7 +10,7 @@ import { ProcessSession } from './session.ts'
 import { IDLE_PING_MS } from './socket-limits.ts'
 import { MemoryGroups } from './memory-groups.test.kit.ts'
 
-/** One frame of the conversation that the reference shows. */
+/** One frame of the example session in the reference. */
 export interface GoldenFrame {
   readonly from: 'process' | 'agent'
   readonly message: CborValue
@@ -23,8 +23,8 @@ const SECOND = { ...FIRST, 'rate-limit': 2000 }
 const STALE_SINCE_MS = 1_735_689_600_000
 
 /**
- * A whole conversation between a process and an agent, from a real session: what each side sends, byte by byte. Clients
- * in other languages are tested against it.
+ * Records the exact bytes of a complete session between a process and a real `ProcessSession`. Clients in other
+ * languages are tested against them.
  */
 export function goldenFrames(): GoldenFrame[] {
   const frames: GoldenFrame[] = []
@@ -48,25 +48,25 @@ export function goldenFrames(): GoldenFrame[] {
     },
     { queuedBytes: 0, send: take, abort: take, end: () => undefined },
   )
-  const say = (message: CborValue): void => {
+  const send = (message: CborValue): void => {
     const frame = frameOf(encodeCanonical(message))
     note('process', frame)
     session.receive(frame)
   }
   const acknowledge = (id: number, activation: number, phase: string): void =>
-    say({ id, op: 'ack', group: GROUP, activation, phase, outcome: 'ok' })
+    send({ id, op: 'ack', group: GROUP, activation, phase, outcome: 'ok' })
 
   const groupsOfHello = [{ group: GROUP }]
   const who = { process: 'billing', instance: '7f3a', pid: 4242 }
-  say({ id: 1, op: 'hello', protocol: [1, 1], ...who, groups: groupsOfHello, prepare: true })
+  send({ id: 1, op: 'hello', protocol: [1, 1], ...who, groups: groupsOfHello, prepare: true })
   acknowledge(2, 1, 'applied')
-  say({ id: 3, op: 'get', group: GROUP, key: 'rate-limit' })
-  say({ id: 4, op: 'get', group: GROUP, key: 'missing' })
-  say({ id: 5, op: 'snapshot', group: GROUP })
+  send({ id: 3, op: 'get', group: GROUP, key: 'rate-limit' })
+  send({ id: 4, op: 'get', group: GROUP, key: 'missing' })
+  send({ id: 5, op: 'snapshot', group: GROUP })
   groups.prepare(GROUP, SECOND)
   acknowledge(6, 2, 'prepare')
   groups.activate(GROUP, SECOND)
-  say({
+  send({
     id: 7,
     op: 'ack',
     group: GROUP,
@@ -80,14 +80,14 @@ export function goldenFrames(): GoldenFrame[] {
   groups.setStale(GROUP, undefined)
   clock.advanceBy(IDLE_PING_MS)
   session.sweep(clock.monotonicMs())
-  say({ id: 9, op: 'ping' })
-  say({ id: 10, op: 'get', group: 'elsewhere', key: 'rate-limit' })
-  say({ id: 11, op: 'report', group: GROUP, metrics: { errorRate: 0.25, latencyMs: 12 } })
-  say({ id: 12, op: 'bye' })
+  send({ id: 9, op: 'ping' })
+  send({ id: 10, op: 'get', group: 'elsewhere', key: 'rate-limit' })
+  send({ id: 11, op: 'report', group: GROUP, metrics: { errorRate: 0.25, latencyMs: 12 } })
+  send({ id: 12, op: 'bye' })
   return frames
 }
 
-/** The conversation as a part of a Markdown page. */
+/** Renders the session as Markdown. */
 export function renderGoldenFrames(frames: readonly GoldenFrame[]): string {
   return frames
     .map(({ from, message, hex }, index) => {
@@ -97,7 +97,7 @@ export function renderGoldenFrames(frames: readonly GoldenFrame[]): string {
     .join('\n')
 }
 
-/** Byte strings have no JSON: they are shown in the notation of RFC 8949, section 8. */
+/** JSON has no byte strings, so they use the diagnostic notation of RFC 8949, section 8. */
 function asShown(_key: string, value: unknown): unknown {
   return value instanceof Uint8Array ? `h'${Buffer.from(value).toString('hex')}'` : value
 }

@@ -6,21 +6,21 @@ import { socketErrors } from '../../actors/vocabulary/errors/socket.ts'
 import * as limits from './socket-limits.ts'
 import { goldenFrames, renderGoldenFrames } from './golden-frames.test.kit.ts'
 
-// From the compiled test back to the page of the repository.
+// The reference page, relative to the compiled test.
 const PAGE = fileURLToPath(new URL('../../../docs/reference/socket-protocol.md', import.meta.url))
 const BEGIN = '<!-- golden frames: generated -->\n'
 const END = '<!-- end of golden frames -->'
 
-test('the reference shows the frames that are sent', t => {
+test('the reference shows the frames that are actually sent', t => {
   const page = readFileSync(PAGE, 'utf8')
   const [before, rest] = [page.slice(0, page.indexOf(BEGIN) + BEGIN.length), page.slice(page.indexOf(END))]
   const current = `${before}\n${renderGoldenFrames(goldenFrames())}\n${rest}`
-  // After a wanted change of the protocol: KONOR_ACCEPT=1, and read the difference.
+  // After an intended protocol change, run with KONOR_ACCEPT=1 and review the diff.
   if (process.env['KONOR_ACCEPT'] === '1') writeFileSync(PAGE, current)
   t.is(readFileSync(PAGE, 'utf8'), current)
 })
 
-test('the reference names every error and the bounds that hold', t => {
+test('the reference lists every error and the actual limits', t => {
   const page = readFileSync(PAGE, 'utf8')
   const named = new Set(page.match(/KONOR_SOCKET_[A-Z_]+/g))
   for (const code of named) t.true(code in errors || code === 'KONOR_SOCKET_', `${code} is in the table`)

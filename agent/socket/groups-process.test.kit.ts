@@ -6,8 +6,8 @@ import { startSocketServer } from './socket-server.ts'
 import { MemoryGroups } from './memory-groups.test.kit.ts'
 
 /**
- * A process of its own that serves one group `g` with as many keys as its second argument says at the socket of its
- * first, so that a benchmark measures two processes. It says `ready` and ends with its standard input.
+ * Serves the group `g` from a separate process, for benchmarks. Arguments: the socket path and the number of keys.
+ * Prints `ready`, and runs until standard input closes.
  */
 const [, , path = '', keys = '1000'] = process.argv
 const groups = new MemoryGroups().join('g')

@@ -9,23 +9,23 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { FRAME_BODY_MAX_BYTES, frameOf } from './frame.ts'
-import { OUTBOUND_MAX_BYTES, OUTBOUND_PAUSE_BYTES, SNAPSHOT_PIECE_MAX_BYTES } from './socket-limits.ts'
+import { OUTBOUND_MAX_BYTES, OUTBOUND_PAUSE_BYTES, SNAPSHOT_CHUNK_MAX_BYTES } from './socket-limits.ts'
 import { parseRequest } from './socket-messages.ts'
 import { RawClient } from './raw-client.test.kit.ts'
 import { type ServedGroups, serveGroups } from './serve-groups.test.kit.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** A regular run uses a tenth of the inputs of the full run. */
+const RUNS_FACTOR = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 type Fields = Readonly<Record<string, CborValue>>
 
-/** An honest process that is connected before and asked after everything else. */
+/** Connects a well-behaved process, and returns a check that it is still served. */
 async function honest({ path, groups }: ServedGroups): Promise<() => Promise<boolean>> {
   groups.activate('g', { a: 1 })
   const client = await RawClient.open(path)
   client.hello([{ group: 'g' }], { instance: 'honest' })
   await client.next()
-  return async () => (await client.ask({ id: 9, op: 'get', group: 'g', key: 'a' }))['value'] === 1
+  return async () => (await client.request({ id: 9, op: 'get', group: 'g', key: 'a' }))['value'] === 1
 }
 
 const HELLO = {
@@ -55,7 +55,7 @@ const anything = fc.letrec<{ value: CborValue }>(tie => ({
   ),
 })).value
 
-test('a request with any field of any type is read or refused with a code', t => {
+test('a request with any field of any type is parsed or rejected with a code', t => {
   const spoiled = fc
     .constantFrom(...VALID)
     .chain(valid =>
@@ -71,11 +71,11 @@ test('a request with any field of any type is read or refused with a code', t =>
         t.true(isKonorError(thrown, 'KONOR_SOCKET_MALFORMED'))
       }
     }),
-    { numRuns: 200 * MORE, seed: 1 },
+    { numRuns: 200 * RUNS_FACTOR, seed: 1 },
   )
 })
 
-test('whatever bytes come, before or after hello, they harm only their own connection', async t => {
+test('arbitrary bytes before or after hello affect only their own connection', async t => {
   const served = await serveGroups(t)
   const answers = await honest(served)
   const noise = fc.oneof(
@@ -96,7 +96,7 @@ test('whatever bytes come, before or after hello, they harm only their own conne
         if (greets) client.send(HELLO)
         for (const piece of pieces) client.socket.write(piece)
         client.socket.end()
-        // Errors are coded; the answers to what was valid are maps with ok. Either way the connection ends.
+        // Errors have codes, and valid requests get maps with `ok`. The connection closes either way.
         await client.ended()
         for (const frame of client.received) {
           if (frame['ok'] === false) t.regex(String((frame['error'] as Fields)['code']), /^KONOR_/)
@@ -109,7 +109,7 @@ test('whatever bytes come, before or after hello, they harm only their own conne
   t.is(served.server.bufferedBytes(), 0)
 })
 
-test('a frame beyond the bound is refused at its header, also while it is still being sent', async t => {
+test('an oversized frame is rejected at its header, even while it is still being sent', async t => {
   const served = await serveGroups(t)
   const answers = await honest(served)
   const header = Buffer.alloc(4)
@@ -123,7 +123,7 @@ test('a frame beyond the bound is refused at its header, also while it is still 
   t.true(await answers())
 })
 
-test('the largest frame is read, a byte at a time is read too', async t => {
+test('the largest frame is read, and so is one sent a byte at a time', async t => {
   const { path } = await serveGroups(t)
   const large = await RawClient.open(path)
   large.hello([], { padding: 'x'.repeat(FRAME_BODY_MAX_BYTES - 1_000) })
@@ -133,7 +133,7 @@ test('the largest frame is read, a byte at a time is read too', async t => {
   t.like(await slow.next(), { id: 1, ok: true })
 })
 
-test('what is out of order ends its connection', async t => {
+test('an out-of-order request closes its connection', async t => {
   const served = await serveGroups(t)
   const answers = await honest(served)
   for (const early of VALID.slice(1)) {
@@ -154,8 +154,8 @@ test('what is out of order ends its connection', async t => {
   t.true(await answers())
 })
 
-test('a client that does not read is closed, and the others get every change', async t => {
-  // The clock stands still: on a busy machine the time to read the refusal would pass before this test reads it.
+test('a client that does not read is disconnected, and the others get every change', async t => {
+  // Freeze the clock. On a busy machine the linger time would expire before this test reads the error.
   const { path, groups } = await serveGroups(t, { clock: new VirtualClock() })
   const lazy = await RawClient.open(path)
   lazy.hello([{ group: 'g' }], { instance: 'lazy' })
@@ -174,9 +174,9 @@ test('a client that does not read is closed, and the others get every change', a
   t.is(await lazy.refusal(), 'KONOR_SOCKET_SLOW_READER')
 })
 
-test('a client that asks faster than it reads is made to wait, and gets every answer in order', async t => {
+test('a client that sends faster than it reads gets backpressure and every response in order', async t => {
   const { path, groups, server } = await serveGroups(t)
-  groups.activate('g', { text: 'x'.repeat(SNAPSHOT_PIECE_MAX_BYTES) })
+  groups.activate('g', { text: 'x'.repeat(SNAPSHOT_CHUNK_MAX_BYTES) })
   const client = await RawClient.open(path)
   client.hello()
   await client.next()
@@ -186,32 +186,37 @@ test('a client that asks faster than it reads is made to wait, and gets every an
   const other = await RawClient.open(path)
   other.hello([], { instance: 'other' })
   t.like(await other.next(), { ok: true })
-  t.true(server.bufferedBytes() < OUTBOUND_PAUSE_BYTES + 2 * SNAPSHOT_PIECE_MAX_BYTES)
+  t.true(server.bufferedBytes() < OUTBOUND_PAUSE_BYTES + 2 * SNAPSHOT_CHUNK_MAX_BYTES)
   client.socket.resume()
   for (let id = 2; id < 2 + COUNT; id++) t.like(await client.next(), { id, ok: true })
 })
 
-// Alone, because it looks at the memory of the whole process.
-test.serial('a crowd from another process meets the bound, honest clients go on, memory stays', async t => {
-  const served = await serveGroups(t, { connectionsMax: 512 })
-  const answers = await honest(served)
-  const beforeBytes = process.memoryUsage().rss
-  const script = fileURLToPath(new URL('./crowd-process.test.kit.js', import.meta.url))
-  const crowd = spawn(process.execPath, [script, served.path, '1000'], { stdio: ['pipe', 'pipe', 'inherit'] })
-  t.teardown(() => crowd.kill('SIGKILL'))
-  let told = { decided: 0, refusals: {} as Record<string, number> }
-  for await (const line of createInterface({ input: crowd.stdout })) {
-    told = JSON.parse(line) as typeof told
-    if (told.decided === 1_000 - 511) break
-  }
-  t.deepEqual(told.refusals, { KONOR_SOCKET_CONNECTIONS_FULL: 1_000 - 511 })
-  t.is(served.server.connections(), 512)
-  t.true(await answers())
-  t.true(served.server.bufferedBytes() < 64 * 1024)
-  t.true(process.memoryUsage().rss - beforeBytes < 128 * 1024 * 1024)
-  const refused = await RawClient.open(served.path)
-  t.is(await refused.refusal(), 'KONOR_SOCKET_CONNECTIONS_FULL')
-  crowd.kill('SIGKILL')
-  await once(crowd, 'exit')
-  t.true(await answers())
-})
+// Serial, because it measures the memory of the whole process.
+test.serial(
+  'a connection flood hits the limit, well-behaved clients are still served, and memory is bounded',
+  async t => {
+    const served = await serveGroups(t, { connectionsMax: 512 })
+    const answers = await honest(served)
+    const beforeBytes = process.memoryUsage().rss
+    const script = fileURLToPath(new URL('./crowd-process.test.kit.js', import.meta.url))
+    const crowd = spawn(process.execPath, [script, served.path, '1000'], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
+    t.teardown(() => crowd.kill('SIGKILL'))
+    let reported = { decided: 0, refusals: {} as Record<string, number> }
+    for await (const line of createInterface({ input: crowd.stdout })) {
+      reported = JSON.parse(line) as typeof reported
+      if (reported.decided === 1_000 - 511) break
+    }
+    t.deepEqual(reported.refusals, { KONOR_SOCKET_CONNECTIONS_FULL: 1_000 - 511 })
+    t.is(served.server.connections(), 512)
+    t.true(await answers())
+    t.true(served.server.bufferedBytes() < 64 * 1024)
+    t.true(process.memoryUsage().rss - beforeBytes < 128 * 1024 * 1024)
+    const refused = await RawClient.open(served.path)
+    t.is(await refused.refusal(), 'KONOR_SOCKET_CONNECTIONS_FULL')
+    crowd.kill('SIGKILL')
+    await once(crowd, 'exit')
+    t.true(await answers())
+  },
+)

@@ -7,7 +7,7 @@ import type {
   Acknowledgement,
   GroupEvent,
   GroupService,
-  Owed,
+  PendingAck,
   ProgramStatus,
   Registration,
   ServedState,
@@ -22,7 +22,7 @@ interface HeldGeneration {
 interface Member {
   readonly registration: Registration
   readonly notify: ((event: GroupEvent) => void) | undefined
-  /** Activation and phase that it has not acknowledged. */
+  /** The activations and phases that it has not acknowledged. */
   readonly owes: Set<string>
 }
 
@@ -33,8 +33,8 @@ interface Group {
   readonly members: Map<string, Member>
 }
 
-/** What a process did, in order. */
-export type Happening =
+/** An action of a process. They are recorded in order. */
+export type RecordedEvent =
   | {
       readonly what: 'registered' | 'bye' | 'disconnected'
       readonly instance: string
@@ -54,17 +54,18 @@ export type Happening =
     }
 
 const DEADLINE_MS = 30_000
-/** A test that waits for longer has failed, and would only hang. */
+/** A test that waits longer has failed and would otherwise hang. */
 const QUIET_MS_MAX = 90_000
 
 /**
- * The groups of a node in memory, without a store or a central: what the tests of the socket, the SDK and the runners
- * talk to. It keeps the rules of the seam: activations rise, registrations owe what was active or is being prepared.
+ * An in-memory `GroupService` without a store or central, for tests of the socket, the SDK and `konor run`. It follows
+ * the interface's contract: activation numbers increase, and registrations must acknowledge the active or preparing
+ * generation.
  */
 export class MemoryGroups implements GroupService {
   readonly node = 'n1'
-  readonly happenings: Happening[] = []
-  /** Whether a rollout waits for those that register. */
+  readonly happenings: RecordedEvent[] = []
+  /** Whether a rollout waits for processes that register. */
   isRollingOut = false
   readonly #groups = new Map<string, Group>()
   readonly #servedListeners = new Set<(group: string) => void>()
@@ -82,23 +83,23 @@ export class MemoryGroups implements GroupService {
     return this
   }
 
-  /** Asks the preparing processes; the answer is the activation that the candidate would get. */
+  /** Offers a candidate to the preparing processes, and returns its future activation number. */
   prepare(name: string, values: Readonly<Record<string, CborValue>>): number {
     const group = this.#group(name)
     group.candidate = generationOf(values, (group.active?.state.activation ?? 0) + 1)
     const { state } = group.candidate
-    this.#tell(group, 'prepare', state, member => member.registration.prepare)
+    this.#push(group, 'prepare', state, member => member.registration.prepare)
     return state.activation
   }
 
-  /** Serves new values under the next activation; every registration owes an acknowledgement. */
+  /** Serves new values under the next activation, which every registration must acknowledge. */
   activate(name: string, values: Readonly<Record<string, CborValue>>): number {
     const group = this.#group(name)
     group.previous = group.active
     group.active = generationOf(values, (group.previous?.state.activation ?? 0) + 1)
     group.candidate = undefined
     const { state } = group.active
-    this.#tell(group, 'change', state, () => true)
+    this.#push(group, 'change', state, () => true)
     for (const listener of this.#servedListeners) listener(name)
     return state.activation
   }
@@ -116,7 +117,7 @@ export class MemoryGroups implements GroupService {
     for (const listener of this.#servedListeners) listener(name)
   }
 
-  /** Resolves once `condition` holds; looked at after all that a process did. Throws when nothing happens for long. */
+  /** Resolves once `condition` holds, checking after every action of a process. Throws after a long idle time. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition())
       await new Promise<void>((resolve, reject) => {
@@ -132,14 +133,13 @@ export class MemoryGroups implements GroupService {
       })
   }
 
-  /** All acknowledgements of a group. */
   acknowledgements(group: string): Acknowledgement[] {
     return this.happenings.flatMap(one =>
       one.what === 'acknowledged' && one.group === group ? [one.acknowledgement] : [],
     )
   }
 
-  count(what: Happening['what']): number {
+  count(what: RecordedEvent['what']): number {
     return this.happenings.filter(one => one.what === what).length
   }
 
@@ -166,7 +166,7 @@ export class MemoryGroups implements GroupService {
     registration: Registration,
     heldActivation: number | undefined,
     notify: (event: GroupEvent) => void,
-  ): Owed {
+  ): PendingAck {
     const group = this.#group(registration.group)
     const owes = group.members.get(keyOf(registration))?.owes ?? new Set<string>()
     const active = group.active?.state.activation
@@ -215,7 +215,7 @@ export class MemoryGroups implements GroupService {
     return () => this.#servedListeners.delete(listener)
   }
 
-  #tell(
+  #push(
     group: Group,
     event: 'prepare' | 'change',
     state: ServedState,
@@ -234,7 +234,7 @@ export class MemoryGroups implements GroupService {
     return group
   }
 
-  #record(happening: Happening): void {
+  #record(happening: RecordedEvent): void {
     this.happenings.push(happening)
     const waiting = [...this.#happened]
     this.#happened.clear()

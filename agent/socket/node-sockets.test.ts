@@ -21,7 +21,7 @@ async function start(t: ExecutionContext, main: string, bank: string): Promise<v
   t.teardown(() => sockets.close())
 }
 
-test('a group with its own socket is served there only, and that socket serves no other group', async t => {
+test('a group with its own socket is served only there, and that socket serves no other group', async t => {
   const [main, bank] = [await socketPath(t), await socketPath(t)]
   await start(t, main, bank)
   t.is(statSync(bank).mode & 0o777, 0o660)
@@ -44,11 +44,11 @@ test('a group with its own socket is served there only, and that socket serves n
       { op: 'report', metrics: { errors: 1 } },
       { op: 'ack', activation: 1, phase: 'applied', outcome: 'rejected' },
     ])
-      t.regex(JSON.stringify(await client.ask({ id: 2, group: other, ...request })), refused, request.op)
+      t.regex(JSON.stringify(await client.request({ id: 2, group: other, ...request })), refused, request.op)
   }
 })
 
-test('the main socket is closed again when a group socket cannot start', async t => {
+test('the main socket is closed if a group socket cannot start', async t => {
   const main = await socketPath(t)
   await t.throwsAsync(start(t, main, `${main}.missing/bank.sock`), { code: 'KONOR_SOCKET_PATH_INVALID' })
   t.false(existsSync(main))

@@ -9,7 +9,7 @@ export interface GroupSocket {
   readonly listen: ListenLocal
 }
 
-/** Starts the main socket and the group sockets. If one fails to start, the others are closed again. */
+/** Starts the main socket and the group sockets. If one fails to start, the others are closed. */
 export async function startNodeSockets(
   main: SocketServerOptions,
   groupSockets: readonly GroupSocket[] = [],

@@ -2,17 +2,17 @@ import type { GroupEvent, Registration } from '../groups/group-service.ts'
 import { encodeEvent } from './served-states.ts'
 import type { SessionContext } from './session-context.ts'
 
-/** What all connections that hear one event have in common. */
+/** Data shared by all connections that receive one event. */
 interface Shared {
-  /** Undefined where processes take no turns. */
+  /** Undefined if the event is not staggered. */
   readonly turns: ReadonlyMap<string, number> | undefined
   readonly bodyByTurn: Map<number, Uint8Array>
 }
 
-/** A group hands the same event to each of its processes. */
+/** A group passes the same event object to each of its processes. */
 const sharedByEvent = new WeakMap<GroupEvent, Shared>()
 
-/** The body of an event for one process. It is worked out and encoded once for all that get the same. */
+/** Returns the encoded event for one process. Each distinct body is encoded once. */
 export function pushedBody(
   context: SessionContext,
   event: GroupEvent,
@@ -35,7 +35,10 @@ export function pushedBody(
   return body
 }
 
-/** By holder key. The nodes of the group come one after the other, and on each the copies of a program. */
+/**
+ * Returns each instance's stagger position, by holder key. Nodes are ordered first, then the instances of a process on
+ * each node.
+ */
 function turnsIn({ placeOf, holders }: SessionContext, group: string): ReadonlyMap<string, number> {
   const { index, of } = placeOf?.(group) ?? { index: 0, of: 1 }
   const ofGroup = `${group}\0`
@@ -52,7 +55,10 @@ function turnsIn({ placeOf, holders }: SessionContext, group: string): ReadonlyM
   return turns
 }
 
-/** Names a registration among those of all connections. A process and an instance are quoted, so they hold no NUL. */
+/**
+ * Returns a key that identifies a registration across all connections. The process and instance are JSON-quoted, so
+ * they contain no NUL.
+ */
 export function holderKey({ group, process, instance }: Registration): string {
   return `${group}\0${JSON.stringify(process)}\0${JSON.stringify(instance)}`
 }

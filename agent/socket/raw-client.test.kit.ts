@@ -6,7 +6,7 @@ import { FrameReader, frameOf } from './frame.ts'
 
 type Fields = Readonly<Record<string, CborValue>>
 
-/** Speaks the protocol byte by byte, well or badly, as a foreign program might. */
+/** A low-level client that can send valid or invalid bytes, as a third-party client might. */
 export class RawClient {
   readonly socket: Socket
   readonly received: Fields[] = []
@@ -34,7 +34,7 @@ export class RawClient {
       }
       this.#wake()
     })
-    // A reset is how some of these conversations end.
+    // Some of these tests end with a connection reset.
     socket.on('error', () => undefined)
     socket.once('close', () => {
       this.#ended = true
@@ -50,7 +50,7 @@ export class RawClient {
     this.send({ id: 1, op: 'hello', protocol: [1, 1], process: 'p', instance: 'i', pid: 1, groups, ...more })
   }
 
-  /** The next frame that nobody took; throws when the connection has ended instead. */
+  /** Returns the next unread frame. Throws if the connection has closed. */
   async next(): Promise<Fields> {
     const frame = await this.#nextOrEnd()
     if (frame === undefined) throw new Error('the connection ended without a further frame')
@@ -64,12 +64,12 @@ export class RawClient {
     return this.received[this.#taken++]
   }
 
-  async ask(message: Fields): Promise<Fields> {
+  async request(message: Fields): Promise<Fields> {
     this.send(message)
     return this.next()
   }
 
-  /** The code of the error frame that ends the connection; fails when it ends without one, or answers on. */
+  /** Returns the code of the next error frame, or a description if the connection closes without one. */
   async refusal(): Promise<unknown> {
     for (let frame = await this.#nextOrEnd(); frame !== undefined; frame = await this.#nextOrEnd()) {
       if (frame['ok'] === false) return (frame['error'] as Fields)['code']
@@ -77,7 +77,7 @@ export class RawClient {
     return 'ended without an error frame'
   }
 
-  /** Resolves when the connection has ended. */
+  /** Resolves when the connection has closed. */
   async ended(): Promise<void> {
     while (!this.#ended) await new Promise<void>(resolve => (this.#wake = resolve))
   }

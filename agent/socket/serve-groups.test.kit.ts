@@ -13,18 +13,18 @@ export interface ServedGroups {
   readonly path: string
   readonly groups: MemoryGroups
   readonly server: SocketServer
-  /** Another server at the same path for the same groups, as an agent that was started again. */
+  /** Starts another server with the same path and groups, as a restarted agent would. */
   restart(): Promise<SocketServer>
 }
 
-/** A path for a socket in a folder of its own that is removed after the test. */
+/** Returns a socket path in a temporary folder that is removed after the test. */
 export async function socketPath(t: ExecutionContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'konor-socket-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   return join(folder, 'agent.sock')
 }
 
-/** A real server on a real socket, with groups in memory behind it. */
+/** Starts a real server on a real socket, backed by in-memory groups. */
 export async function serveGroups(
   t: ExecutionContext,
   options: Partial<SocketServerOptions> = {},

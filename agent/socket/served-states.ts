@@ -1,4 +1,4 @@
-// The generations that processes are told of, and their encoding in frames.
+// The generations that are served to processes, and their encoding in frames.
 
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
@@ -8,13 +8,15 @@ import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Entries, inWrittenOrder, ORDER_KEY } from '../../actors/vocabulary/canonical/written-order.ts'
 import { INLINE_VALUES_MAX_BYTES } from './socket-limits.ts'
 
-/** Activations of a group whose revision and digest are remembered: candidate, active, the one before, one spare. */
+/**
+ * Activations per group whose revision and digest are retained: the candidate, the active, the previous and one spare.
+ */
 const ACTIVATIONS_PER_GROUP_MAX = 4
 
-/** The bundle of a group that holds nothing yet: the empty map. */
+/** The bundle of a group without a revision: the empty map. */
 const EMPTY_BUNDLE: Uint8Array = encodeCanonical({})
 
-/** What a joined group shows before its first activation: revision and activation 0, no entries, stale. */
+/** The state of a joined group before its first activation: revision and activation 0, no entries, stale. */
 const EMPTY_STATE: ServedState = {
   revision: 0,
   digest: digestOfBytes(EMPTY_BUNDLE) as Digest,
@@ -23,15 +25,15 @@ const EMPTY_STATE: ServedState = {
   stale: true,
 }
 
-/** One immutable generation, ready to be sent. */
+/** One immutable generation, ready to send. */
 export interface ServedGeneration {
   readonly state: ServedState
   readonly bundle: Uint8Array
 }
 
 /**
- * The generations that the socket has told of. The groups give bytes by activation; which revision and digest belong
- * to an activation that is not the active one is known from the event that announced it.
+ * Tracks the generations that the socket has announced. `GroupService` returns only bytes by activation, so the
+ * revision and digest of an inactive one come from the event that announced it.
  */
 export class ServedStates {
   readonly #service: GroupService
@@ -41,7 +43,7 @@ export class ServedStates {
     this.#service = service
   }
 
-  /** The active state, or the empty one. */
+  /** Returns the active state, or the empty one. */
   active(group: string): ServedState {
     const state = this.#service.state(group)
     if (state === undefined) return EMPTY_STATE
@@ -58,7 +60,7 @@ export class ServedStates {
     states.delete(Math.min(...states.keys()))
   }
 
-  /** The active generation, or that of `activation` while it is held. */
+  /** Returns the active generation, or that of `activation` while it is still held. */
   generation(group: string, activation?: number): ServedGeneration | undefined {
     const active = this.active(group)
     if (activation === undefined || activation === active.activation) {
@@ -72,7 +74,7 @@ export class ServedStates {
   }
 }
 
-/** STATE of the protocol without `values`. */
+/** Returns the protocol's STATE without `values`. */
 export function wireState(state: ServedState, owesAck: boolean): Record<string, CborValue> {
   return {
     revision: state.revision,
@@ -85,7 +87,7 @@ export function wireState(state: ServedState, owesAck: boolean): Record<string, 
   }
 }
 
-/** A map that holds a STATE, encoded, with `values` where the bundle is small enough. */
+/** Encodes a map that holds a STATE, and inlines `values` if the bundle is small enough. */
 export function encodeWithValues(
   fields: Record<string, CborValue>,
   generation: ServedGeneration | undefined,
@@ -96,8 +98,8 @@ export function encodeWithValues(
 }
 
 /**
- * The body of a push. `generation` is the one that a `prepare` or `change` announces. `turn`, from 0 to 1, is when this
- * copy of a program restarts if all do so one after the other.
+ * Encodes a pushed event. `generation` is the one that a `prepare` or `change` announces. `turn`, from 0 to 1, is this
+ * instance's position in a staggered restart.
  */
 export function encodeEvent(
   event: GroupEvent,
@@ -127,8 +129,8 @@ export function encodeEvent(
 const written = new WeakMap<Uint8Array, Uint8Array>()
 
 /**
- * A bundle as the map that a process reads, with the maps in it as they were written. Most bundles are that already;
- * others are put in order once, not for each process.
+ * Returns a bundle with its maps in written order. Most bundles need no change. The others are reordered once and
+ * cached.
  */
 function valuesAsWritten(bundle: Uint8Array): Uint8Array {
   if (Buffer.from(bundle.buffer, bundle.byteOffset, bundle.length).indexOf(ORDER_KEY) < 0) return bundle
@@ -140,12 +142,12 @@ function valuesAsWritten(bundle: Uint8Array): Uint8Array {
 }
 
 const MAP = 0xa0
-/** Counts below this stand in the head byte itself. */
+/** Counts up to this fit in the initial byte. */
 const INLINE_COUNT_MAX = 23
 
 /**
- * A CBOR map of text keys whose values are already encoded, in the order given. A bundle is stored as the CBOR map that
- * goes to the processes: it is put into frames as it stands instead of being decoded and encoded again for each.
+ * Builds a CBOR map from string keys and pre-encoded values, in the given order. This lets a stored bundle go into
+ * frames without being decoded and encoded for each process.
  */
 export function rawCborMap(entries: readonly (readonly [key: string, value: Uint8Array])[]): Uint8Array {
   const parts: Uint8Array[] = [headOf(entries.length)]
@@ -153,7 +155,7 @@ export function rawCborMap(entries: readonly (readonly [key: string, value: Uint
   return Buffer.concat(parts)
 }
 
-/** `map`, an encoded map with fewer than 23 entries, with one entry more at its end. */
+/** Appends one entry to an encoded map that has fewer than 23 entries. */
 export function appendToCborMap(map: Uint8Array, key: string, value: Uint8Array): Uint8Array {
   const head = map[0] ?? 0
   const grown = Buffer.concat([map, encodeCanonical(key), value])

@@ -4,49 +4,49 @@ import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { GroupService } from '../groups/group-service.ts'
 import type { ServedStates } from './served-states.ts'
 
-/** What one process measured while it ran a revision of a group. */
+/** The measurements of one process while it ran a revision of a group. */
 export interface Measured {
   readonly group: string
   readonly revision: number
   readonly metrics: Readonly<Record<string, number>>
 }
 
-/** The sending half of a connection, as its session sees it. */
+/** The sending half of a session's connection. */
 export interface SessionChannel {
   /** Queues one whole frame. */
   send(frame: Uint8Array): void
-  /** Bytes that the other side has not taken yet. */
+  /** Bytes that the peer has not read yet. */
   readonly queuedBytes: number
-  /** Drops what is queued behind the frame on its way, sends `last` if given, and closes. */
+  /** Drops the frames queued behind the one in flight, sends `last` and closes. */
   abort(last: Uint8Array): void
-  /** Closes after everything queued has left. */
+  /** Closes after all queued frames are sent. */
   end(): void
 }
 
-/** A session that an instance is registered through. */
+/** The session that holds an instance's registration. */
 export interface RegistrationHolder {
-  /** The same instance came back on another connection. */
+  /** Called when the same instance reconnects on another connection. */
   supersede(): void
 }
 
-/** What all sessions of one server share. */
+/** State shared by all sessions of one server. */
 export interface SessionContext {
   readonly service: GroupService
   readonly states: ServedStates
   readonly clock: Clock
   readonly logger: Logger
   readonly faults: Faults
-  /** Takes what processes measure, or throws why not; without it nobody wants to know. */
+  /** Accepts measurements from processes, or throws to reject them. Without it they are discarded. */
   readonly onMeasured?: ((measured: Measured) => void) | undefined
-  /** Which one of the nodes of a group this is; without it the only one. */
+  /** Returns this node's rank in a group. Without it the node counts as the only one. */
   readonly placeOf?: ((group: string) => { readonly index: number; readonly of: number }) | undefined
-  /** Why a group is not served although the agent was given a token for it, if that is so. */
+  /** Returns why a group is not served although the agent has a token for it, if that is the case. */
   readonly whyUnserved?: ((group: string) => string | undefined) | undefined
   /** Whether the node serves the committed revision and has no record of this process. Default: false. */
   readonly mayWithdraw?: ((group: string, process: string) => boolean) | undefined
   /** Whether this socket may serve a group. Default: it serves every group. */
   readonly serves?: ((group: string) => boolean) | undefined
-  /** Which session holds an instance's registration, so that a reconnect takes it over. */
+  /** The session that holds each instance's registration, so that a reconnect can take it over. */
   readonly holders: Map<string, RegistrationHolder>
   /** Unread and unsent bytes of all sessions. */
   readonly buffered: { bytes: number }

@@ -17,8 +17,8 @@ import { MemoryGroups } from './memory-groups.test.kit.ts'
 
 type Fields = Readonly<Record<string, CborValue>>
 
-/** A session without a network, under a clock that the test moves. */
-function conversation() {
+/** Creates a session without a network, on a virtual clock. */
+function setup() {
   const clock = new VirtualClock()
   const groups = new MemoryGroups().join('g')
   const sent: Fields[] = []
@@ -44,13 +44,13 @@ function conversation() {
     buffered,
   }
   const session = new ProcessSession(context, channel)
-  const say = (message: CborValue): void => session.receive(frameOf(encodeCanonical(message)))
+  const send = (message: CborValue): void => session.receive(frameOf(encodeCanonical(message)))
   const pass = (ms: number): number => {
     clock.advanceBy(ms)
     return session.sweep(clock.monotonicMs())
   }
   const hello = (): void =>
-    say({
+    send({
       id: 1,
       op: 'hello',
       protocol: [1, 1],
@@ -59,12 +59,12 @@ function conversation() {
       pid: 1,
       groups: [{ group: 'g' }],
     })
-  const strike = (): void => void (faulty = true)
-  return { groups, sent, session, channel, buffered, say, pass, hello, strike }
+  const injectFault = (): void => void (faulty = true)
+  return { groups, sent, session, channel, buffered, say: send, pass, hello, strike: injectFault }
 }
 
-test('without hello the time ends', t => {
-  const { sent, pass, session } = conversation()
+test('a connection without hello times out', t => {
+  const { sent, pass, session } = setup()
   t.is(pass(0), HELLO_TIMEOUT_MS)
   pass(HELLO_TIMEOUT_MS - 1)
   t.false(session.closed)
@@ -73,8 +73,8 @@ test('without hello the time ends', t => {
   t.like(sent[0], { id: null, ok: false, error: { code: 'KONOR_SOCKET_HELLO_TIMEOUT' } })
 })
 
-test('a frame that is begun must end, however its bytes trickle', t => {
-  const { sent, pass, hello, session } = conversation()
+test('a started frame times out even if its bytes keep trickling in', t => {
+  const { sent, pass, hello, session } = setup()
   hello()
   for (let sentMs = 0; sentMs < FRAME_TIMEOUT_MS; sentMs += 1_000) {
     t.false(session.closed)
@@ -87,8 +87,8 @@ test('a frame that is begun must end, however its bytes trickle', t => {
   t.like(sent.at(-1), { ok: false, error: { code: 'KONOR_SOCKET_FRAME_TIMEOUT' } })
 })
 
-test('a silent process is pinged and not closed for its silence', t => {
-  const { sent, pass, hello, session } = conversation()
+test('an idle process is pinged and not disconnected', t => {
+  const { sent, pass, hello, session } = setup()
   hello()
   pass(IDLE_PING_MS - 1)
   t.is(sent.length, 1)
@@ -100,13 +100,13 @@ test('a silent process is pinged and not closed for its silence', t => {
   t.false(session.closed)
 })
 
-test('it is looked at again when something can be due, and no sooner', t => {
-  const { pass, hello, session, sent } = conversation()
+test('the next sweep is scheduled for the earliest deadline and no sooner', t => {
+  const { pass, hello, session, sent } = setup()
   hello()
   t.is(pass(0), IDLE_PING_MS)
   pass(IDLE_PING_MS - 1_000)
   session.receive(Uint8Array.of(0))
-  // The frame that was begun ends after the look that was planned already.
+  // The started frame times out after the sweep that is already scheduled.
   t.is(pass(1_000), 2 * IDLE_PING_MS - 1_000)
   t.is(pass(IDLE_PING_MS - 1_000), 3 * IDLE_PING_MS - 1_000)
   t.deepEqual(sent.slice(1), [{ event: 'ping' }])
@@ -114,18 +114,18 @@ test('it is looked at again when something can be due, and no sooner', t => {
   t.like(sent.at(-1), { ok: false, error: { code: 'KONOR_SOCKET_FRAME_TIMEOUT' } })
 })
 
-test('an event that cannot be delivered ends its connection and the group goes on', t => {
-  const { groups, sent, hello, session, strike } = conversation()
+test('an undeliverable event closes its connection and the group continues', t => {
+  const { groups, sent, hello, session, strike: injectFault } = setup()
   hello()
-  strike()
+  injectFault()
   t.notThrows(() => groups.activate('g', { a: 1 }))
   t.true(session.closed)
   t.like(sent.at(-1), { ok: false, error: { code: 'KONOR_SOCKET_INTERNAL' } })
   t.is(groups.count('disconnected'), 1)
 })
 
-test('too many bytes in all connections end the one that adds to them', t => {
-  const { sent, hello, buffered, session } = conversation()
+test('exceeding the total buffer limit closes the connection that grew', t => {
+  const { sent, hello, buffered, session } = setup()
   hello()
   buffered.bytes = BUFFERED_TOTAL_MAX_BYTES
   session.receive(Uint8Array.of(0))
@@ -133,14 +133,14 @@ test('too many bytes in all connections end the one that adds to them', t => {
   t.is(buffered.bytes, BUFFERED_TOTAL_MAX_BYTES)
 })
 
-test('a failure of the groups is an error answer, or the end of a hello', t => {
-  const { groups, sent, say, hello, session } = conversation()
+test('a group service failure during hello returns an error and closes the connection', t => {
+  const { groups, sent, say: send, hello, session } = setup()
   groups.register = () => {
     throw new TypeError('broken')
   }
   hello()
   t.like(sent, [{ id: 1, ok: false, error: { code: 'KONOR_SOCKET_INTERNAL' } }])
   t.true(session.closed)
-  say({ id: 2, op: 'ping' })
+  send({ id: 2, op: 'ping' })
   t.is(sent.length, 1)
 })

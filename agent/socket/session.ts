@@ -1,8 +1,15 @@
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { GroupEvent, Owed, Registration } from '../groups/group-service.ts'
-import { answerGet, errorBody, mustBelong, mustServe, ReportAnswers, SnapshotAnswers } from './answers.ts'
+import type { GroupEvent, PendingAck, Registration } from '../groups/group-service.ts'
+import {
+  handleGet,
+  errorBody,
+  mustBelong,
+  mustServe,
+  ReportHandler,
+  SnapshotHandler,
+} from './request-handlers.ts'
 import { FrameReader, frameOf } from './frame.ts'
 import { holderKey, pushedBody } from './pushed-events.ts'
 import { appendToCborMap, encodeWithValues, rawCborMap, wireState } from './served-states.ts'
@@ -20,12 +27,12 @@ import {
 } from './socket-limits.ts'
 import { SOCKET_PROTOCOL, type RequestId, type SocketRequest, parseRequest } from './socket-messages.ts'
 
-type Registered = Owed & { readonly mayWithdraw: boolean }
+type Registered = PendingAck & { readonly mayWithdraw: boolean }
 
 type Hello = Extract<SocketRequest, { op: 'hello' }>
 type AckRequest = Extract<SocketRequest, { op: 'ack' }>
 
-/** After one of these the stream cannot be trusted, or must not go on: the connection closes. */
+/** These errors close the connection, because the stream cannot be trusted or must not continue. */
 const CLOSING_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'KONOR_SOCKET_MALFORMED',
   'KONOR_SOCKET_FRAME_TOO_LARGE',
@@ -34,9 +41,9 @@ const CLOSING_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 /**
- * One connection, from its first byte to its end: hello first and once, then requests answered in their order, with
- * the groups' events in between. Whatever goes wrong here ends this connection with an `error` frame and touches no
- * other. Time comes in through `sweep`; the network stays behind the channel.
+ * The server side of one connection: a single `hello`, then requests with ordered responses, interleaved with group
+ * events. A failure closes only this connection, with an `error` frame. `sweep` drives the timeouts, and the channel
+ * abstracts the network.
  */
 export class ProcessSession implements RegistrationHolder {
   readonly #context: SessionContext
@@ -44,24 +51,24 @@ export class ProcessSession implements RegistrationHolder {
   readonly #reader = new FrameReader()
   readonly #registrations = new Map<string, Registration>()
   readonly #observed = new Set<string>()
-  readonly #snapshots: SnapshotAnswers
-  readonly #reports: ReportAnswers
+  readonly #snapshots: SnapshotHandler
+  readonly #reports: ReportHandler
   readonly #openedMs: number
   #state: 'awaiting-hello' | 'open' | 'closed' = 'awaiting-hello'
-  #heardMs: number
+  #lastReceivedMs: number
   #pingedMs: number
   #frameBegunMs: number | undefined
   #countedBytes = 0
-  /** Events between registering and the answer to hello: they follow it. */
+  /** Events that occur between registration and the `hello` response. They are sent after it. */
   #early: GroupEvent[] | undefined
 
   constructor(context: SessionContext, channel: SessionChannel) {
     this.#context = context
     this.#channel = channel
-    this.#snapshots = new SnapshotAnswers(context)
-    this.#reports = new ReportAnswers(context)
+    this.#snapshots = new SnapshotHandler(context)
+    this.#reports = new ReportHandler(context)
     this.#openedMs = context.clock.monotonicMs()
-    this.#heardMs = this.#openedMs
+    this.#lastReceivedMs = this.#openedMs
     this.#pingedMs = this.#openedMs
   }
 
@@ -69,19 +76,19 @@ export class ProcessSession implements RegistrationHolder {
     return this.#state === 'closed'
   }
 
-  /** True while the process has so much to read that its further requests wait. */
+  /** True while backpressure pauses the process's requests because it has too much unread output. */
   get congested(): boolean {
     return this.#channel.queuedBytes >= OUTBOUND_PAUSE_BYTES
   }
 
   receive(chunk: Uint8Array): void {
     if (this.closed) return
-    this.#heardMs = this.#context.clock.monotonicMs()
+    this.#lastReceivedMs = this.#context.clock.monotonicMs()
     this.#reader.push(chunk)
     this.pump()
   }
 
-  /** Handles the whole frames that have arrived, as far as the process reads its answers. */
+  /** Handles the complete frames that have arrived, until backpressure applies. */
   pump(): void {
     try {
       while (!this.closed && !this.congested) {
@@ -95,27 +102,27 @@ export class ProcessSession implements RegistrationHolder {
     }
     if (this.closed) return
     if (this.#reader.bufferedBytes === 0) this.#frameBegunMs = undefined
-    else this.#frameBegunMs ??= this.#heardMs
+    else this.#frameBegunMs ??= this.#lastReceivedMs
     this.#count()
   }
 
   /**
-   * Looks at the timeouts; answers when to look again, both by the monotonic clock: nothing can be due before. What is
-   * overdue and has to wait (a process that reads slowly is not pinged) is looked at again after `SWEEP_MS`.
+   * Checks the timeouts and returns the monotonic time of the next check, before which nothing can be due. An overdue
+   * action that must wait, such as a ping to a slow reader, is checked again after `SWEEP_MS`.
    */
   sweep(nowMs: number): number {
-    this.#look(nowMs)
+    this.#checkTimeouts(nowMs)
     return this.closed ? Infinity : Math.max(this.#dueMs, nowMs + SWEEP_MS)
   }
 
-  /** When the first of the timeouts is over that run now. */
+  /** The earliest deadline of the running timeouts. */
   get #dueMs(): number {
     if (this.#state === 'awaiting-hello') return this.#openedMs + HELLO_TIMEOUT_MS
-    const pingMs = Math.max(this.#heardMs, this.#pingedMs) + IDLE_PING_MS
+    const pingMs = Math.max(this.#lastReceivedMs, this.#pingedMs) + IDLE_PING_MS
     return this.#frameBegunMs === undefined ? pingMs : Math.min(pingMs, this.#frameBegunMs + FRAME_TIMEOUT_MS)
   }
 
-  #look(nowMs: number): void {
+  #checkTimeouts(nowMs: number): void {
     if (this.closed) return
     if (this.#state === 'awaiting-hello' && nowMs - this.#openedMs >= HELLO_TIMEOUT_MS) {
       return this.#fail(
@@ -128,13 +135,16 @@ export class ProcessSession implements RegistrationHolder {
       const message = `a frame was incomplete after ${FRAME_TIMEOUT_MS} ms: write each frame at once`
       return this.#fail(new KonorError('KONOR_SOCKET_FRAME_TIMEOUT', message), null)
     }
-    if (nowMs - Math.max(this.#heardMs, this.#pingedMs) < IDLE_PING_MS || this.#channel.queuedBytes > 0)
+    if (
+      nowMs - Math.max(this.#lastReceivedMs, this.#pingedMs) < IDLE_PING_MS ||
+      this.#channel.queuedBytes > 0
+    )
       return
     this.#pingedMs = nowMs
     if (this.#state === 'open') this.#send(encodeCanonical({ event: 'ping' }))
   }
 
-  /** Tells an observer what is served now. Registered groups get their events from the group itself. */
+  /** Notifies an observer of the served state. Registered processes get their events from the group. */
   served(group: string): void {
     if (this.closed || !this.#observed.has(group)) return
     const generation = this.#context.states.generation(group)
@@ -143,12 +153,15 @@ export class ProcessSession implements RegistrationHolder {
     this.#guard(() => this.#send(encodeWithValues(fields, generation)))
   }
 
-  /** The other side is gone: what it had not said `bye` for is pending in the groups. */
+  /** Handles a disconnect without `bye`. Its acknowledgements stay pending in the groups. */
   disconnected(): void {
     if (!this.closed) this.#release(registration => this.#context.service.disconnected(registration))
   }
 
-  /** The agent stops. The groups are not told: a process does not die because its agent does. */
+  /**
+   * Closes the session because the agent is stopping. The groups are not notified, because the process has not
+   * crashed.
+   */
   stop(): void {
     if (this.closed) return
     this.#release(() => undefined)
@@ -156,7 +169,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#channel.abort(frameOf(errorBody(null, error)))
   }
 
-  /** Another connection of the same instance took over: the registration lives on there. */
+  /** Closes the session because a newer connection of the same instance took over its registration. */
   supersede(): void {
     if (this.closed) return
     this.#release(registration => this.#context.service.disconnected(registration))
@@ -169,7 +182,7 @@ export class ProcessSession implements RegistrationHolder {
     try {
       const request = parseRequest(body)
       id = request.id
-      this.#answer(request)
+      this.#dispatch(request)
     } catch (thrown) {
       const error = this.#operatingError(thrown)
       id ??= idOf(error)
@@ -178,22 +191,22 @@ export class ProcessSession implements RegistrationHolder {
     }
   }
 
-  #answer(request: SocketRequest): void {
+  #dispatch(request: SocketRequest): void {
     if (request.op === 'hello') return this.#hello(request)
     if (this.#state !== 'open') throw outOfOrder(`"${request.op}" before hello: send hello first`)
     if ('group' in request) mustServe(this.#context, request.group)
     switch (request.op) {
       case 'get':
-        return this.#send(answerGet(this.#context, request))
+        return this.#send(handleGet(this.#context, request))
       case 'snapshot':
-        return this.#send(this.#snapshots.answer(request))
+        return this.#send(this.#snapshots.handle(request))
       case 'ack':
         return this.#acknowledge(request)
       case 'status':
         this.#context.service.status(this.#registrationOf(request.group), request)
         return this.#send(encodeCanonical({ id: request.id, ok: true }))
       case 'report':
-        return this.#send(this.#reports.answer(request))
+        return this.#send(this.#reports.handle(request))
       case 'ping':
         return this.#send(encodeCanonical({ id: request.id, ok: true }))
       case 'bye':
@@ -251,7 +264,7 @@ export class ProcessSession implements RegistrationHolder {
     }
   }
 
-  /** Registers every group of the hello; answers which of them owe an acknowledgement. */
+  /** Registers every group of the `hello`, and returns which of them need an acknowledgement. */
   #registerAll(hello: Hello): Map<string, Registered> {
     const { service, holders } = this.#context
     const { process, instance, pid, prepare } = hello
@@ -267,13 +280,13 @@ export class ProcessSession implements RegistrationHolder {
       holders.set(holderKey(registration), this)
       this.#registrations.set(group, registration)
     }
-    // Every group is taken over before the old connection closes: closing it must not count as the instance's death.
+    // Take over every group before the old connection closes, so that the close does not count as a crash.
     for (const holder of taken) holder.supersede()
     const owed = new Map<string, Registered>()
     for (const { group, activation } of hello.groups) {
       const registration = this.#registrations.get(group)
       if (registration === undefined) continue
-      // Asked first, because registering creates a record of the process.
+      // Check first, because registering creates a record of the process.
       const mayWithdraw = this.#context.mayWithdraw?.(group, process) === true
       const debt = service.register(registration, activation, event => this.#notify(event))
       owed.set(group, { ...debt, mayWithdraw })
@@ -319,7 +332,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#fail(new KonorError('KONOR_SOCKET_SLOW_READER', message), null)
   }
 
-  /** Keeps the sum over all connections, and closes the one that goes beyond it. */
+  /** Updates the buffered total of all connections, and closes the one that exceeds the limit. */
   #count(): void {
     const { buffered } = this.#context
     const bytes = this.#reader.bufferedBytes + this.#channel.queuedBytes
@@ -330,7 +343,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#fail(new KonorError('KONOR_SOCKET_BUFFERS_FULL', "the agent's connection buffers are full"), null)
   }
 
-  /** An event that cannot be delivered is this connection's fault and must not stop the group's other processes. */
+  /** An undeliverable event fails only this connection and must not affect the group's other processes. */
   #guard(deliver: () => void): void {
     try {
       deliver()
@@ -355,7 +368,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#channel.abort(frameOf(errorBody(id, error)))
   }
 
-  #release(tell: (registration: Registration) => void): void {
+  #release(notify: (registration: Registration) => void): void {
     this.#state = 'closed'
     this.#context.buffered.bytes -= this.#countedBytes
     this.#countedBytes = 0
@@ -364,7 +377,7 @@ export class ProcessSession implements RegistrationHolder {
       const key = holderKey(registration)
       if (this.#context.holders.get(key) !== this) continue
       this.#context.holders.delete(key)
-      tell(registration)
+      notify(registration)
     }
     this.#registrations.clear()
   }

@@ -4,19 +4,19 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { REASON_LENGTH_MAX } from './socket-limits.ts'
 
-/** The version of the socket protocol that this agent speaks. */
+/** The socket protocol version that this agent supports. */
 export const SOCKET_PROTOCOL = 1
-/** Longest text of a group, process, instance or id. */
+/** Maximum length of a group, process, instance or ID. */
 export const SOCKET_NAME_LENGTH_MAX = 128
 
-/** Chosen by the process and given back in the answer. */
+/** Chosen by the process and echoed in the response. */
 export type RequestId = number | string
 
 export interface HelloGroup {
   readonly group: string
   /** The activation that the process already holds. */
   readonly activation: number | undefined
-  /** True for a reader that wants changes but owes nothing. */
+  /** True for a reader that receives changes but acknowledges none. */
   readonly observe: boolean
 }
 
@@ -47,16 +47,16 @@ export type SocketRequest =
       readonly phase: 'prepare' | 'applied'
       readonly outcome: 'ok' | 'rejected'
       readonly reason: string | undefined
-      /** The process wants no answer, unless it is an error. */
+      /** Respond only on error. */
       readonly quiet: boolean
     }
   | {
       readonly op: 'report'
       readonly id: RequestId
       readonly group: string
-      /** What the process ran while it measured; left out: what is served now. */
+      /** The revision that the process ran while it measured. Defaults to the served one. */
       readonly revision: number | undefined
-      /** As they came: what is wrong with one of them refuses the report, not the connection. */
+      /** Not validated here, so that an invalid measurement rejects the report without closing the connection. */
       readonly metrics: Readonly<Record<string, CborValue>>
     }
   | {
@@ -72,8 +72,8 @@ export type SocketRequest =
 type Fields = Readonly<Record<string, CborValue>>
 
 /**
- * Reads one frame body as a request. Every known field is checked, unknown ones are ignored, `null` counts as left
- * out. Throws `KONOR_SOCKET_MALFORMED`, with the request's id in `details.id` where it could be read.
+ * Parses a frame body as a request. Validates known fields, ignores unknown ones and treats `null` as absent. Throws
+ * `KONOR_SOCKET_MALFORMED`, with the request's ID in `details.id` if it was readable.
  */
 export function parseRequest(body: Uint8Array): SocketRequest {
   const fields = fieldsOf(decodeBody(body), 'the frame')

@@ -4,13 +4,13 @@ import test from 'ava'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { SNAPSHOT_PIECE_MAX_BYTES } from './socket-limits.ts'
+import { SNAPSHOT_CHUNK_MAX_BYTES } from './socket-limits.ts'
 import { RawClient } from './raw-client.test.kit.ts'
 import { serveGroups, socketPath } from './serve-groups.test.kit.ts'
 
 type Fields = Readonly<Record<string, CborValue>>
 
-test('hello tells the state with its values, get answers a key', async t => {
+test('hello returns the state with its values, and get returns a key', async t => {
   const { path, groups, server } = await serveGroups(t)
   groups.activate('g', { a: 1, b: [true, { c: 'x' }] })
   const client = await RawClient.open(path)
@@ -23,38 +23,38 @@ test('hello tells the state with its values, get answers a key', async t => {
     node: 'n1',
     groups: { g: { ...state, stale: false, owesAck: true, values: { a: 1, b: [true, { c: 'x' }] } } },
   })
-  t.deepEqual(await client.ask({ id: 'x', op: 'get', group: 'g', key: 'b' }), {
+  t.deepEqual(await client.request({ id: 'x', op: 'get', group: 'g', key: 'b' }), {
     id: 'x',
     ok: true,
     revision: 1,
     found: true,
     value: [true, { c: 'x' }],
   })
-  t.like(await client.ask({ id: 3, op: 'get', group: 'g', key: 'none' }), {
+  t.like(await client.request({ id: 3, op: 'get', group: 'g', key: 'none' }), {
     id: 3,
     found: false,
     value: null,
   })
   t.is(server.connections(), 1)
-  t.deepEqual(await client.ask({ id: 4, op: 'bye', unknown: 'is ignored' }), { id: 4, ok: true })
+  t.deepEqual(await client.request({ id: 4, op: 'bye', unknown: 'is ignored' }), { id: 4, ok: true })
   await client.ended()
   t.is(groups.count('bye'), 1)
   t.is(groups.count('disconnected'), 0)
 })
 
-test('a change is pushed whole, and its acknowledgement reaches the group', async t => {
+test('a change is pushed with its values, and its acknowledgement reaches the group', async t => {
   const { path, groups } = await serveGroups(t)
   const client = await RawClient.open(path)
   client.hello([{ group: 'g' }], { prepare: true })
   t.like(await client.next(), { groups: { g: { revision: 0, activation: 0, stale: true, values: {} } } })
   groups.prepare('g', { a: 1 })
   t.like(await client.next(), { event: 'prepare', group: 'g', activation: 1, values: { a: 1 } })
-  t.like(await client.ask(ack(2, 1, 'prepare')), { id: 2, ok: true })
+  t.like(await client.request(ack(2, 1, 'prepare')), { id: 2, ok: true })
   groups.activate('g', { a: 1 })
   t.like(await client.next(), { event: 'change', group: 'g', activation: 1, owesAck: true, values: { a: 1 } })
   const rejected = { ...ack(3, 1, 'applied'), outcome: 'rejected', reason: 'no' }
-  t.like(await client.ask(rejected), { id: 3, ok: true })
-  t.like(await client.ask(ack(4, 9, 'applied')), {
+  t.like(await client.request(rejected), { id: 3, ok: true })
+  t.like(await client.request(ack(4, 9, 'applied')), {
     id: 4,
     ok: false,
     error: { code: 'KONOR_SOCKET_STALE_ACK' },
@@ -69,9 +69,9 @@ test('a change is pushed whole, and its acknowledgement reaches the group', asyn
   t.deepEqual(await client.next(), { event: 'fresh', group: 'g' })
 })
 
-test('a large bundle comes in pieces of one generation, also across a change', async t => {
+test('a large bundle arrives in chunks of one generation, even across a change', async t => {
   const { path, groups } = await serveGroups(t)
-  const large = { text: 'x'.repeat(2 * SNAPSHOT_PIECE_MAX_BYTES), tail: 1 }
+  const large = { text: 'x'.repeat(2 * SNAPSHOT_CHUNK_MAX_BYTES), tail: 1 }
   groups.activate('g', large)
   const client = await RawClient.open(path)
   client.hello([{ group: 'g', observe: true }])
@@ -80,38 +80,38 @@ test('a large bundle comes in pieces of one generation, also across a change', a
   const pieces: Uint8Array[] = []
   let offset = 0
   for (let last = false; !last;) {
-    const piece = await client.ask({ id: 2, op: 'snapshot', group: 'g', offset })
+    const piece = await client.request({ id: 2, op: 'snapshot', group: 'g', offset })
     if (piece['event'] === 'change') continue
     t.like(piece, { ok: true, revision: 1, activation: 1, digest: digestOf(large), offset })
     pieces.push(piece['bytes'] as Uint8Array)
     offset += (piece['bytes'] as Uint8Array).length
     last = piece['last'] === true
-    if (offset === SNAPSHOT_PIECE_MAX_BYTES) {
+    if (offset === SNAPSHOT_CHUNK_MAX_BYTES) {
       groups.activate('g', { small: 1 })
       t.like(await client.next(), { event: 'change', activation: 2 })
     }
   }
   t.is(digestOfBytes(Buffer.concat(pieces)), digestOf(large))
   t.deepEqual(decodeCanonical(Buffer.concat(pieces)), large)
-  t.like(await client.ask({ id: 3, op: 'snapshot', group: 'g', activation: 1, offset }), { last: true })
+  t.like(await client.request({ id: 3, op: 'snapshot', group: 'g', activation: 1, offset }), { last: true })
   const beyond = { id: 4, op: 'snapshot', group: 'g', activation: 1, offset: offset + 1 }
-  t.like(await client.ask(beyond), { error: { code: 'KONOR_SOCKET_OFFSET_INVALID' } })
+  t.like(await client.request(beyond), { error: { code: 'KONOR_SOCKET_OFFSET_INVALID' } })
   const gone = { id: 5, op: 'snapshot', group: 'g', activation: 77 }
-  t.like(await client.ask(gone), { error: { code: 'KONOR_SOCKET_ACTIVATION_UNKNOWN' } })
-  t.like(await client.ask({ id: 6, op: 'get', group: 'g', key: 'small' }), { revision: 2, value: 1 })
+  t.like(await client.request(gone), { error: { code: 'KONOR_SOCKET_ACTIVATION_UNKNOWN' } })
+  t.like(await client.request({ id: 6, op: 'get', group: 'g', key: 'small' }), { revision: 2, value: 1 })
 })
 
-test('a value that fits in no frame points to snapshot', async t => {
+test('a value too large for a frame returns an error that points to snapshot', async t => {
   const { path, groups } = await serveGroups(t)
   groups.activate('g', { big: 'x'.repeat(3 * 1024 * 1024) })
   const client = await RawClient.open(path)
   client.hello()
   await client.next()
-  const answer = await client.ask({ id: 2, op: 'get', group: 'g', key: 'big' })
+  const answer = await client.request({ id: 2, op: 'get', group: 'g', key: 'big' })
   t.like(answer, { id: 2, ok: false, error: { code: 'KONOR_SOCKET_VALUE_TOO_LARGE' } })
 })
 
-test('an unknown group says how to join and hello may be said again', async t => {
+test('the error for an unknown group explains how to join, and hello may be repeated', async t => {
   const { path, groups } = await serveGroups(t)
   const client = await RawClient.open(path)
   client.hello([{ group: 'g' }, { group: 'other' }])
@@ -121,13 +121,15 @@ test('an unknown group says how to join and hello may be said again', async t =>
   t.is(groups.count('registered'), 0)
   client.hello([{ group: 'g' }])
   t.like(await client.next(), { id: 1, ok: true })
-  t.like(await client.ask({ id: 2, op: 'get', group: 'other', key: 'k' }), { ok: false })
-  t.like(await client.ask(ack(3, 1, 'applied', 'other')), { error: { code: 'KONOR_SOCKET_NOT_REGISTERED' } })
-  t.like(await client.ask({ id: 4, op: 'dance' }), { id: 4, error: { code: 'KONOR_SOCKET_OP_UNKNOWN' } })
-  t.like(await client.ask({ id: 5, op: 'ping' }), { id: 5, ok: true })
+  t.like(await client.request({ id: 2, op: 'get', group: 'other', key: 'k' }), { ok: false })
+  t.like(await client.request(ack(3, 1, 'applied', 'other')), {
+    error: { code: 'KONOR_SOCKET_NOT_REGISTERED' },
+  })
+  t.like(await client.request({ id: 4, op: 'dance' }), { id: 4, error: { code: 'KONOR_SOCKET_OP_UNKNOWN' } })
+  t.like(await client.request({ id: 5, op: 'ping' }), { id: 5, ok: true })
 })
 
-test('too many groups in one hello are refused before any is registered', async t => {
+test('too many groups in one hello are rejected before any is registered', async t => {
   const { path, groups } = await serveGroups(t)
   const names = Array.from({ length: 65 }, (_, index) => `g${index}`)
   groups.join(...names)
@@ -139,7 +141,7 @@ test('too many groups in one hello are refused before any is registered', async 
   t.is(groups.count('registered'), 64)
 })
 
-test('a connection that breaks without bye is told to its groups', async t => {
+test("a disconnect without bye is reported to the connection's groups", async t => {
   const { path, groups } = await serveGroups(t)
   const client = await RawClient.open(path)
   client.hello([{ group: 'g' }])
@@ -149,7 +151,7 @@ test('a connection that breaks without bye is told to its groups', async t => {
   t.is(groups.registered('g'), 0)
 })
 
-test('the same instance takes its registrations over; another instance has its own', async t => {
+test('a reconnecting instance takes over its registrations, and other instances are unaffected', async t => {
   const { path, groups } = await serveGroups(t)
   groups.join('h')
   const both = [{ group: 'g' }, { group: 'h' }]
@@ -170,7 +172,7 @@ test('the same instance takes its registrations over; another instance has its o
   t.like(await other.next(), { event: 'change', activation: 1 })
 })
 
-test('a stopping agent tells its processes and does not count them as dead', async t => {
+test('a stopping agent notifies its processes and does not count them as crashed', async t => {
   const { path, groups, server } = await serveGroups(t)
   const client = await RawClient.open(path)
   client.hello([{ group: 'g' }])
@@ -181,7 +183,7 @@ test('a stopping agent tells its processes and does not count them as dead', asy
   t.false(existsSync(path))
 })
 
-test('the socket has mode 0660, one agent serves it, a dead one is replaced', async t => {
+test('the socket has mode 0660, only one agent serves it, and a stale one is replaced', async t => {
   const { path, restart, server } = await serveGroups(t)
   t.is(statSync(path).mode & 0o777, 0o660)
   await t.throwsAsync(restart(), { code: 'KONOR_SOCKET_IN_USE' })
@@ -194,7 +196,7 @@ test('the socket has mode 0660, one agent serves it, a dead one is replaced', as
   t.like(await client.next(), { ok: true })
 })
 
-test('a path that cannot be a socket is refused and left alone', async t => {
+test('a path that cannot be a socket is rejected and left untouched', async t => {
   const path = await socketPath(t)
   writeFileSync(path, 'mine')
   await t.throwsAsync(serveGroups(t, { path }), { code: 'KONOR_SOCKET_PATH_INVALID' })
@@ -205,7 +207,7 @@ test('a path that cannot be a socket is refused and left alone', async t => {
   })
 })
 
-/** Leaves a socket file behind that nobody listens at, as a killed agent does. */
+/** Leaves a stale socket file, as a killed agent does. */
 async function leaveDeadSocket(path: string): Promise<void> {
   const script = `require('net').createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, 'SIGKILL'))`
   const child = spawn(process.execPath, ['-e', script])

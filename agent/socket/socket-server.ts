@@ -5,7 +5,7 @@ import type { ListenLocal, LocalStream } from '../../runtime/lib/ports/local-str
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { GroupService } from '../groups/group-service.ts'
-import { errorBody } from './answers.ts'
+import { errorBody } from './request-handlers.ts'
 import { frameOf } from './frame.ts'
 import { ServedStates } from './served-states.ts'
 import type { Measured, SessionChannel, SessionContext } from './session-context.ts'
@@ -22,33 +22,28 @@ export interface SocketServerOptions {
   readonly faults: Faults
   /** Default: a Unix socket. */
   readonly listen?: ListenLocal
-  /** Connections at a time; default 512. */
+  /** Maximum number of concurrent connections. Default: 512. */
   readonly connectionsMax?: number
-  /** As `SessionContext.placeOf`. */
   readonly placeOf?: SessionContext['placeOf']
-  /** As `SessionContext.whyUnserved`. */
   readonly whyUnserved?: SessionContext['whyUnserved']
-  /** As `SessionContext.mayWithdraw`. */
   readonly mayWithdraw?: SessionContext['mayWithdraw']
-  /** As `SessionContext.serves`. */
   readonly serves?: SessionContext['serves']
-  /** As `SessionContext.onMeasured`. */
   readonly onMeasured?: (measured: Measured) => void
 }
 
 export interface SocketServer {
   readonly path: string
-  /** Connections that are open now. */
+  /** Returns the number of open connections. */
   connections(): number
   /** Unread and unsent bytes of all connections. */
   bufferedBytes(): number
-  /** Stops accepting, tells every process that the agent stops, removes the socket file. Calling it again is fine. */
+  /** Stops accepting connections, notifies every process and removes the socket file. Safe to call more than once. */
   close(): Promise<void>
 }
 
 /**
- * Serves the local processes of a node on a Unix socket. Resolves when it listens; throws what `listenUnixSocket`
- * throws.
+ * Serves a node's local processes on a Unix socket. Resolves when it is listening. Throws the errors of
+ * `listenUnixSocket`.
  */
 export async function startSocketServer(options: SocketServerOptions): Promise<SocketServer> {
   const host = new SocketHostServer(options)
@@ -64,7 +59,7 @@ class SocketHostServer implements SocketServer {
   #stopListening: () => Promise<void> = async () => undefined
   #refused = 0
   #closing: Promise<void> | undefined
-  /** When the timeouts of sessions are looked at next: while nothing can be due, nobody is woken. */
+  /** The next check of session timeouts. No timer fires before one can be due. */
   #sweepAtMs = Infinity
   #cancelSweep: () => void = () => undefined
   #stopWatching: () => void = () => undefined
@@ -127,7 +122,7 @@ class SocketHostServer implements SocketServer {
 
   #accept(socket: LocalStream): void {
     const { clock, connectionsMax = CONNECTIONS_MAX } = this.#options
-    // A reset by the other side is an end like any other: 'close' follows.
+    // A connection reset is a normal close, and 'close' follows.
     socket.on('error', err => this.#context.logger.debug({ err }, 'process connection failed'))
     if (this.#closing !== undefined || this.#sessions.size >= connectionsMax) return this.#refuse(socket)
     const outbox = new SocketOutbox(socket, clock, () => resume())
@@ -155,8 +150,8 @@ class SocketHostServer implements SocketServer {
     )
     const frame = frameOf(errorBody(null, error))
     if (this.#refused >= REFUSALS_LINGERING_MAX) {
-      // Many refused connections must not hold descriptors, so these close at once: a client that writes first may miss
-      // the reason.
+      // Close immediately so that rejected connections cannot exhaust descriptors. A client that writes first may miss
+      // the error.
       socket.write(frame)
       socket.destroySoon()
       return
@@ -167,8 +162,8 @@ class SocketHostServer implements SocketServer {
   }
 
   /**
-   * A timeout that begins while a session is open (a frame that was begun) ends later than the look at it that is
-   * planned already: only a new session may need an earlier one.
+   * Only a new session can need an earlier sweep. A frame timeout that starts later expires after the sweep that is
+   * already scheduled.
    */
   #sweepBy(atMs: number): void {
     if (atMs >= this.#sweepAtMs || this.#closing !== undefined) return
@@ -188,8 +183,8 @@ class SocketHostServer implements SocketServer {
 }
 
 /**
- * The sending half of one accepted connection. Frames that the kernel does not take at once wait here, not in the
- * stream, so that a slow reader's queue can be dropped and its last frame is still the error that says why.
+ * The sending half of an accepted connection. Frames that the kernel cannot accept yet are queued here instead of in
+ * the stream, so that a slow reader's queue can be dropped and the error still sent as its last frame.
  */
 class SocketOutbox implements SessionChannel {
   readonly #socket: LocalStream
@@ -199,7 +194,7 @@ class SocketOutbox implements SessionChannel {
   #blocked = false
   #ending = false
 
-  /** `drained` is called when queued bytes have left. */
+  /** `drained` is called when the queued bytes have been sent. */
   constructor(socket: LocalStream, clock: Clock, drained: () => void) {
     this.#socket = socket
     this.#clock = clock
@@ -249,8 +244,8 @@ class SocketOutbox implements SessionChannel {
   }
 
   /**
-   * Half-closes behind the last frame and lets the other side read it: what it still sends is read and dropped, since
-   * closing with unread bytes would reset the connection under its hands. It has the linger time for that.
+   * Half-closes after the last frame and lingers so that the peer can read it. Incoming data is read and discarded,
+   * because closing with unread bytes would reset the connection.
    */
   #finish(last: Uint8Array | undefined): void {
     this.#ending = true

@@ -7,22 +7,22 @@ import { defaultSocketPath, thisSocketHost } from './default-socket-path.ts'
 
 const SOCKET_MODE = 0o660
 const OWNER_ONLY = 0o700
-/** Connections that the kernel may hold until they are accepted; beyond it connecting fails (EAGAIN on Linux). */
+/** The listen backlog. Beyond it, connecting fails (EAGAIN on Linux). */
 const BACKLOG = 4_096
 
 export const dialUnixSocket: DialLocal = path => connect(path)
 
-/** Which users may use the socket. */
+/** Controls which users may use the socket. */
 export interface SocketAccess {
-  /** Default 0660. */
+  /** Default: 0660. */
   readonly mode?: number
-  /** The number of the group that it belongs to; default: the agent's own. */
+  /** The ID of the owning group. Default: the agent's own. */
   readonly gid?: number
 }
 
 /**
- * Listens on a Unix socket; its file goes away with it. Throws `KONOR_SOCKET_IN_USE` when a living agent serves the
- * path, `KONOR_SOCKET_PATH_INVALID` when nothing can be made there, or not for this group.
+ * Listens on a Unix socket, and removes its file on close. Throws `KONOR_SOCKET_IN_USE` if a live agent serves the
+ * path, and `KONOR_SOCKET_PATH_INVALID` if the socket cannot be created there or assigned to the group.
  */
 export function unixSocketListener({ mode = SOCKET_MODE, gid }: SocketAccess): ListenLocal {
   return async ({ path, onStream, onError }) => {
@@ -49,13 +49,16 @@ export function unixSocketListener({ mode = SOCKET_MODE, gid }: SocketAccess): L
 /** Listens on a Unix socket with mode 0660. */
 export const listenUnixSocket: ListenLocal = unixSocketListener({})
 
-/** The socket file is never wider than its mode, not even between bind and chmod: bind happens inside the call. */
+/**
+ * Sets the umask during the synchronous bind, so that the socket is never more permissive than `mode`, even before
+ * `chmod`.
+ */
 function bindWithMode(mode: number, bind: () => void): void {
   let before: number | undefined
   try {
     before = process.umask(0o777 & ~mode)
   } catch {
-    // A worker thread may not change it; the mode is set right after binding there.
+    // A worker thread cannot change the umask. `chmod` sets the mode right after the bind.
   }
   try {
     bind()
@@ -73,14 +76,14 @@ function listenFailure(path: string, cause: NodeJS.ErrnoException): KonorError {
   )
 }
 
-/** What `sockaddr_un` holds on the smallest of the usual systems, without its NUL. */
+/** The smallest `sockaddr_un` path on common systems, excluding the NUL. */
 const PATH_MAX_BYTES = 103
 const FOLDER_MODE = 0o755
 
 /**
- * Makes `path` free to be bound: creates the folder of the default path, removes the socket file of an agent that is
- * dead, and refuses with `KONOR_SOCKET_IN_USE` when somebody answers there. Anything that is not a socket is left
- * alone (`KONOR_SOCKET_PATH_INVALID`).
+ * Prepares `path` for binding: creates the default path's folder and removes a stale socket file. Throws
+ * `KONOR_SOCKET_IN_USE` if a process is listening there, and `KONOR_SOCKET_PATH_INVALID` for a file that is not a
+ * socket, which it leaves untouched.
  */
 async function claimSocketPath(path: string): Promise<void> {
   if (Buffer.byteLength(path) > PATH_MAX_BYTES) {
@@ -90,26 +93,24 @@ async function claimSocketPath(path: string): Promise<void> {
   const found = statOf(path)
   if (found === undefined) return
   if (!found.isSocket()) throw pathInvalid(path, 'is not a socket')
-  if (await answers(path)) throw inUse(path)
-  removeDead(path, found)
+  if (await isListening(path)) throw inUse(path)
+  removeStaleSocket(path, found)
 }
 
-/** Refusal for a path that another agent serves. */
 export function inUse(path: string, cause?: unknown): KonorError {
   const message = `another agent is listening on ${path}: stop it, or use a different --socket`
   return new KonorError('KONOR_SOCKET_IN_USE', message, { cause, details: { path } })
 }
 
-/** Refusal for a path that cannot hold a socket. */
 function pathInvalid(path: string, why: string, cause?: unknown): KonorError {
   return new KonorError('KONOR_SOCKET_PATH_INVALID', `${path} ${why}`, { cause, details: { path } })
 }
 
 /**
- * Between the look and the removal another agent may have put its own live socket there. The file is moved aside first
- * and only removed when it is the one that was found dead; otherwise it goes back.
+ * Guards against a TOCTOU race in which another agent binds the path between the check and the removal. It renames the
+ * file first, and deletes it only if it is still the stale inode. Otherwise it restores the file.
  */
-function removeDead(path: string, dead: Stats): void {
+function removeStaleSocket(path: string, dead: Stats): void {
   const aside = `${path}.${process.pid}.dead`
   renameSync(path, aside)
   const moved = lstatSync(aside)
@@ -137,8 +138,8 @@ function statOf(path: string): Stats | undefined {
   }
 }
 
-/** Whether somebody accepts connections there. A full backlog or a refused permission is a living one too. */
-function answers(path: string): Promise<boolean> {
+/** Whether a process is listening at the path. A full backlog or a permission error also counts as live. */
+function isListening(path: string): Promise<boolean> {
   return new Promise(resolve => {
     const probe = connect(path)
     probe.once('connect', () => {

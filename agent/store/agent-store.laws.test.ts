@@ -8,22 +8,22 @@ import type { HeldToken } from './node-state.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 40
 const LIVES = 5
-/** What is torn is torn within that: a state fills no block. */
+/** Tears occur within this many bytes, because a state is smaller than a block. */
 const TORN_BYTES = 200
 
-/** What becomes of a write: `torn` leaves a mixture where a file is written over, and the old one elsewhere. */
-type Fate = 'done' | 'fails' | 'torn'
+/** The outcome of a write. `torn` mixes old and new bytes in an overwrite, and leaves the old file otherwise. */
+type WriteOutcome = 'done' | 'fails' | 'torn'
 
 /**
- * Files in memory as one life of an agent has them. They keep what the port promises, and no more: writes fail, and the
- * machine dies in the middle.
+ * An in-memory disk for one run of an agent. It provides only the guarantees of the `Disk` port: writes can fail, and
+ * the machine can crash during one.
  */
-class MortalDisk implements Disk {
+class FaultyDisk implements Disk {
   readonly #random: SeededRandom
   readonly #files: Map<string, Uint8Array>
   isWell = true
   #isDead = false
-  /** Writes that are under way. */
+  /** Writes in progress. */
   #underWay: { readonly end: () => void }[] = []
 
   constructor(random: SeededRandom, files: Map<string, Uint8Array>) {
@@ -31,7 +31,7 @@ class MortalDisk implements Disk {
     this.#files = files
   }
 
-  /** Nobody hears any more what becomes of what is being written. */
+  /** Ends the writes in progress without reporting their outcome. */
   crash(): void {
     this.#isDead = true
     for (const { end } of this.#underWay.splice(0)) end()
@@ -71,8 +71,8 @@ class MortalDisk implements Disk {
     })
   }
 
-  async #write(leave: (fate: Fate) => void): Promise<void> {
-    const fate: Fate = this.isWell
+  async #write(leave: (fate: WriteOutcome) => void): Promise<void> {
+    const fate: WriteOutcome = this.isWell
       ? 'done'
       : ((['done', 'done', 'done', 'fails', 'torn'] as const)[this.#random.integer(5)] ?? 'done')
     const write = { end: () => leave(fate) }
@@ -88,7 +88,7 @@ class MortalDisk implements Disk {
 
 const tokenOf = (id: string): HeldToken => ({ id, group: 'web', secret: null, state: 'redeemed' })
 
-test('what a store called durable is there after every crash, and nothing that nobody asked for', async t => {
+test('every durable change survives any crash, and no unrequested change appears', async t => {
   let kept = 0
   await fc.assert(
     fc.asyncProperty(fc.integer(), async seed => {
@@ -98,7 +98,7 @@ test('what a store called durable is there after every crash, and nothing that n
       const bundles = new Set<Digest>()
       let asked = 0
       let boot = 0
-      const open = async (disk: MortalDisk): Promise<AgentStore> => {
+      const open = async (disk: FaultyDisk): Promise<AgentStore> => {
         const store = await openAgentStore({ disk, dataDir: '/node', random })
         const found = store.state.tokens.map(({ id }) => id)
         for (const id of durable) t.true(found.includes(id), `${id} was durable`)
@@ -113,7 +113,7 @@ test('what a store called durable is there after every crash, and nothing that n
         return store
       }
       for (let life = 0; life < LIVES; life++) {
-        const disk = new MortalDisk(random, files)
+        const disk = new FaultyDisk(random, files)
         const store = await open(disk)
         disk.isWell = false
         let isOver = false
@@ -139,14 +139,14 @@ test('what a store called durable is there after every crash, and nothing that n
               () => isOver || void bundles.add(digest),
               () => {},
             )
-          // What it shows is durable, also to a caller that reads it before the change is answered.
+          // The visible state is durable, even if it is read before the update resolves.
           if (random.integer(2) === 0) await new Promise(resolve => setImmediate(resolve))
           for (const token of store.state.tokens) durable.add(token.id)
         }
         isOver = true
         disk.crash()
       }
-      await open(new MortalDisk(random, files))
+      await open(new FaultyDisk(random, files))
     }),
     { numRuns: RUNS, seed: 1 },
   )

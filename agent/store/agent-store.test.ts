@@ -27,7 +27,7 @@ async function scratch(t: ExecutionContext): Promise<string> {
 
 const open = (dataDir: string, disk: Disk = nodeDisk) => openAgentStore({ disk, dataDir, random })
 
-/** A store whose two copies of the state are written. */
+/** Opens a store with both copies of the state written. */
 async function used(dataDir: string, disk: Disk = nodeDisk) {
   const store = await open(dataDir, disk)
   for (const boot of [1, 2]) await store.update(state => ({ ...state, boot }))
@@ -41,7 +41,7 @@ async function flipByte(path: string, at: number): Promise<void> {
   await writeFile(path, bytes)
 }
 
-test('keys are made once, private, and stay the same', async t => {
+test('keys are generated once, private and stable', async t => {
   const dataDir = await scratch(t)
   const first = await open(dataDir)
   const again = await open(dataDir)
@@ -53,7 +53,7 @@ test('keys are made once, private, and stay the same', async t => {
   t.is((await stat(join(dataDir, 'agent'))).mode & 0o777, 0o700)
 })
 
-test('a key that others can read, or that is none, is refused', async t => {
+test('an exposed or malformed key is rejected', async t => {
   const dataDir = await scratch(t)
   await open(dataDir)
   const path = join(dataDir, 'agent', 'identity.key')
@@ -64,7 +64,7 @@ test('a key that others can read, or that is none, is refused', async t => {
   await t.throwsAsync(open(dataDir), { code: 'KONOR_AGENT_KEY_INVALID' })
 })
 
-test('state is durable across openings, and changes that wait are written together', async t => {
+test('state survives reopening, and pending changes share one write', async t => {
   const dataDir = await scratch(t)
   const store = await open(dataDir)
   await Promise.all(
@@ -76,7 +76,7 @@ test('state is durable across openings, and changes that wait are written togeth
   t.false(reopened.recovered)
 })
 
-test('a change that refuses harms neither the others nor what comes later', async t => {
+test('a change that throws affects neither concurrent nor later changes', async t => {
   const store = await open(await scratch(t))
   const refuse = (): never => {
     throw new RangeError('no')
@@ -89,7 +89,7 @@ test('a change that refuses harms neither the others nor what comes later', asyn
   t.is(store.state.boot, 2)
 })
 
-test('a state that was written before records held proofs is read', async t => {
+test('a state from before records had signed revisions is readable', async t => {
   const dataDir = await scratch(t)
   const { proof: _, ...older } = emptyRecord('web', 7)
   const store = await open(dataDir)
@@ -97,7 +97,7 @@ test('a state that was written before records held proofs is read', async t => {
   t.deepEqual((await open(dataDir)).state.groups, [emptyRecord('web', 7)])
 })
 
-test('a state from before gossip opens with all it held, in both copies, and takes what is new', async t => {
+test('a state from before gossip opens intact and accepts the new fields', async t => {
   const dataDir = await scratch(t)
   const store = await open(dataDir)
   const token = { id: 't1', group: 'web', secret: null, state: 'redeemed' } as const
@@ -109,7 +109,7 @@ test('a state from before gossip opens with all it held, in both copies, and tak
     tokens: [token],
     groups: [emptyRecord('web', 7)],
   }
-  // As the earlier agent wrote it: without the fields that it did not know. Twice, so that both copies are such.
+  // Write it as the older agent did, without the new fields. Write twice to cover both copies.
   const older = (state: NodeState): NodeState => {
     const { gossip: _, bundleKeys: __, ...known } = state
     return { ...known, ...held } as unknown as NodeState
@@ -127,7 +127,7 @@ test('a state from before gossip opens with all it held, in both copies, and tak
   t.is(state.gossip?.address, gossip.address)
 })
 
-test('a damaged newest copy is detected: the one before it is used and no number comes twice', async t => {
+test('a corrupt newest copy is detected, the previous one is used, and no number is reused', async t => {
   const dataDir = await scratch(t)
   const store = await open(dataDir)
   for (let activation = 1; activation <= 3; activation++)
@@ -137,14 +137,14 @@ test('a damaged newest copy is detected: the one before it is used and no number
   t.true(recovered.recovered)
   t.true(recovered.state.boot > 3)
   t.true((recovered.state.groups[0]?.activation ?? 0) > 3)
-  // The next write heals: both copies are sound again after one more.
+  // One more write makes both copies valid again.
   await recovered.update(state => ({ ...state, name: 'n1' }))
   const healed = await open(dataDir)
   t.is(healed.state.name, 'n1')
   t.false(healed.recovered)
 })
 
-test('a write that a crash tore anywhere leaves the state before it, or the new one', async t => {
+test('a write torn at any point leaves either the previous or the new state', async t => {
   const dataDir = await scratch(t)
   const store = await open(dataDir)
   for (const epoch of [1, 2, 3]) await store.update(state => ({ ...state, epoch }))
@@ -167,7 +167,7 @@ test('a missing newest copy counts as lost', async t => {
   t.true((await open(dataDir)).recovered)
 })
 
-test('two damaged copies, or a foreign seal key, are never used', async t => {
+test('two corrupt copies or a foreign seal key are rejected', async t => {
   const dataDir = await scratch(t)
   const store = await open(dataDir)
   for (const boot of [1, 2]) await store.update(state => ({ ...state, boot }))
@@ -191,7 +191,7 @@ test("the operator's seal key file is used, and must be private and present", as
   t.false((await readdir(join(dataDir, 'agent'))).includes('seal.key'))
 })
 
-test('generations are sealed, verified when read, and collected', async t => {
+test('generations are encrypted, verified on read and garbage-collected', async t => {
   const dataDir = await scratch(t)
   const store = await open(dataDir)
   const bundles = ['one secret', 'another', 'a third'].map(text => Buffer.from(text))
@@ -208,7 +208,7 @@ test('generations are sealed, verified when read, and collected', async t => {
   await t.throwsAsync(store.generations.get(one), { code: 'KONOR_AGENT_GENERATION_CORRUPT' })
 })
 
-test('a full disk leaves the state as it was, and the same change succeeds later', async t => {
+test('a full disk leaves the state unchanged, and the same change succeeds later', async t => {
   const dataDir = await scratch(t)
   let full = false
   const disk: Disk = {
@@ -231,7 +231,7 @@ test('a full disk leaves the state as it was, and the same change succeeds later
   t.is((await open(dataDir)).state.epoch, 9)
 })
 
-test('a write that failed halfway spoils one copy; the next one goes over that, and not over the sound one', async t => {
+test('a partly failed write corrupts one copy, and the next write overwrites that copy, not the valid one', async t => {
   const dataDir = await scratch(t)
   let isTorn = false
   const disk: Disk = {
@@ -252,7 +252,7 @@ test('a write that failed halfway spoils one copy; the next one goes over that, 
   t.is((await open(dataDir)).state.epoch, 7)
 })
 
-test('a small bundle is durable and sealed with the next write of the state, and gets its file later', async t => {
+test('a small bundle is durable and encrypted with the next state write, and gets its file later', async t => {
   const dataDir = await scratch(t)
   const store = await used(dataDir)
   const bytes = Buffer.from('one secret')
@@ -270,7 +270,7 @@ test('a small bundle is durable and sealed with the next write of the state, and
   t.is(await found(), 'one secret')
 })
 
-test('the state carries only so much, and has room again after a collection', async t => {
+test('the state inlines a limited number of bytes, and has room again after a collection', async t => {
   const store = await used(await scratch(t))
   const carry = (sizeBytes: number, fill: number): boolean => {
     const bytes = Buffer.alloc(sizeBytes, fill)
@@ -284,8 +284,8 @@ test('the state carries only so much, and has room again after a collection', as
   t.true(carry(1, 0))
 })
 
-test('on a full disk the state carries a bundle only in room that it has, and is written either way', async t => {
-  // A file can be written over, and cannot grow beyond its first block.
+test('on a full disk a bundle is inlined only into preallocated space, and the state is still written', async t => {
+  // A file can be overwritten but cannot grow beyond its first block.
   const full: Disk = {
     ...nodeDisk,
     async overwriteFile(path, bytes, mode) {

@@ -11,62 +11,65 @@ import { loadIdentity, loadSealKey } from './node-keys.ts'
 import type { CountedState, NodeState } from './node-state.ts'
 import { Generations } from './generations.ts'
 
-/** What a lost newest write may have given out: numbers jump over it, so that none is ever used twice. */
+/** Counters jump by this much after the newest write is lost, so that no number from that write is reused. */
 const RECOVERY_LEAP = 16
 
-/** What the agent keeps on disk, under `DIR/agent`: keys, sealed state, sealed generations. */
+/** The agent's data under `DIR/agent`: keys, encrypted state and encrypted generations. */
 export interface AgentStore {
   readonly identity: KeyPair
-  /** The last state that is durable. */
+  /** The last durable state. */
   readonly state: NodeState
-  /** True when the newest copy of the state was lost and the one before it is used. */
+  /** True if the newest copy of the state was lost and the previous one is in use. */
   readonly recovered: boolean
   /**
-   * Changes the state. Changes that wait are written together; durable when it resolves. `KONOR_AGENT_DISK` when it
-   * could not be written: the state is then as it was, and the same change may be tried again.
+   * Changes the state and resolves when it is durable. Pending changes share one write (group commit). Rejects with
+   * `KONOR_AGENT_DISK` if the write fails. The state is then unchanged, and the change may be retried.
    */
   update(change: (state: NodeState) => NodeState): Promise<void>
-  /** Fields that are worth no write of their own: they go along with the next one. */
+  /** Piggybacks fields on the next write instead of causing one. */
   withNextWrite(fields: Partial<NodeState>): void
-  /** Resolves when nothing is being written. */
+  /** Resolves when no write is in progress. */
   settled(): Promise<void>
   readonly generations: Generations
-  /** Removes every stored generation that is not needed (asked just before); answers what was removed. */
+  /**
+   * Removes every stored generation for which `isNeeded` is false just before its removal. Returns the removed
+   * digests.
+   */
   collect(isNeeded: (digest: Digest) => boolean): Promise<readonly Digest[]>
 }
 
 export interface AgentStoreOptions {
   readonly disk: Disk
-  /** The agent's data directory (`DIR`); absolute. */
+  /** The absolute path of the agent's data directory (`DIR`). */
   readonly dataDir: string
   readonly random: Random
-  /** The operator's own seal key; otherwise the agent makes one. */
+  /** A seal key supplied by the operator. Otherwise the agent generates one. */
   readonly sealKeyFile?: string
 }
 
-/** Opens the store, making it at the first start. */
+/** Opens the store, creating it at the first start. */
 export async function openAgentStore(options: AgentStoreOptions): Promise<AgentStore> {
   const { disk, random } = options
   const directory = join(options.dataDir, 'agent')
   const generationsDirectory = join(directory, 'generations')
-  await coded('make', directory, async () => {
+  await withDiskError('make', directory, async () => {
     await disk.ensureDir(directory, 0o700)
     await disk.ensureDir(generationsDirectory, 0o700)
   })
-  const identity = await coded('read', directory, () => loadIdentity(disk, directory, random))
-  const sealKey = await coded('read', directory, () =>
+  const identity = await withDiskError('read', directory, () => loadIdentity(disk, directory, random))
+  const sealKey = await withDiskError('read', directory, () =>
     loadSealKey(disk, directory, random, options.sealKeyFile),
   )
   const stateFile = createStateFile(disk, directory, sealKey, random)
-  const found = await coded('read', directory, () => stateFile.read())
+  const found = await withDiskError('read', directory, () => stateFile.read())
   const files = createGenerationFiles(disk, generationsDirectory, sealKey, random)
   const generations = new Generations(files, found.carried ?? [], () => stateFile.hasRoom())
   return new DiskAgentStore(identity, generations, stateFile, found)
 }
 
 /**
- * `#state` changes only after its write has succeeded. The next write has the number `#counter + 1`, which names the
- * slot that does not hold the newest sound copy. `#writing` is set exactly while changes wait or are being written.
+ * `#state` changes only after its write succeeds. The next write has the number `#counter + 1`, which selects the slot
+ * that does not hold the newest valid copy. `#writing` is set exactly while changes are pending or being written.
  */
 class DiskAgentStore implements AgentStore {
   readonly identity: KeyPair
@@ -76,7 +79,7 @@ class DiskAgentStore implements AgentStore {
   #state: NodeState
   #counter: number
   #waiting: Change[] = []
-  #along: Partial<NodeState> = {}
+  #piggybacked: Partial<NodeState> = {}
   #writing: Promise<void> | undefined
 
   constructor(
@@ -89,9 +92,9 @@ class DiskAgentStore implements AgentStore {
     this.generations = generations
     this.recovered = found.recovered
     this.#file = file
-    // The lost copy, if there was one, counted one higher; the next write must be newer than it.
+    // A lost copy had the next higher counter, and the next write must be newer than that.
     this.#counter = found.recovered ? found.counter + 2 : found.counter
-    this.#state = found.recovered ? leapt(found.state) : found.state
+    this.#state = found.recovered ? withRecoveryLeap(found.state) : found.state
   }
 
   get state(): NodeState {
@@ -107,7 +110,7 @@ class DiskAgentStore implements AgentStore {
   }
 
   withNextWrite(fields: Partial<NodeState>): void {
-    this.#along = { ...this.#along, ...fields }
+    this.#piggybacked = { ...this.#piggybacked, ...fields }
   }
 
   async settled(): Promise<void> {
@@ -124,14 +127,14 @@ class DiskAgentStore implements AgentStore {
     return removed
   }
 
-  /** One writer at a time; what came while it wrote goes into the next write together. */
+  /** Group commit: changes that arrive during a write are batched into the next one. */
   async #write(): Promise<void> {
-    // What else is asked for in this moment goes along.
+    // Yield so that other changes from this tick join the batch.
     await Promise.resolve()
     while (this.#waiting.length > 0) {
       const batch = this.#waiting
       this.#waiting = []
-      const { next, taken } = applied({ ...this.#state, ...this.#along }, batch)
+      const { next, taken } = applyBatch({ ...this.#state, ...this.#piggybacked }, batch)
       const { carried } = this.generations
       try {
         if (taken.length > 0) await this.#file.write({ counter: this.#counter + 1, state: next, carried })
@@ -152,8 +155,11 @@ interface Change {
   readonly settle: (error?: unknown) => void
 }
 
-/** The state with every change of the batch; one that refuses is told so and harms no other. */
-function applied(state: NodeState, batch: readonly Change[]): { next: NodeState; taken: readonly Change[] } {
+/** Applies a batch of changes. A change that throws is rejected without affecting the others. */
+function applyBatch(
+  state: NodeState,
+  batch: readonly Change[],
+): { next: NodeState; taken: readonly Change[] } {
   let next = state
   const taken = batch.filter(({ change, settle }) => {
     try {
@@ -167,12 +173,12 @@ function applied(state: NodeState, batch: readonly Change[]): { next: NodeState;
   return { next, taken }
 }
 
-function leapt(state: NodeState): NodeState {
+function withRecoveryLeap(state: NodeState): NodeState {
   const groups = state.groups.map(group => ({ ...group, activation: group.activation + RECOVERY_LEAP }))
   return { ...state, boot: state.boot + RECOVERY_LEAP, groups }
 }
 
-async function coded<T>(verb: string, path: string, work: () => Promise<T>): Promise<T> {
+async function withDiskError<T>(verb: string, path: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (cause) {
@@ -187,32 +193,32 @@ function diskError(verb: string, what: string, cause: unknown): KonorError {
   })
 }
 
-/** Between two tries to write a record that the disk did not take. */
+/** Delay before a failed write is retried. */
 const WRITE_RETRY_MS = 1_000
 
-export interface PatientWritesOptions {
+export interface RetryingWriterOptions {
   readonly clock: Clock
   readonly logger: Logger
-  /** Called whenever the disk did not take a write. */
+  /** Called whenever a write fails. */
   readonly onBlocked: () => void
 }
 
-/** A disk that does not take a write is asked again: nothing goes on without it, and what is served stays. */
-export class PatientWrites {
-  readonly #options: PatientWritesOptions
+/** Retries failed writes until they succeed. Progress stops meanwhile, but the node keeps serving. */
+export class RetryingWriter {
+  readonly #options: RetryingWriterOptions
   #blocked = 0
   #stopped = false
 
-  constructor(options: PatientWritesOptions) {
+  constructor(options: RetryingWriterOptions) {
     this.#options = options
   }
 
-  /** Whether the disk does not take writes for now. */
+  /** Whether any write is waiting for a retry. */
   get isBlocked(): boolean {
     return this.#blocked > 0
   }
 
-  /** Resolves when it is written, with false when nobody waits for it any more. */
+  /** Resolves with true when the write succeeds, or with false after `stop`. */
   async untilWritten(write: () => Promise<void>): Promise<boolean> {
     const { clock, logger, onBlocked } = this.#options
     while (!this.#stopped) {

@@ -1,33 +1,35 @@
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { CARRIED_BYTES_MAX, type GenerationFiles } from './sealed-files.ts'
 
-/** Largest bundle that the state carries. */
+/** Maximum size of a bundle that is inlined in the state. */
 export const CARRIED_BUNDLE_BYTES_MAX = 8 * 1024
 
 /**
- * The bundles of a node. A file of its own costs a bundle two syncs, so a small one is first carried by the state,
- * which has to be written anyway, and gets its file when no process waits for it.
+ * Stores a node's bundles. A separate file costs two fsyncs, so a small bundle is first inlined ("carried") in the
+ * state, which must be written anyway. It gets its file when no process is waiting.
  */
 export class Generations implements GenerationFiles {
   readonly #files: GenerationFiles
   readonly #carried: Map<Digest, Uint8Array>
   readonly #hasRoom: () => boolean
-  /** The files that may exist, once the directory was read: one agent alone writes there. */
+  /** The files that may exist, cached after the first listing. Only this agent writes to the directory. */
   #filed: Set<Digest> | undefined
 
-  /** `carried`: the bundles in the state that was read. `hasRoom`: whether its files can take more. */
+  /**
+   * `carried` holds the bundles inlined in the loaded state. `hasRoom` returns whether the state files can hold more.
+   */
   constructor(files: GenerationFiles, carried: readonly Uint8Array[], hasRoom: () => boolean) {
     this.#hasRoom = hasRoom
     this.#files = files
     this.#carried = new Map(carried.map(bytes => [digestOfBytes(bytes), bytes]))
   }
 
-  /** What the next write of the state takes along. */
+  /** The bundles to inline in the next state write. */
   get carried(): readonly Uint8Array[] {
     return [...this.#carried.values()]
   }
 
-  /** Keeps a verified bundle. It is durable only after the next write of the state. False when there is no room. */
+  /** Inlines a verified bundle, which becomes durable with the next state write. Returns false if there is no room. */
   carry(digest: Digest, bytes: Uint8Array): boolean {
     const totalBytes = this.carried.reduce((sum, one) => sum + one.length, bytes.length)
     if (bytes.length > CARRIED_BUNDLE_BYTES_MAX || totalBytes > CARRIED_BYTES_MAX || !this.#hasRoom())
@@ -40,13 +42,13 @@ export class Generations implements GenerationFiles {
     return this.#carried.has(digest)
   }
 
-  /** Gives each carried bundle its file. */
+  /** Writes each inlined bundle to its own file. */
   async fileCarried(): Promise<void> {
     for (const [digest, bytes] of this.#carried) await this.put(digest, bytes)
   }
 
   async put(digest: Digest, bytes: Uint8Array): Promise<void> {
-    // Before the write: one that fails may leave its file, too.
+    // Record it first, because a failed write may still leave a file.
     this.#filed?.add(digest)
     await this.#files.put(digest, bytes)
     this.#carried.delete(digest)

@@ -2,7 +2,7 @@ import test from 'ava'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { emptyRecord, generationsOf, type HeldGeneration } from './group-record.ts'
 
-test('what a restart or a way back would serve is kept, though nobody wants it any more', t => {
+test('generations needed for a restart or a fallback are retained even if no longer desired', t => {
   const held = (revision: number): HeldGeneration => ({
     revision,
     digest: digestOf(revision),

@@ -1,16 +1,16 @@
-import type { BakeRules } from '../../actors/vocabulary/desire.ts'
-import type { ProgramReport } from '../../actors/vocabulary/report.ts'
+import type { BakeRules } from '../../actors/vocabulary/desired-state.ts'
+import type { ProcessReport } from '../../actors/vocabulary/report.ts'
 import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
 
 /**
- * A generation with the timeline that announced it. Central restored from a backup starts a new timeline and may use
- * a revision again with another content: only within a timeline is a revision a name.
+ * A generation with the timeline that announced it. A restored central starts a new timeline and may reuse a revision
+ * number for different content, so revisions are unique only within a timeline.
  */
 export interface HeldGeneration extends Generation {
   readonly timeline: number
 }
 
-/** `pending`: processes still owe an acknowledgement, or may come to. */
+/** `pending`: processes have yet to acknowledge, or may still connect and have to. */
 export type ActivationOutcome = 'pending' | 'applied' | 'rejected'
 
 export interface ActiveGeneration extends HeldGeneration {
@@ -18,27 +18,27 @@ export interface ActiveGeneration extends HeldGeneration {
   readonly outcome: ActivationOutcome
 }
 
-/** A revision that this node does not activate (again) until an admin retries. */
+/** A revision that this node will not activate until an admin retries. */
 export interface RefusedRevision {
   readonly timeline: number
   readonly revision: Revision
   readonly reason: string
-  /** True when the node took itself back from it: it is not run here even while the group keeps it. */
+  /** True if the node fell back from it. It does not run here even while the group has it committed. */
   readonly quarantined: boolean
 }
 
-/** What central signed as committed: kept word for word, so that it can be passed on to a peer that cannot hear it. */
+/** A signed revision. It is stored verbatim so that it can be shared with a peer that cannot reach central. */
 export interface CommittedProof extends HeldGeneration {
   readonly epoch: number
-  /** Ed25519 over the statement, 64 bytes; verified before it got here. */
+  /** A 64-byte Ed25519 signature over the statement, already verified. */
   readonly signature: Uint8Array
 }
 
 /**
- * Registrations that an activation pinned, by process. They end by acknowledgement, `bye` or an admin, and by no
- * restart of the agent: when the same generation is activated again before anything was decided, they are owed still.
+ * The acknowledgements that an activation requires, by process. An acknowledgement, `bye` or an admin clears them, but
+ * an agent restart does not. They still apply if the same generation is activated again while undecided.
  */
-export interface PinnedDebts extends Pick<Generation, 'revision' | 'digest'> {
+export interface PinnedAcks extends Pick<Generation, 'revision' | 'digest'> {
   readonly owed: readonly { readonly process: string; readonly instances: number }[]
 }
 
@@ -56,56 +56,59 @@ export interface StoredBake {
   }[]
 }
 
-/** Processes whose debts outlive a restart; of more, those that registered first. It bounds the record. */
+/**
+ * Maximum number of processes whose pending acknowledgements survive a restart. The earliest registered are retained.
+ * Bounds the record.
+ */
 export const PINNED_PROCESSES_MAX = 64
 
 /**
- * The durable truth of one group on this node. Whatever is told to anyone follows from a record that is on disk.
+ * The durable state of one group on this node. Everything that the agent reports derives from a record on disk.
  *
- * `active`, `good` and `previous` are what is served and the two steps back from it. With 6 and 7 applied, and 8 new:
+ * `active` is the served generation, and `good` and `previous` are its two fallbacks. With 6 and 7 applied, and 8 new:
  *
- *     after                      active      good  previous  besides
- *     8 is activated             8 pending   7     6         `pinned` names the processes that owe
- *     all of them say ok         8 applied   8     7
- *     or one refuses             8 rejected  7     6         8 is in `refused`
- *     or the agent is restarted  7 applied   7     6         `fallback` is from 8, `pinned` stays
+ *     after                  active      good  previous  notes
+ *     8 is activated         8 pending   7     6         `pinned` lists the pending processes
+ *     all acknowledge        8 applied   8     7
+ *     or one rejects         8 rejected  7     6         8 is in `refused`
+ *     or the agent restarts  7 applied   7     6         `fallback` is from 8, `pinned` stays
  *
- * Invariants, which `groups/group-core.laws.test.ts` checks:
+ * `groups/group-core.laws.test.ts` checks these invariants:
  *
- * - `active.activation <= activation`; it is less when a number was promised to processes that prepare.
- * - An `active` that is `applied` is `good`. One that is `pending` is the generation of `pinned`.
+ * - `active.activation <= activation`. It is less if a number is reserved for preparing processes.
+ * - An `applied` `active` equals `good`. A `pending` one is the generation of `pinned`.
  * - `previous` is never the same generation as `good`.
- * - `refused` has at most one entry for a revision of a timeline.
+ * - `refused` has at most one entry per revision and timeline.
  */
 export interface GroupRecord {
   readonly group: string
-  /** False once the node was removed from the group; only the activation number is kept then. */
+  /** False after the node is removed from the group. Only the activation number is retained then. */
   readonly member: boolean
-  /** The highest activation number ever given out: numbers are never used twice, also not across crashes. */
+  /** The highest activation number ever issued. Numbers are never reused, even across crashes. */
   readonly activation: number
   readonly active: ActiveGeneration | null
-  /** The last generation that was applied here: what a restart serves. May be the active one. */
+  /** The last generation applied on this node, which is served after a restart. It may be the active one. */
   readonly good: HeldGeneration | null
-  /** What was applied before `good`: where the node goes when `good` itself turns out bad. */
+  /** The generation applied before `good`. The node falls back to it if `good` turns out bad. */
   readonly previous: HeldGeneration | null
-  /** What central last wanted, for the report until it says so anew. */
+  /** Central's last desired generations, used in reports until a new desired state arrives. */
   readonly committed: HeldGeneration | null
   readonly candidate: HeldGeneration | null
-  /** The newest proof of what the group committed, from central or from a peer. */
+  /** The group's newest signed revision, from central or a peer. */
   readonly proof: CommittedProof | null
   readonly refused: readonly RefusedRevision[]
-  /** Of the active generation, or of the one that a restart took the node back from; null once it was decided. */
-  readonly pinned: PinnedDebts | null
-  /** One of each program that was here last and did not say farewell, or that is missed. */
-  readonly programs: readonly ProgramReport[]
+  /** For the active generation, or the one that a restart fell back from. Null once the outcome is decided. */
+  readonly pinned: PinnedAcks | null
+  /** One entry per process that was connected and did not send `bye`, or that is missing. */
+  readonly programs: readonly ProcessReport[]
   readonly bake: StoredBake | null
-  /** The highest retry counter that was honoured, and the timeline that counted it. */
+  /** The highest honored retry counter, and the timeline that it belongs to. */
   readonly retry: number
   readonly retryTimeline: number
   readonly fallback: { readonly from: Revision; readonly reason: string } | null
 }
 
-/** Verdicts kept for one group; the oldest go first. */
+/** Maximum number of rejections per group. The oldest are dropped first. */
 export const REFUSALS_MAX = 64
 
 export function emptyRecord(group: string, activation = 0): GroupRecord {
@@ -129,7 +132,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
   }
 }
 
-/** Whether two generations are one: the same number and the same content, whichever timeline announced them. */
+/** Whether two generations have the same revision and content, regardless of timeline. */
 export function sameGeneration(one: Generation | null, other: Generation | null): boolean {
   if (one === null || other === null) return one === other
   return one.revision === other.revision && one.digest === other.digest
@@ -141,7 +144,7 @@ export function refusalOf(record: GroupRecord, generation: HeldGeneration): Refu
   )
 }
 
-/** The record with one more refusal; an earlier one of the same revision is replaced. */
+/** Adds a rejection to the record, replacing an earlier one for the same revision. */
 export function withRefusal(
   record: GroupRecord,
   generation: HeldGeneration,
@@ -158,13 +161,13 @@ export function sameProof(one: CommittedProof | null, other: CommittedProof | nu
   return sameGeneration(one, other) && one.timeline === other.timeline && one.epoch === other.epoch
 }
 
-/** Every generation that the record names: what must not be collected. */
+/** Returns every generation that the record references. These must not be garbage-collected. */
 export function generationsOf(record: GroupRecord): readonly HeldGeneration[] {
   const { active, good, previous, committed, candidate, proof } = record
   return [active, good, previous, committed, candidate, proof].filter(generation => generation !== null)
 }
 
-/** Negative, zero or positive, as `one` was committed before, is, or was committed after `other`. */
+/** Compares generations by commit order: timeline first, then revision. */
 export function compareGenerations(one: RevisionInTime, other: RevisionInTime): number {
   return one.timeline - other.timeline || one.revision - other.revision
 }

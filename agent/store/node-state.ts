@@ -6,85 +6,85 @@ import type { Borrowed, GossipInvitation } from '../../runtime/network/links/pro
 import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import { emptyRecord, type GroupRecord } from './group-record.ts'
 
-/** The cluster that the agent joined, as its first token named it. */
+/** The cluster that the agent joined, as identified by its first token. */
 export interface JoinedCluster {
   readonly id: string
-  /** Where its link listens; a later token may name a newer address. */
+  /** Central's link address. A later token may update it. */
   readonly address: string
   readonly key: Uint8Array
-  /** Where its centrals were, as one of them said last; absent before. */
+  /** The addresses of all centrals, as last reported by one of them. Absent before that. */
   readonly centrals?: readonly string[]
 }
 
-/** How this node takes part in the cluster's gossip. Like all of the state it is sealed: it holds keys. */
+/** This node's gossip configuration. It contains keys, and is encrypted like the rest of the state. */
 export interface StoredGossip {
   readonly invitation: GossipInvitation
-  /** Where others reached this member when it ran last, `IP:PORT`; null before it was ever bound. */
+  /** This member's last advertised `IP:PORT`. Null if it was never bound. */
   readonly address: string | null
-  /** Where other members were: the addresses to ask while central is away. */
+  /** The last known addresses of other members, used while central is unreachable. */
   readonly members: readonly string[]
 }
 
-/** What seals the bundles of a group on their way between agents. Only members of the group have it. */
+/** Encrypts a group's bundles in transit between agents. Only members of the group have it. */
 export interface BundleKey {
   readonly group: string
   readonly key: Uint8Array
 }
 
-/** Opens sealed values in bundles of a group. */
+/** Decrypts the sealed values in a group's bundles. */
 export interface HeldValueKey extends ValueKey {
   readonly group: string
 }
 
-/** A token given to this agent. Its secret is kept until it is redeemed: redemption is repeated until it succeeded. */
+/** A join token of this agent. Redemption is retried until it succeeds, so the secret is retained until then. */
 export interface HeldToken {
   readonly id: string
   /** Absent from a token that only binds labels. */
   readonly group?: string
   readonly secret: string | null
   readonly state: 'pending' | 'redeemed' | 'refused'
-  /** Why central refused it, in its words. */
+  /** Central's reason for rejecting it. */
   readonly refusal?: string
 }
 
 /**
- * Everything the agent knows across restarts, besides its keys and the generations. It is written as a whole, so fields
- * that one `update` changes are never found apart.
+ * Everything that the agent persists, except its keys and the generations. It is written as a whole, so each `update`
+ * is atomic.
  *
- * - `tokens` are all of `cluster`, which is null until the first one is given. Once a token was redeemed, the id and
- *   the key of `cluster` never change.
+ * - All `tokens` belong to `cluster`, which is null until the first token. After a token is redeemed, the ID and key
+ *   of `cluster` never change.
  * - A token has its `secret` exactly while it is `pending`.
- * - `groups` has one record a group at most, also of groups that were left. The write that leaves a group drops its
- *   `valueKeys`.
+ * - `groups` has at most one record per group, including groups that the node has left. The write that leaves a group
+ *   drops its `valueKeys`.
  */
 export interface NodeState {
-  /** How often the agent started on this directory: makes report sequences rise across restarts. */
+  /** The number of agent starts in this directory. It keeps report sequence numbers increasing across restarts. */
   readonly boot: number
-  /** The highest (timeline, epoch) of a command that was ever accepted. */
+  /** The fence: the highest (timeline, epoch) of any accepted command. */
   readonly timeline: number
   readonly epoch: number
-  /** How far it has heard the history of its central; null until one told it. */
+  /** The latest position in central's history that this node has seen. Null until a central reports one. */
   readonly history: HistoryMark | null
-  /** The newest revisions that peers passed on since its last welcome. */
+  /** The newest revisions received from peers since the last welcome. */
   readonly borrowed: readonly Borrowed[]
-  /** Groups that central does not know it to be in, since central took over from older data: they are served, stale. */
+  /** Groups whose membership central lost in a takeover from older data. They are still served, as stale. */
   readonly orphaned: readonly string[]
-  /** The node's name: its own wish until central has said what it really is. */
+  /** The node's name. It is the requested name until central assigns the actual one. */
   readonly name: string | null
   readonly cluster: JoinedCluster | null
   readonly tokens: readonly HeldToken[]
   readonly groups: readonly GroupRecord[]
-  /** Null until central has invited the node, and after it was removed. */
+  /** Null until central invites the node, and after the node is removed. */
   readonly gossip: StoredGossip | null
   readonly bundleKeys: readonly BundleKey[]
   readonly valueKeys: readonly HeldValueKey[]
-  /** As they were given last: a start without any keeps them. */
+  /** The last configured labels. A start without labels retains them. */
   readonly labels: Readonly<Record<string, string>>
 }
 
 /**
- * Layout of the encoded state; another one is refused, never guessed at. Fields that are only added keep it: an agent
- * of the version before leaves what it does not know as it is, so that going back loses nothing either.
+ * The version of the encoded state. Any other version is rejected. Adding fields does not change it: an older agent
+ * preserves unknown fields, so a downgrade loses nothing.
  */
 const VERSION = 1
 
@@ -105,7 +105,7 @@ export const emptyNodeState: NodeState = {
   labels: {},
 }
 
-/** `counter` rises with every write: of two valid copies the higher is newer. */
+/** `counter` increases with every write and identifies the newer of two valid copies. */
 export interface CountedState {
   readonly counter: number
   readonly state: NodeState
@@ -114,28 +114,28 @@ export interface CountedState {
 }
 
 export function encodeNodeState(counted: CountedState): Uint8Array {
-  // The state is made of plain records, arrays and scalars, which is what CBOR holds; an interface has no index
-  // signature, so the compiler cannot see it. The encoder refuses anything else.
+  // The state contains only plain records, arrays and scalars. The cast is needed because interfaces have no index
+  // signature. The encoder rejects anything else.
   return encodeCanonical({ v: VERSION, ...counted } as unknown as CborValue)
 }
 
 /**
- * Undefined when the bytes are of another layout. The seal authenticated them: only we can have written them. What
- * records did not hold yet when an earlier version wrote them is filled in.
+ * Returns undefined for another layout version. The bytes are trusted because decryption authenticated them. Fields
+ * that an earlier version did not write get defaults.
  */
 export function decodeNodeState(bytes: Uint8Array): CountedState | undefined {
   const value = decodeCanonical(bytes) as unknown as CountedState & { readonly v: number }
   if (value.v !== VERSION) return undefined
-  // A state of an earlier agent lacks the fields that came later: they begin as they do at a first start.
+  // Fields that an older agent did not write get their first-start values.
   const { counter, state, carried = [] } = value
   const groups = state.groups.map(group => ({ ...emptyRecord(group.group), ...group }))
   return { counter, state: { ...emptyNodeState, ...state, groups }, carried }
 }
 
-/** Groups that were left, of which the activation number is kept; of more, those that were left last. */
+/** Maximum number of left groups whose activation number is retained. The most recently left are kept. */
 export const LEFT_GROUPS_MAX = 1_024
 
-/** The state with another record of a group. A node that has left a group needs its keys no more. */
+/** Replaces a group's record. Leaving a group also drops its value keys. */
 export function withRecord(state: NodeState, record: GroupRecord): NodeState {
   const { group, member } = record
   const groups = [...state.groups.filter(one => one.group !== group), record]

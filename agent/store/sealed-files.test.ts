@@ -10,7 +10,7 @@ import { createGenerationFiles, seal, SEAL_OVERHEAD_BYTES, unseal } from './seal
 const BYTES = Buffer.from('a bundle that two groups want')
 const DIGEST = digestOfBytes(BYTES)
 
-/** Shows a file as soon as it has its name; `settle` ends the sync that makes the name durable. */
+/** A disk that shows a file as soon as it is renamed. `settle` completes the fsync that makes it durable. */
 function slowDisk() {
   const files = new Map<string, Uint8Array>()
   let settle: (error?: Error) => void = () => {}
@@ -25,8 +25,8 @@ function slowDisk() {
   return { disk, settle: (error?: Error) => settle(error) }
 }
 
-// Found by the simulator: a group called the bundle staged that another one was writing at that moment.
-test('a bundle that is being written is not there before it is durable', async t => {
+// Regression test from the simulator: a group reported a bundle as staged while another was still writing it.
+test('a bundle that is being written is not readable until it is durable', async t => {
   const { disk, settle } = slowDisk()
   const files = createGenerationFiles(disk, '/g', new Uint8Array(32), new SeededRandom('generations'))
   const written = files.put(DIGEST, BYTES)
@@ -39,7 +39,7 @@ test('a bundle that is being written is not there before it is durable', async t
   t.deepEqual(Buffer.from((await read) ?? []), BYTES)
 })
 
-test('a bundle whose writing failed at the end is fetched again, though its file is there', async t => {
+test('a bundle whose write failed at the end counts as absent although its file exists', async t => {
   const { disk, settle } = slowDisk()
   const files = createGenerationFiles(disk, '/g', new Uint8Array(32), new SeededRandom('generations'))
   const failed = files.put(DIGEST, BYTES)
@@ -60,7 +60,7 @@ const random: Random = {
   fraction: () => 0.5,
 }
 
-test('sealed bytes open again, and only with their key and their name', t => {
+test('sealed bytes decrypt only with their key and associated data', t => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 2000 }), bytes => {
       const sealed = seal(key, 'abc', bytes, random)
@@ -72,7 +72,7 @@ test('sealed bytes open again, and only with their key and their name', t => {
   )
 })
 
-test('one flipped bit or a cut anywhere never opens', t => {
+test('a flipped bit or a truncation always fails decryption', t => {
   const sealed = seal(key, 'abc', Buffer.from('some configuration'), random)
   for (let bit = 0; bit < sealed.length * 8; bit++) {
     const flipped = Uint8Array.from(sealed)
@@ -83,7 +83,7 @@ test('one flipped bit or a cut anywhere never opens', t => {
     t.is(typeof unseal(key, 'abc', sealed.subarray(0, length)), 'string')
 })
 
-test('the same bytes are never sealed the same way twice', t => {
+test('the same bytes never produce the same ciphertext twice', t => {
   const bytes = Buffer.from('the same')
   t.notDeepEqual(seal(key, 'abc', bytes, random), seal(key, 'abc', bytes, random))
 })

@@ -1,4 +1,4 @@
-// What the store writes: the two copies of the state, the bundles, and the seal that both have.
+// The store's file formats: the two copies of the state, the bundles, and their encryption.
 
 import { join } from 'node:path'
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
@@ -9,34 +9,34 @@ import { type Digest, digestOfBytes, isDigest } from '../../actors/vocabulary/ca
 import { maySeal } from '../../runtime/lib/sealing/sealed-value.ts'
 import { type CountedState, decodeNodeState, emptyNodeState, encodeNodeState } from './node-state.ts'
 
-/** Largest state file: a bound on what is read at start. */
+/** Maximum size of a state file. Bounds the read at startup. */
 const STATE_BYTES_MAX = 8 * 1024 * 1024
 export const SLOTS = ['state.0', 'state.1'] as const
-const ABOUT = 'konor-agent-state'
+const STATE_LABEL = 'konor-agent-state'
 
-/** Slots are written in whole blocks, so that a state that grows a little changes no file size. */
+/** Slots are written in whole blocks, so that slight growth of the state does not change the file size. */
 const BLOCK_BYTES = 4_096
 const LENGTH_BYTES = 4
-/** Most bytes of all bundles that the state carries: every write of the state has them. */
+/** Maximum total size of inlined bundles. Every state write includes them. */
 export const CARRIED_BYTES_MAX = 32 * 1024
-/** What a slot needs behind the state for those bundles, and for the record that names them. */
+/** Space that a slot reserves after the state for inlined bundles and the record that references them. */
 const ROOM_BYTES = CARRIED_BYTES_MAX + BLOCK_BYTES
 
 /**
- * The agent's state in two sealed copies, written in turn and in place: the newest and the one before it. A copy is
- * never written over while it is the newest, so that no crash can harm both. Each is its length (4 bytes, big-endian),
- * the sealed state, and room for the bundles that it may carry.
+ * Stores the agent's state in two encrypted slots that are overwritten alternately. The newest copy is never
+ * overwritten, so a crash cannot corrupt both. Each slot has a 4-byte big-endian length, the encrypted state, and
+ * reserved space for inlined bundles.
  */
 export interface StateFile {
   /**
-   * The newest copy that is sound. `recovered` when a copy is damaged or missing: then the newest write may be lost
-   * (or was never finished, which cannot be told apart).
-   * Throws `KONOR_AGENT_STATE_CORRUPT` when both are, `KONOR_AGENT_KEY_INVALID` when they have another seal key.
+   * Returns the newest valid copy. `recovered` means that the other copy is corrupt or missing, so the newest write
+   * was either lost or never completed. Throws `KONOR_AGENT_STATE_CORRUPT` if neither is valid, and
+   * `KONOR_AGENT_KEY_INVALID` if they use another seal key.
    */
   read(): Promise<CountedState & { readonly recovered: boolean }>
   /** Durable when it resolves. `counter` must be one higher than that of the newest copy. */
   write(counted: CountedState): Promise<void>
-  /** Whether both copies can take bundles along without growing. A full disk must refuse a bundle, not the state. */
+  /** Whether both slots can inline bundles without growing. A full disk must fail a bundle, never the state. */
   hasRoom(): boolean
 }
 
@@ -47,7 +47,7 @@ export function createStateFile(
   random: Random,
 ): StateFile {
   const slotOf = (counter: number): string => SLOTS[counter % 2] ?? SLOTS[0]
-  /** How large each slot is at least. */
+  /** The known minimum size of each slot. */
   const sizes = new Map<string, number>()
   let neededBytes = Infinity
 
@@ -87,20 +87,20 @@ export function createStateFile(
           `no intact copy of the agent state in ${directory}: restore it, or remove it and join again`,
         )
       }
-      // After the first write of all the other slot is still missing: that is no damage.
+      // After the very first write, the other slot is still missing, which is not corruption.
       const other = found[(newest.counter + 1) % 2]
       const recovered = other === 'damaged' || (other === 'missing' && newest.counter > 1)
       return { ...newest, recovered }
     },
 
     async write(counted) {
-      const sealed = seal(sealKey, ABOUT, encodeNodeState(counted), random)
+      const sealed = seal(sealKey, STATE_LABEL, encodeNodeState(counted), random)
       const slot = slotOf(counted.counter)
       const carriedBytes = (counted.carried ?? []).reduce((sum, one) => sum + one.length, 0)
       neededBytes = sealed.length - carriedBytes + ROOM_BYTES
       if (isRoomy(slot)) return writeCopy(slot, framed(sealed))
       try {
-        // A block more, so that a state that grows a little has room still.
+        // Reserve one extra block for slight growth of the state.
         await writeCopy(slot, framed(sealed, neededBytes + BLOCK_BYTES))
       } catch (error) {
         if (!isDiskFull(error)) throw error
@@ -114,9 +114,9 @@ function isDiskFull(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }
 
-/** What the bytes of one copy hold; `key` when they are sealed with another key. */
+/** Decodes one slot. Returns `key` if it is encrypted with another key. */
 export function openSlot(sealKey: Uint8Array, slot: Uint8Array): CountedState | 'key' | 'damaged' {
-  const opened = unseal(sealKey, ABOUT, unframed(slot))
+  const opened = unseal(sealKey, STATE_LABEL, unframed(slot))
   if (typeof opened === 'string') return opened === 'key' ? opened : 'damaged'
   return decodeNodeState(opened) ?? 'damaged'
 }
@@ -129,23 +129,26 @@ function framed(sealed: Uint8Array, sizeBytes = LENGTH_BYTES + sealed.length): U
   return slot
 }
 
-/** Whatever the length says, the seal decides whether the bytes are what was written. */
+/** The length is not trusted. The authentication tag validates the bytes. */
 function unframed(slot: Uint8Array): Uint8Array {
   if (slot.length < LENGTH_BYTES) return slot
   const length = Buffer.from(slot.buffer, slot.byteOffset, slot.byteLength).readUInt32BE()
   return slot.subarray(LENGTH_BYTES, LENGTH_BYTES + length)
 }
 
-/** Largest bundle that is stored: 16 MiB of values and what their encoding adds. */
+/** Maximum size of a stored bundle: 16 MiB of values plus encoding overhead. */
 export const BUNDLE_BYTES_MAX = 17 * 1024 * 1024
 
 const WITH_SEALED = ' with sealed values'
 
-/** Bundles on disk, each sealed in a file named by the digest of its clear bytes, bound to that name. */
+/** Content-addressed bundle files. Each is encrypted, named by the digest of its plaintext, and bound to that name. */
 export interface GenerationFiles {
-  /** Durable when it resolves. Bytes with another digest are refused with `KONOR_AGENT_BAD_BUNDLE`. */
+  /** Durable when it resolves. Rejects with `KONOR_AGENT_BAD_BUNDLE` if the bytes do not match the digest. */
   put(digest: Digest, bytes: Uint8Array): Promise<void>
-  /** The clear bytes, verified; undefined when absent. `KONOR_AGENT_GENERATION_CORRUPT` when damaged. */
+  /**
+   * Returns the verified plaintext, or undefined if absent. Rejects with `KONOR_AGENT_GENERATION_CORRUPT` if it is
+   * corrupt.
+   */
   get(digest: Digest): Promise<Uint8Array | undefined>
   remove(digest: Digest): Promise<void>
   list(): Promise<readonly Digest[]>
@@ -157,23 +160,23 @@ export function createGenerationFiles(
   sealKey: Uint8Array,
   random: Random,
 ): GenerationFiles {
-  /** Files that may be seen and are not known to be durable: those that are being written, or were not to the end. */
-  const unsure = new Map<Digest, Promise<void>>()
+  /** Files that may be visible but are not known to be durable, because their write is in progress or failed. */
+  const unconfirmed = new Map<Digest, Promise<void>>()
   return {
     async put(digest, bytes) {
       if (bytes.length > BUNDLE_BYTES_MAX || digestOfBytes(bytes) !== digest)
         throw new KonorError('KONOR_AGENT_BAD_BUNDLE', `the fetched bundle does not match digest ${digest}`)
-      const sealed = seal(sealKey, aboutOf(digest, bytes), bytes, random)
+      const sealed = seal(sealKey, associatedDataOf(digest, bytes), bytes, random)
       const writing = disk.writeFileAtomic(join(directory, digest), sealed, 0o600)
-      unsure.set(digest, writing)
+      unconfirmed.set(digest, writing)
       await writing
-      if (unsure.get(digest) === writing) unsure.delete(digest)
+      if (unconfirmed.get(digest) === writing) unconfirmed.delete(digest)
     },
 
     async get(digest) {
-      // Two groups may want the same bundle: what one of them is still writing, the other has not got.
-      await unsure.get(digest)?.catch(() => {})
-      if (unsure.has(digest)) return undefined
+      // Two groups may want the same bundle. It counts as absent until the other group's write is durable.
+      await unconfirmed.get(digest)?.catch(() => {})
+      if (unconfirmed.has(digest)) return undefined
       const sealed = await disk.readFile(join(directory, digest), BUNDLE_BYTES_MAX + SEAL_OVERHEAD_BYTES)
       if (sealed === undefined) return undefined
       const plain = unseal(sealKey, digest, sealed)
@@ -193,12 +196,15 @@ export function createGenerationFiles(
   }
 }
 
-/** An agent from before there were sealed values finds such a file damaged, and hands none of them to a process. */
-function aboutOf(digest: Digest, bytes: Uint8Array): string {
+/**
+ * Bundles with sealed values use different associated data. An agent that predates sealed values then treats the file
+ * as corrupt, and never serves ciphertext to a process.
+ */
+function associatedDataOf(digest: Digest, bytes: Uint8Array): string {
   return maySeal(bytes) ? `${digest}${WITH_SEALED}` : digest
 }
 
-/** Sealed bytes: magic with version, key id, nonce, AES-256-GCM ciphertext, tag. */
+/** Layout: magic with version, key ID, nonce, AES-256-GCM ciphertext, tag. */
 const MAGIC = Buffer.from('KNS1')
 const KEY_ID_BYTES = 8
 const NONCE_BYTES = 12
@@ -206,15 +212,15 @@ const TAG_BYTES = 16
 const HEADER_BYTES = MAGIC.length + KEY_ID_BYTES + NONCE_BYTES
 
 export const SEAL_KEY_BYTES = 32
-/** What sealing adds to the size. */
+/** The bytes that encryption adds. */
 export const SEAL_OVERHEAD_BYTES = HEADER_BYTES + TAG_BYTES
 
-/** Why bytes could not be opened. `foreign`: not ours, or of another version; `key`: sealed with another key. */
+/** Why decryption failed. `foreign`: another format or version. `key`: encrypted with another key. */
 export type SealDamage = 'foreign' | 'key' | 'damaged'
 
 /**
- * Encrypts and authenticates bytes for rest (AES-256-GCM, NIST SP 800-38D), bound to what they are meant to be by
- * `about`: a file moved to another name does not open. Each call draws a fresh 96-bit nonce.
+ * Encrypts and authenticates bytes at rest with AES-256-GCM (NIST SP 800-38D) and a fresh 96-bit nonce. `about` is
+ * associated data, so a file that is moved to another name fails to decrypt.
  */
 export function seal(key: Uint8Array, about: string, bytes: Uint8Array, random: Random): Uint8Array {
   const nonce = random.bytes(NONCE_BYTES)
@@ -224,7 +230,7 @@ export function seal(key: Uint8Array, about: string, bytes: Uint8Array, random: 
   return Buffer.concat([header, cipher.update(bytes), cipher.final(), cipher.getAuthTag()])
 }
 
-/** Opens what `seal` made with the same key and `about`; otherwise says what is wrong, and nothing is given out. */
+/** Decrypts the output of `seal` with the same key and `about`. On failure it returns the reason and no plaintext. */
 export function unseal(key: Uint8Array, about: string, sealed: Uint8Array): Uint8Array | SealDamage {
   const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.byteLength)
   if (bytes.length < SEAL_OVERHEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return 'foreign'
@@ -237,12 +243,12 @@ export function unseal(key: Uint8Array, about: string, sealed: Uint8Array): Uint
   try {
     return Buffer.concat([decipher.update(bytes.subarray(HEADER_BYTES, -TAG_BYTES)), decipher.final()])
   } catch {
-    // The cipher says no more than that the tag does not match; the caller turns it into its own coded error.
+    // The cipher reports only a tag mismatch. The caller converts it to a coded error.
     return 'damaged'
   }
 }
 
-/** Tells a wrong key from damage without telling anything of the key. */
+/** Distinguishes a wrong key from corruption without revealing the key. */
 function keyId(key: Uint8Array): Buffer {
   return createHash('sha256').update('konor-seal-key-id').update(key).digest().subarray(0, KEY_ID_BYTES)
 }

@@ -5,13 +5,13 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { createNodeGauge } from '../agent-host.ts'
 import { createVitals, PeerProbes, PROBES_MAX, PROBES_WINDOW_MS, VITALS_FRESH_MS } from './vitals.ts'
 
-function told(bytes: Uint8Array): Statistics {
+function decode(bytes: Uint8Array): Statistics {
   const decoded = decodeStatistics(bytes)
   if (isRefused(decoded)) throw new Error(decoded.refused)
   return decoded
 }
 
-test('an agent tells what it measured of itself and of its peers', t => {
+test('an agent reports measurements of itself and of its peers', t => {
   const clock = new VirtualClock()
   let cpuMs = 0
   const vitals = createVitals({
@@ -27,14 +27,14 @@ test('an agent tells what it measured of itself and of its peers', t => {
     platform: { kind: 'cloud' },
     processes: () => 3,
   })
-  t.is(told(vitals.heartbeat()).peerLoss, undefined)
+  t.is(decode(vitals.heartbeat()).peerLoss, undefined)
   for (const roundTripMs of [5, 1, 3]) vitals.probed(true, roundTripMs)
   vitals.probed(false)
   const early = vitals.heartbeat()
   clock.advanceBy(VITALS_FRESH_MS)
   cpuMs = VITALS_FRESH_MS / 4
-  t.is(told(early).peerLoss, undefined, 'gossip and link share one look')
-  t.deepEqual(told(vitals.heartbeat()), {
+  t.is(decode(early).peerLoss, undefined, 'gossip and link share one look')
+  t.deepEqual(decode(vitals.heartbeat()), {
     loopLagP99Ms: 3,
     loopLagMaxMs: 9,
     load1: 0.5,
@@ -51,20 +51,20 @@ test('an agent tells what it measured of itself and of its peers', t => {
   })
 })
 
-test('probes count for a minute, and no more of them than the bound', t => {
+test('probes count for a minute, and their number is bounded', t => {
   const probes = new PeerProbes()
   probes.ended(0, false)
   for (let index = 0; index < PROBES_MAX; index++) probes.ended(10, true, 2)
-  t.deepEqual(probes.look(20), { peerLoss: 0, peerRoundTripMs: 2 })
-  t.deepEqual(probes.look(10 + PROBES_WINDOW_MS), {})
+  t.deepEqual(probes.summarize(20), { peerLoss: 0, peerRoundTripMs: 2 })
+  t.deepEqual(probes.summarize(10 + PROBES_WINDOW_MS), {})
 })
 
-test('a loop that was held up shows', async t => {
+test('a blocked event loop shows as lag', async t => {
   const gauge = createNodeGauge()
   t.teardown(() => gauge.stop())
   let turn = 0
   const worst = await pollUntil('the stall is seen', () => {
-    // Busy on purpose: nothing else holds an event loop up. A look begins a window, so it comes every few turns.
+    // Busy-wait to block the event loop. Each sample starts a new window, so sample only every few turns.
     const untilMs = performance.now() + 120
     while (performance.now() < untilMs);
     const lag = ++turn % 4 === 0 && gauge.takeLoopLag()

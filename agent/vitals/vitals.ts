@@ -5,24 +5,24 @@ import {
 } from '../../runtime/network/links/statistics-codec.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
-/** Asked again sooner than this, the same is told: gossip and link share one look. */
+/** Statistics are cached for this long, so that gossip and the link share one sample. */
 export const VITALS_FRESH_MS = 4_000
 
 export interface VitalsOptions {
   readonly gauge: Gauge
   readonly clock: Clock
   readonly version: string
-  /** The platform's facts as central gets them; `kind` says where the machine stands. */
+  /** The platform facts that central receives. `kind` is the type of environment. */
   readonly platform: Readonly<Record<string, string>>
-  /** Registrations of local processes. */
+  /** Returns the number of registrations of local processes. */
   readonly processes: () => number
 }
 
-/** What this agent tells others of itself. */
+/** The statistics that this agent reports about itself. */
 export interface Vitals {
-  /** Encoded statistics, at most 192 bytes. */
+  /** Returns the encoded statistics, at most 192 bytes. */
   heartbeat(): Uint8Array
-  /** A probe of a peer ended. */
+  /** Records a completed probe of a peer. */
   probed(reached: boolean, roundTripMs?: number): void
   stop(): void
 }
@@ -32,16 +32,16 @@ export function createVitals(options: VitalsOptions): Vitals {
   const platform = kindOf(options.platform['kind'])
   const probes = new PeerProbes()
   const startedAtMs = clock.monotonicMs()
-  let looked = { atMs: startedAtMs, cpuMs: gauge.cpuMs() }
+  let lastSample = { atMs: startedAtMs, cpuMs: gauge.cpuMs() }
   let encoded: Uint8Array | undefined
 
-  const look = (nowMs: number): Uint8Array => {
+  const sample = (nowMs: number): Uint8Array => {
     const lag = gauge.takeLoopLag()
     const cpuMs = gauge.cpuMs()
     const memory = gauge.memory()
-    const passedMs = nowMs - looked.atMs
-    const cpuShare = passedMs > 0 ? (cpuMs - looked.cpuMs) / passedMs : 0
-    looked = { atMs: nowMs, cpuMs }
+    const passedMs = nowMs - lastSample.atMs
+    const cpuShare = passedMs > 0 ? (cpuMs - lastSample.cpuMs) / passedMs : 0
+    lastSample = { atMs: nowMs, cpuMs }
     return encodeStatistics({
       loopLagP99Ms: lag.p99Ms,
       loopLagMaxMs: lag.maxMs,
@@ -50,7 +50,7 @@ export function createVitals(options: VitalsOptions): Vitals {
       rssBytes: memory.rssBytes,
       memoryFreeBytes: memory.freeBytes,
       memoryTotalBytes: memory.totalBytes,
-      ...probes.look(nowMs),
+      ...probes.summarize(nowMs),
       version,
       platform,
       uptimeMs: nowMs - startedAtMs,
@@ -61,7 +61,7 @@ export function createVitals(options: VitalsOptions): Vitals {
   return {
     heartbeat() {
       const nowMs = clock.monotonicMs()
-      if (encoded === undefined || nowMs - looked.atMs >= VITALS_FRESH_MS) encoded = look(nowMs)
+      if (encoded === undefined || nowMs - lastSample.atMs >= VITALS_FRESH_MS) encoded = sample(nowMs)
       return encoded
     },
     probed: (reached, roundTripMs) => probes.ended(clock.monotonicMs(), reached, roundTripMs),
@@ -73,42 +73,41 @@ function kindOf(kind: string | undefined): PlatformKind {
   return PLATFORM_KINDS.find(known => known === kind) ?? 'unknown'
 }
 
-/** What a process can measure of itself and its machine without asking anybody. */
+/** Local measurements of this process and its machine. */
 export interface Gauge {
-  /** How late the event loop ran since the last call, in milliseconds. */
+  /** Returns the event loop lag since the last call, in milliseconds. */
   takeLoopLag(): { readonly p99Ms: number; readonly maxMs: number }
-  /** Processor time of this process, user and system, since its start. */
+  /** Returns this process's user and system CPU time since its start. */
   cpuMs(): number
-  /** Load average over one minute; 0 where there is none. */
+  /** Returns the one-minute load average, or 0 if unavailable. */
   load1(): number
   memory(): { readonly rssBytes: number; readonly freeBytes: number; readonly totalBytes: number }
-  /** Stops measuring. */
   stop(): void
 }
 
-/** How long a probe of a peer counts. */
+/** The window over which peer probes are counted. */
 export const PROBES_WINDOW_MS = 60_000
-/** Probes that are remembered: gossip makes one or two a second. */
+/** Maximum number of retained probes. Gossip sends one or two per second. */
 export const PROBES_MAX = 256
 
-interface Ended {
+interface ProbeResult {
   readonly atMs: number
-  /** Undefined when nobody answered. */
+  /** Undefined if the probe got no response. */
   readonly roundTripMs: number | undefined
   readonly reached: boolean
 }
 
-/** The way to the peers, as this node's own probes found it over the last minute. */
+/** Network quality to the peers, from this node's probes in the last minute. */
 export class PeerProbes {
-  #ended: Ended[] = []
+  #ended: ProbeResult[] = []
 
   ended(atMs: number, reached: boolean, roundTripMs?: number): void {
     this.#ended.push({ atMs, reached, roundTripMs })
     if (this.#ended.length > PROBES_MAX) this.#ended.shift()
   }
 
-  /** The median round trip of those that were measured, and the share without an answer; absent without any. */
-  look(nowMs: number): { readonly peerRoundTripMs?: number; readonly peerLoss?: number } {
+  /** Returns the median round-trip time and the share of lost probes. Both are absent without probes. */
+  summarize(nowMs: number): { readonly peerRoundTripMs?: number; readonly peerLoss?: number } {
     this.#ended = this.#ended.filter(({ atMs }) => atMs > nowMs - PROBES_WINDOW_MS)
     const probes = this.#ended.length
     if (probes === 0) return {}

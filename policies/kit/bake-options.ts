@@ -1,15 +1,15 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { operandsOf, transitionsIn, typeOf } from '../../actors/vocabulary/chart-parts.ts'
-import type { NamedRef, StateConfig } from '../../actors/vocabulary/chart.ts'
-import type { BakeRules } from '../../actors/vocabulary/desire.ts'
+import { operandsOf, transitionsIn, typeOf } from '../../actors/vocabulary/statechart-parts.ts'
+import type { NamedRef, StateConfig } from '../../actors/vocabulary/statechart.ts'
+import type { BakeRules } from '../../actors/vocabulary/desired-state.ts'
 import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
 
-/** The options by which agents judge processes during a bake. */
+/** The options that agents use to evaluate processes during a bake. */
 
 export const MAX_RESTARTS_DEFAULT = 1
 export const MAX_RESTARTS_MAX = 1_000
 
-/** The delay `bakeTimeout` is the sum of these options: time for a process to return, and for one more bake. */
+/** The `bakeTimeout` delay is the sum of these options. It allows for a process restart and one more bake. */
 export const BAKE_TIMEOUT_PARTS = ['bake', 'progressTimeout'] as const
 
 export const maxRestarts = {
@@ -19,7 +19,7 @@ export const maxRestarts = {
   description: 'how often one process may crash on the candidate before its node fails',
 } as const
 
-/** What agents enforce for a policy with these options. Undefined when the policy has no bake. */
+/** Returns the rules that agents enforce for these options, or undefined if the policy has no bake. */
 export function bakeRulesOf(options: Readonly<Record<string, unknown>>): BakeRules | undefined {
   const { bake, maxRestarts: limit } = options
   if (typeof bake !== 'string' || !isDuration(bake) || typeof limit !== 'number') return undefined
@@ -27,7 +27,7 @@ export function bakeRulesOf(options: Readonly<Record<string, unknown>>): BakeRul
   return isValid ? { bakeMs: durationMs(bake), maxRestarts: limit } : undefined
 }
 
-/** The default options of a custom machine. It gets a crash limit when it uses the guard `offered-baked`. */
+/** Returns the default options of a custom statechart. It gets a crash limit if it uses the `offered-baked` guard. */
 export function bakeDefaultsOf(machine: StateConfig): Readonly<Record<string, CborValue>> {
   return waitsForBake(machine) ? { maxRestarts: MAX_RESTARTS_DEFAULT } : {}
 }
@@ -35,11 +35,11 @@ export function bakeDefaultsOf(machine: StateConfig): Readonly<Record<string, Cb
 export function waitsForBake({ always, on = {}, after = {}, states = {} }: StateConfig): boolean {
   const transitions = [always, ...Object.values(on), ...Object.values(after)].flatMap(transitionsIn)
   return (
-    transitions.some(({ guard }) => guard !== undefined && namesBake(guard)) ||
+    transitions.some(({ guard }) => guard !== undefined && usesBakeGuard(guard)) ||
     Object.values(states).some(waitsForBake)
   )
 }
 
-function namesBake(guard: NamedRef): boolean {
-  return operandsOf(guard)?.some(namesBake) ?? typeOf(guard) === 'offered-baked'
+function usesBakeGuard(guard: NamedRef): boolean {
+  return operandsOf(guard)?.some(usesBakeGuard) ?? typeOf(guard) === 'offered-baked'
 }

@@ -5,7 +5,7 @@ const zone = { type: 'string', description: 'as `Europe/Berlin`' } as const
 const timeOfDay = { type: 'string', pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$|^24:00$' } as const
 const DAY = '(mon|tue|wed|thu|fri|sat|sun)'
 
-/** JSON Schema of option `windows`: spans of the day, on some days of the week. */
+/** JSON Schema of the `windows` option: time ranges on given weekdays. */
 export const windows = {
   type: 'array',
   maxItems: 50,
@@ -22,7 +22,7 @@ export const windows = {
   },
 } as const
 
-/** JSON Schema of option `freezes`: spans of days. */
+/** JSON Schema of the `freezes` option: date ranges. */
 export const freezes = {
   type: 'array',
   maxItems: 200,
@@ -38,7 +38,7 @@ export const freezes = {
   },
 } as const
 
-/** What is wrong with `windows` and `freezes` that their schemas cannot say. */
+/** Finds problems in `windows` and `freezes` that their schemas cannot express. */
 export function calendarProblems(options: Readonly<Record<string, CborValue>>): readonly OptionProblem[] {
   return [
     ...spansOf(options['windows'] ?? []).flatMap((one, index) => zoneProblem(one, ['windows', index])),
@@ -49,18 +49,18 @@ export function calendarProblems(options: Readonly<Record<string, CborValue>>): 
   ]
 }
 
-interface Spanned {
+interface TimeSpan {
   readonly from: string
   readonly to: string
   readonly zone?: string
 }
 
-/** Their shape was checked before. */
-function spansOf(option: CborValue): readonly Spanned[] {
-  return option as unknown as readonly Spanned[]
+/** The schema has already validated the shape. */
+function spansOf(option: CborValue): readonly TimeSpan[] {
+  return option as unknown as readonly TimeSpan[]
 }
 
-function zoneProblem({ zone }: Spanned, at: readonly (string | number)[]): readonly OptionProblem[] {
+function zoneProblem({ zone }: TimeSpan, at: readonly (string | number)[]): readonly OptionProblem[] {
   try {
     Intl.DateTimeFormat('en', { timeZone: zone })
     return []
@@ -74,7 +74,7 @@ function zoneProblem({ zone }: Spanned, at: readonly (string | number)[]): reado
   }
 }
 
-function dayProblems({ from, to }: Spanned, at: readonly (string | number)[]): readonly OptionProblem[] {
+function dayProblems({ from, to }: TimeSpan, at: readonly (string | number)[]): readonly OptionProblem[] {
   const wrong = (
     [
       ['from', from],
@@ -83,13 +83,13 @@ function dayProblems({ from, to }: Spanned, at: readonly (string | number)[]): r
   ).flatMap(([name, text]) =>
     isDay(text) ? [] : [{ at: [...at, name], message: `${text} is not a valid date` }],
   )
-  // A day without a time lasts until its end.
+  // An end date without a time includes the whole day.
   return wrong.length > 0 || from <= (to.includes('T') ? to : `${to}T24:00`)
     ? wrong
     : [{ at: [...at, 'to'], message: 'expected a date on or after `from`' }]
 }
 
-/** `2026-02-30` has the form of a day, and is none. */
+/** Rejects well-formed dates that do not exist, such as `2026-02-30`. */
 function isDay(text: string): boolean {
   const at = new Date(`${text.includes('T') ? text : `${text}T00:00`}:00Z`)
   return !Number.isNaN(at.getTime()) && at.toISOString().startsWith(text.slice(0, 10))

@@ -3,13 +3,13 @@ import { checkMachine } from './check-machine.ts'
 
 const ends = { undone: { type: 'final' } }
 
-/** What is wrong with the machine that begins in this state, as `where: what`. */
+/** Returns the problems of a statechart with this initial state, as `path: message`. */
 function problemsOf(first: object, options = {}, others: object = ends): string[] {
   const machine = { initial: 'first', states: { first, ...others } }
   return checkMachine(machine, options).map(({ at, message }) => `${at.join('/')}: ${message}`)
 }
 
-test('a target is followed inwards to its last name', t => {
+test('resolves every segment of a nested target', t => {
   const inner = { initial: 'a', states: { a: {}, b: { initial: 'c', states: { c: {} } } } }
   t.deepEqual(problemsOf({ ...inner, on: { ABORT: 'other.b.c', PAUSE: '.b.c' } }, {}, { other: inner }), [])
   const [near, far, ...rest] = problemsOf(
@@ -22,7 +22,7 @@ test('a target is followed inwards to its last name', t => {
   t.deepEqual(rest, [])
 })
 
-test('a state may be called like anything that objects have, but for what a machine would lose', t => {
+test('a state may be named constructor, but not __proto__, empty, or with . or #', t => {
   t.deepEqual(problemsOf({ on: { ABORT: 'constructor' } }, {}, { constructor: { type: 'final' } }), [])
   for (const name of ['', '__proto__', 'a.b', '#a']) {
     const states = JSON.parse(`{ ${JSON.stringify(name)}: {} }`) as object
@@ -30,7 +30,7 @@ test('a state may be called like anything that objects have, but for what a mach
   }
 })
 
-test('an offer names somebody: a slip would reach everybody, or nobody', t => {
+test('rejects an offer whose reach is invalid or names an unknown option', t => {
   const offer = (to: unknown) => problemsOf({ entry: { type: 'offer', params: { to } } }, { waves: [1] })
   for (const to of [
     1,

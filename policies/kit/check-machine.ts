@@ -1,23 +1,23 @@
-import { ROOT_TARGET } from '../../actors/vocabulary/chart-parts.ts'
-import type { StateConfig } from '../../actors/vocabulary/chart.ts'
+import { ROOT_TARGET } from '../../actors/vocabulary/statechart-parts.ts'
+import type { StateConfig } from '../../actors/vocabulary/statechart.ts'
 import { isDuration } from '../../actors/vocabulary/duration.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
 import { BAKE_TIMEOUT_PARTS, bakeRulesOf, MAX_RESTARTS_DEFAULT, MAX_RESTARTS_MAX } from './bake-options.ts'
 import { type Fields, idsIn, isFields, type Path, plainMachine, writtenPath } from './plain-machine.ts'
 
-/** What is wrong with a machine that an author wrote, and where: steps from its root. */
+/** A problem in a custom statechart, with its path from the root. */
 export interface MachineProblem {
   readonly at: readonly (string | number)[]
   readonly message: string
-  /** What it was called, and what it could have been: for a hint. */
+  /** The name as written and the valid names, for a suggestion. */
   readonly said?: string
   readonly known?: readonly string[]
 }
 
-/** Longest machine as JSON, in characters: each rollout keeps the one that it began with. */
+/** Maximum length of a statechart as JSON, in characters. Each rollout stores its own copy. */
 export const MACHINE_LENGTH_MAX = 32_768
 const STATES_MAX = 200
-/** `and`, `or` and `not` within one another. */
+/** Maximum nesting of `and`, `or` and `not`. */
 const GUARD_DEPTH_MAX = 6
 
 export const POLICY_EVENTS = ['FACTS', 'CHECKED', 'CALENDAR', 'PAUSE', 'RESUME', 'PROMOTE', 'ABORT'] as const
@@ -28,8 +28,8 @@ const NO_ACTORS = 'a policy cannot start actors: use the action `check`, and han
 const NO_HISTORY = 'a policy has no history states: name the target state'
 const NO_CONTEXT = 'a policy has no custom context: use states to remember, and guards to count nodes'
 const NO_EVENTS = 'a policy cannot send events: use `always` to continue, and `notify` to report'
-/** What XState has and a policy cannot mean, and what to write in its place. */
-const NOT_TAKEN: ReadonlyMap<string, string> = new Map([
+/** XState features that policies do not support, each with its alternative. */
+const UNSUPPORTED_FEATURES: ReadonlyMap<string, string> = new Map([
   ['field invoke', NO_ACTORS],
   ['field history', NO_HISTORY],
   ['field onDone', 'add an `always` transition to the last child state, with a target such as `#ID.STATE`'],
@@ -43,8 +43,8 @@ const NOT_TAKEN: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Whether a machine, as its author wrote it, keeps to the vocabulary: names that exist, targets that exist, plain data.
- * What it does is another question, which `konor policy check` answers.
+ * Checks that a custom statechart is plain data and uses only known names and targets. `konor policy check` verifies
+ * its behaviour.
  */
 export function checkMachine(written: unknown, options: Fields): readonly MachineProblem[] {
   if (!isFields(written) || !isFields(written['states']))
@@ -56,9 +56,12 @@ export function checkMachine(written: unknown, options: Fields): readonly Machin
   const known = ids.map(({ id }) => id)
   const reader = new MachineReader(options, machine['states'] as Fields, known)
   reader.state(machine, [], {})
-  const twice = ids.filter(({ id }, index) => known.indexOf(id) < index)
+  const duplicates = ids.filter(({ id }, index) => known.indexOf(id) < index)
   return [
-    ...twice.map(({ id, at }) => ({ at: [...at, 'id'], message: `expected the id ${id.slice(1)} once` })),
+    ...duplicates.map(({ id, at }) => ({
+      at: [...at, 'id'],
+      message: `expected the id ${id.slice(1)} once`,
+    })),
     ...reader.problems.map(problem => ({ ...problem, at: writtenPath(written, problem.at) })),
   ]
 }
@@ -101,7 +104,7 @@ class MachineReader {
     this.#table(state['after'], [...at, 'after'], targets, (name, where) => this.#delay(name, where))
     for (const name of children) {
       const child = inner[name]
-      // `__proto__` is no plain name in JavaScript: the machine would lose that state.
+      // `__proto__` is special in JavaScript, so a state with that name would be lost.
       if (name === '' || name === '__proto__' || /[.#]/.test(name))
         this.#add(
           [...at, 'states', name],
@@ -140,8 +143,8 @@ class MachineReader {
   }
 
   /**
-   * The first name of a target is that of a sibling, of an own state after a dot, or the id of the machine; further
-   * ones lead inwards. Every other id that exists was replaced by then.
+   * A target starts with a sibling, a child (after a dot) or the machine ID, and then names descendants. Normalization
+   * has already replaced all other valid IDs.
    */
   #target(target: string, at: Path, targets: Fields): void {
     const [first = '', ...further] = target.split(/(?<!^)\./)
@@ -172,7 +175,7 @@ class MachineReader {
     const field = name === 'not' ? 'guard' : 'guards'
     const given = isFields(guard) && isFields(guard['params']) ? guard['params'][field] : undefined
     const where = [...at, 'params', field]
-    // That it is missing was said with the name.
+    // `#reference` has already reported the missing parameter.
     if (given === undefined) return
     if (name === 'not') return this.#guard(given, where, depth + 1)
     if (!Array.isArray(given) || given.length === 0) return this.#add(where, 'expected a list of guards')
@@ -184,7 +187,7 @@ class MachineReader {
     for (const [index, one] of [actions].flat().entries()) {
       const where = Array.isArray(actions) ? [...at, index] : at
       const name = this.#reference(one, where, 'action', ACTION_MEANINGS)
-      // The policy that decides the rest takes the place of this one, which must be over by then.
+      // The next policy replaces this one, which must have finished by then.
       if (name === 'proceed' && !isEnd)
         this.#add(where, 'expected `proceed` in the entry of a final state only')
     }
@@ -210,7 +213,7 @@ class MachineReader {
     return name
   }
 
-  /** A slip here would offer the candidate to everybody, or to nobody. */
+  /** A typo here would offer the candidate to all nodes or to none. */
   #offer(params: Fields, at: Path): void {
     for (const [name, to] of Object.entries(params)) {
       const option = isFields(to) ? (to['option'] ?? to['nextOf']) : undefined
@@ -236,15 +239,15 @@ class MachineReader {
     for (const name of Object.keys(fields)) this.#name([...at, name], 'field', name, known)
   }
 
-  #name(at: Path, what: string, said: string, known: readonly string[]): void {
-    if (known.includes(said)) return
-    // Stately's editor exports a function under a name that begins so.
-    const why = said.startsWith('inline:')
+  #name(at: Path, what: string, actual: string, known: readonly string[]): void {
+    if (known.includes(actual)) return
+    // Stately's editor exports inline functions with this prefix.
+    const why = actual.startsWith('inline:')
       ? `a policy cannot run functions: use one of ${known.join(', ')}`
-      : NOT_TAKEN.get(`${what} ${said.replace(/^xstate\./, '')}`)
-    if (why !== undefined) return this.#add(at, `${said} is not supported: ${why}`)
+      : UNSUPPORTED_FEATURES.get(`${what} ${actual.replace(/^xstate\./, '')}`)
+    if (why !== undefined) return this.#add(at, `${actual} is not supported: ${why}`)
     const choice = known.length === 0 ? 'none is defined' : `expected one of ${known.join(', ')}`
-    this.problems.push({ at, message: `unknown ${what} ${said}; ${choice}`, said, known })
+    this.problems.push({ at, message: `unknown ${what} ${actual}; ${choice}`, said: actual, known })
   }
 
   #add(at: Path, message: string): void {
@@ -252,13 +255,13 @@ class MachineReader {
   }
 }
 
-/** Parameters that an action or a guard must have. */
+/** Returns the required parameters of an action or guard. */
 function paramsOf(name: string): readonly string[] {
   const all: Readonly<Record<string, Meaning>> = { ...GUARD_MEANINGS, ...ACTION_MEANINGS }
   return Object.keys((Object.hasOwn(all, name) ? all[name]?.params : undefined) ?? {})
 }
 
-/** Nodes of a group, as options of built-in policies say it too. */
+/** Validates a `Reach`, with the same forms as the built-in policy options. */
 function isReach(to: unknown): boolean {
   if (typeof to === 'number') return Number.isInteger(to) && to > 0
   if (typeof to === 'string') return /^(100|[1-9][0-9]?)%$/.test(to)
@@ -272,8 +275,8 @@ function isReach(to: unknown): boolean {
 }
 
 /**
- * An author's machine as it runs: what it is told it notes in every state, unless the machine says otherwise. Nobody
- * has to write that again and again, and no counter is stale because it was forgotten once.
+ * Adds default handlers that record facts in every state, unless the statechart overrides them. Authors need not
+ * repeat them, and a forgotten handler cannot leave the counts stale.
  */
 export function withObserving(machine: StateConfig): StateConfig {
   const observe = { actions: 'observe' } as const

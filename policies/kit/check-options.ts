@@ -1,15 +1,15 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { timeout } from './option-schemas.ts'
 
-/** Checks of one policy, those behind its names included. */
+/** Maximum number of checks per policy, including referenced Check resources. */
 export const CHECKS_MAX = 32
 
-/** What `--check-url` and `--check-program` may call an address or a program. */
+/** Valid names for `--check-url` and `--check-program`. */
 export const PROBE_NAME_PATTERN = '^[a-z0-9][a-z0-9._-]{0,63}$'
 
 const limits = { max: { type: 'number' }, min: { type: 'number' } } as const
 
-/** What is measured, and the limit that it keeps to. */
+/** Schema of a check on a measurement and its limits. */
 const measured = (source: string, description: string) => ({
   type: 'object',
   additionalProperties: false,
@@ -22,7 +22,7 @@ const measured = (source: string, description: string) => ({
   },
 })
 
-/** An address or a program, by the name that the operator of central gave it. A policy can name nothing else. */
+/** Schema of a check on a URL or program. A policy can only use names that central's operator defined. */
 const probed = (source: string, flag: string) => ({
   type: 'object',
   additionalProperties: false,
@@ -48,7 +48,7 @@ export const CHECK_FORMS = [
 
 const named = { type: 'string', minLength: 1, maxLength: 128, description: 'the name of a declared Check' }
 
-/** Options of every policy that checks its candidate. */
+/** Options shared by all policies that run checks. */
 export const checkOptions = {
   checks: {
     type: 'array',
@@ -64,7 +64,7 @@ export const checkOptions = {
 } as const
 export const CHECK_DEFAULTS = { checks: [], checkEvery: '1m', onInconclusive: 'pause' } as const
 
-/** The declared checks that options name, with those of a policy that `then` describes in place. */
+/** Returns the names of the Check resources that the options reference, including those of an inline `then` policy. */
 export function checksNamedBy({ checks, then }: Readonly<Record<string, CborValue>>): readonly string[] {
   const own = Array.isArray(checks) ? checks.filter(one => typeof one === 'string') : []
   const next = (then as { readonly with?: Readonly<Record<string, CborValue>> } | null | undefined)?.with

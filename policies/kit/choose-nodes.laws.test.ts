@@ -21,7 +21,7 @@ const fleet = fc
     })),
   )
 
-test('each zone gets its count, of nodes that are there, with programs first, and its own controls', t => {
+test('each zone gets its count of live nodes, preferring those with processes, and its own controls', t => {
   const law = fc.property(fleet, fc.integer({ min: 1, max: 3 }), (nodes, count) => {
     const to = { perLabel: 'zone', count }
     const { members, controls } = chooseNodes(nodes, { to, control: to, salt: 's', members: [] })
@@ -42,7 +42,7 @@ test('each zone gets its count, of nodes that are there, with programs first, an
   fc.assert(law)
 })
 
-test('a share is taken of each zone by itself, and rounded up', t => {
+test('a percentage applies to each zone separately and rounds up', t => {
   const nodes = ['a', 'a', 'a', 'a', 'b'].map((zone, index): EligibleNode => ({
     name: `${zone}${index}`,
     offline: false,

@@ -1,62 +1,65 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Amount, Cohort, Reach } from '../../actors/vocabulary/cohort.ts'
-import type { ProgramsThere } from '../../actors/vocabulary/counts.ts'
+import type { ProcessPresence } from '../../actors/vocabulary/counts.ts'
 
-/** A node of a group, as far as it matters for the order of nodes. */
+/** The fields of a node that cohort selection uses. */
 export interface EligibleNode {
   readonly name: string
-  /** Not offline, or offered the candidate before it went: it counts. */
+  /** True if the node is not offline, or was offered the candidate before it went offline. */
   readonly counts: boolean
   readonly offline: boolean
-  /** Whether the programs that read the group there run. */
-  readonly programs: ProgramsThere
+  /** Whether the processes that read the group are running. */
+  readonly programs: ProcessPresence
   labels(): Readonly<Record<string, string>>
 }
 
 /**
- * The nodes that an offer goes to: those that may have the candidate already, and as many more as it takes. The order
- * is by a hash of salt and name, so that a node keeps its place whatever nodes come and go: ten percent are among the
- * twenty-five that follow, and the next in line replaces one that left. Nodes that are away are passed over until they
- * return.
+ * Selects the nodes for an offer: the existing members, plus as many more as needed. Nodes are ranked by a hash of
+ * salt and name, so the order is stable as nodes join and leave. A 10% wave is a subset of the following 25% wave, and
+ * the next node in order replaces one that left. Offline nodes are skipped until they reconnect.
  *
- * A candidate is tried where programs run: a number of nodes begins with those. A share is taken of them and of the
- * others by themselves, since ten percent of all nodes may be every node that has a program. With
- * `perLabel` the same is done for each value of the label; a node without the label is not chosen.
+ * A count prefers nodes with running processes. A percentage applies separately to nodes with and without processes,
+ * because 10% of all nodes could include every node that has one. `perLabel` repeats this for each label value and
+ * never selects a node without the label.
  */
 export function chooseNodes(
   nodes: readonly EligibleNode[],
   { to, control, salt, members: before }: Pick<Cohort, 'to' | 'control' | 'salt' | 'members'>,
 ): Pick<Cohort, 'members' | 'controls' | 'wanted'> {
   if (before === null || to === '100%') return { members: null, controls: [], wanted: nodes.length }
-  const inLine = (programs: ProgramsThere) => orderOf(salt)(nodes.filter(one => one.programs === programs))
-  const there = [inLine('running'), inLine('none')]
-  // Nodes whose program is gone come with the last wave, which goes to all: there nobody can say how it does.
-  const lines = there.flat().length > 0 && !isWhere(to) ? there : [...there, inLine('missing')]
+  const rankedWith = (programs: ProcessPresence) =>
+    orderOf(salt)(nodes.filter(one => one.programs === programs))
+  const there = [rankedWith('running'), rankedWith('none')]
+  // Nodes with a missing process cannot evaluate the candidate, so they wait for the last wave, which includes all
+  // nodes.
+  const lists = there.flat().length > 0 && !isWhere(to) ? there : [...there, rankedWith('missing')]
   const amount = amountOf(to)
-  const parts = dividedBy(to, lines).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
+  const parts = poolsOf(to, lists).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
   const known = new Set(before)
   for (const part of parts) for (const { name } of addedOf(part, to, known)) known.add(name)
   return {
     members: [...known].sort(),
-    controls: control === undefined ? [] : controlsOf(lines, control, known),
+    controls: control === undefined ? [] : controlsOf(lists, control, known),
     wanted: parts.reduce((sum, part) => sum + countOf(part, amount), 0),
   }
 }
 
-/** Nodes in the order in which they are chosen, a line for each state of their programs. */
-type Lines = readonly (readonly EligibleNode[])[]
+/** Nodes in selection order, with one list per process status. */
+type RankedLists = readonly (readonly EligibleNode[])[]
 
-/** The nodes that a reach takes its amount of: all, those with its labels, or those of each value of its label. */
-function dividedBy(to: Reach, lines: Lines): readonly Lines[] {
-  if (typeof to !== 'object') return [lines]
-  if (isWhere(to)) return [[lines.flat().filter(matching(to.where))]]
+/**
+ * Returns the pools that a reach draws from: all nodes, the nodes that match its labels, or one pool per label value.
+ */
+function poolsOf(to: Reach, lists: RankedLists): readonly RankedLists[] {
+  if (typeof to !== 'object') return [lists]
+  if (isWhere(to)) return [[lists.flat().filter(matching(to.where))]]
   const byValue = new Map<string, EligibleNode[][]>()
-  for (const [index, line] of lines.entries())
-    for (const node of line) {
+  for (const [index, list] of lists.entries())
+    for (const node of list) {
       const labels = node.labels()
       const value = Object.hasOwn(labels, to.perLabel) ? labels[to.perLabel] : undefined
       if (value === undefined) continue
-      const own = byValue.get(value) ?? lines.map((): EligibleNode[] => [])
+      const own = byValue.get(value) ?? lists.map((): EligibleNode[] => [])
       own[index]?.push(node)
       byValue.set(value, own)
     }
@@ -64,20 +67,20 @@ function dividedBy(to: Reach, lines: Lines): readonly Lines[] {
 }
 
 function addedOf(
-  line: readonly EligibleNode[],
+  list: readonly EligibleNode[],
   to: Reach,
   known: ReadonlySet<string>,
 ): readonly EligibleNode[] {
-  const others = line.filter(({ name }) => !known.has(name))
+  const others = list.filter(({ name }) => !known.has(name))
   if (isWhere(to)) return others
-  const there = line.filter(({ name, counts }) => counts && known.has(name)).length
-  return others.filter(({ offline }) => !offline).slice(0, Math.max(0, countOf(line, amountOf(to)) - there))
+  const there = list.filter(({ name, counts }) => counts && known.has(name)).length
+  return others.filter(({ offline }) => !offline).slice(0, Math.max(0, countOf(list, amountOf(to)) - there))
 }
 
-/** The last in line, which will be the last to get it. Where there are programs they are what is compared. */
-function controlsOf(lines: Lines, control: Reach, known: ReadonlySet<string>): string[] {
-  const chosen = dividedBy(control, lines).flatMap(some => {
-    const comparable = some.find(line => line.length > 0) ?? []
+/** Selects controls from the end of the order, which gets the candidate last. Prefers nodes with running processes. */
+function controlsOf(lists: RankedLists, control: Reach, known: ReadonlySet<string>): string[] {
+  const chosen = poolsOf(control, lists).flatMap(some => {
+    const comparable = some.find(list => list.length > 0) ?? []
     const rest = comparable.filter(({ name, offline }) => !offline && !known.has(name))
     return rest.slice(Math.max(0, rest.length - countOf(comparable, amountOf(control))))
   })
@@ -93,7 +96,7 @@ function amountOf(to: Reach): Amount {
   return typeof to === 'object' ? to.count : to
 }
 
-/** A share is rounded up: the smallest is one node. */
+/** A percentage rounds up, so it selects at least one node. */
 function countOf({ length }: readonly EligibleNode[], amount: Amount): number {
   const count = typeof amount === 'number' ? amount : Math.ceil((length * Number.parseInt(amount, 10)) / 100)
   return Math.min(length, count)

@@ -1,13 +1,13 @@
 import { DURATION_PATTERN } from '../../actors/vocabulary/duration.ts'
 import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
 import { POLICY_EVENTS } from './check-machine.ts'
-import { NOTES_OF_MACHINES, NOTES_OF_STATES, NOTES_OF_TRANSITIONS } from './plain-machine.ts'
+import { IGNORED_MACHINE_FIELDS, IGNORED_STATE_FIELDS, IGNORED_TRANSITION_FIELDS } from './plain-machine.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
 /**
- * JSON Schema of a machine, for editors: they complete the names of the vocabulary and show what each means. Central
- * reads machines by `check-machine.ts`, which says more clearly what is wrong.
+ * Returns the JSON Schema of a statechart, for completion and hints in editors. Central validates with
+ * `check-machine.ts` instead, which has clearer errors.
  */
 export function machineSchemas(): Readonly<Record<string, Json>> {
   const transitions = ref('Transitions')
@@ -16,7 +16,7 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
     type: 'object',
     additionalProperties: false,
     properties: {
-      ...notes([...NOTES_OF_MACHINES, ...NOTES_OF_STATES]),
+      ...notes([...IGNORED_MACHINE_FIELDS, ...IGNORED_STATE_FIELDS]),
       id: { type: 'string', description: 'an ID that targets can refer to as `#ID`' },
       description: {
         type: 'string',
@@ -53,7 +53,7 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
     type: 'object',
     additionalProperties: false,
     properties: {
-      ...notes(NOTES_OF_TRANSITIONS),
+      ...notes(IGNORED_TRANSITION_FIELDS),
       target: { type: 'string' },
       guard: ref('Guard'),
       actions,
@@ -78,14 +78,14 @@ function notes(fields: readonly string[]): Json {
   return Object.fromEntries(fields.map(field => [field, { description: 'accepted and ignored' }]))
 }
 
-/** The short way to write `and`, `or` and `not`. */
+/** The shorthand for `and`, `or` and `not`. */
 function operatorSchema(): Json {
   const guards = { type: 'array', minItems: 1, items: ref('Guard') }
   const properties = { and: guards, or: guards, not: ref('Guard') }
   return { type: 'object', additionalProperties: false, minProperties: 1, maxProperties: 1, properties }
 }
 
-/** Names that need nothing may stand alone; the others bring their parameters. */
+/** A name without parameters may be a plain string. Other names require `{ type, params }`. */
 function referenceSchemas(meanings: Readonly<Record<string, Meaning>>): readonly Json[] {
   return Object.entries(meanings).flatMap(([name, { means, params }]): Json[] => {
     const type = { const: name, description: means }

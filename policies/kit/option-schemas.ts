@@ -1,8 +1,8 @@
-import { DURATION_PATTERN, NO_TIME_PATTERN } from '../../actors/vocabulary/duration.ts'
+import { DURATION_PATTERN, ZERO_DURATION_PATTERN } from '../../actors/vocabulary/duration.ts'
 
-/** JSON Schemas of options that several policies have. */
+/** JSON Schemas of options that several policies share. */
 
-/** How long something is left alone, which may be not at all. */
+/** A waiting time, which may be zero. */
 export const duration = {
   type: 'string',
   pattern: DURATION_PATTERN,
@@ -10,11 +10,11 @@ export const duration = {
   examples: ['10m', '1h30m', '0s'],
 } as const
 
-/** How long something may take, or how often it happens. */
+/** A timeout or interval, which must be positive. */
 export const timeout = {
   type: 'string',
   pattern: DURATION_PATTERN,
-  not: { pattern: NO_TIME_PATTERN },
+  not: { pattern: ZERO_DURATION_PATTERN },
   title: 'a duration above zero',
   examples: ['90s', '10m', '1h30m'],
 } as const
@@ -26,7 +26,7 @@ const amounts = [
   { type: 'string', pattern: '^(100|[1-9][0-9]?)%$', examples: ['10%'] },
 ] as const
 
-/** Nodes of a group: a count, a share, labels that they have, or so many for each value of a label. */
+/** A set of nodes: a count, a percentage, a label selector, or an amount per label value. */
 export const reach = {
   anyOf: [
     ...amounts,
@@ -53,21 +53,21 @@ export const reach = {
   ],
 } as const
 
-/** The ways to write a reach, for people. */
+/** The forms of a reach, for help text. */
 export const REACH_FORMS =
   'a number of nodes, a percentage, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`'
 
-/** How many nodes may fail: a number, or a share. */
+/** A failure budget: a number or percentage of nodes. */
 export const budget = { anyOf: [{ type: 'integer', minimum: 0 }, share] } as const
 
-/** Options of every policy that activates candidates. */
+/** Options shared by all policies that activate candidates. */
 export const processTimeouts = {
   prepareTimeout: { ...timeout, description: 'how long a process may take to prepare' },
   applyTimeout: { ...timeout, description: 'how long a process may take to apply' },
 } as const
 export const PROCESS_TIMEOUTS = { prepareTimeout: '30s', applyTimeout: '60s' } as const
 
-/** What decides the rest of a rollout: the name of a policy, or one described in place. */
+/** The policy for the rest of a rollout, by name or inline. */
 export const then = {
   anyOf: [
     { type: 'string', minLength: 1, maxLength: 128 },
@@ -80,7 +80,7 @@ export const then = {
   ],
 } as const
 
-/** What becomes of a rollout that nodes take too long to apply. */
+/** The action when nodes take too long to apply the candidate. */
 export const onTimeout = {
   enum: ['rollback-if-refused', 'rollback', 'pause'],
   description:

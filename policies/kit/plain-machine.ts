@@ -1,29 +1,32 @@
-import { childPath, ROOT_TARGET, targetText } from '../../actors/vocabulary/chart-parts.ts'
+import { childPath, ROOT_TARGET, targetText } from '../../actors/vocabulary/statechart-parts.ts'
 import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
-/** Steps from the root of a machine. */
+/** A path from the root of a statechart. */
 export type Path = readonly (string | number)[]
 
-/** Fields that decide nothing. Without them a box that is moved or coloured in an editor makes no new policy. */
-export const NOTES_OF_TRANSITIONS = ['meta'] as const
-export const NOTES_OF_STATES = ['id', 'meta', 'tags'] as const
-export const NOTES_OF_MACHINES = ['$schema', 'context', 'version', 'types', 'schemas', 'output'] as const
+/**
+ * Fields without behaviour. They are stripped, so that moving or colouring a box in an editor does not change the
+ * policy.
+ */
+export const IGNORED_TRANSITION_FIELDS = ['meta'] as const
+export const IGNORED_STATE_FIELDS = ['id', 'meta', 'tags'] as const
+export const IGNORED_MACHINE_FIELDS = ['$schema', 'context', 'version', 'types', 'schemas', 'output'] as const
 
 const UNITS = ['d', 'h', 'm', 's', 'ms']
 const OPERATORS = ['and', 'or', 'not']
 
 /**
- * A machine as XState lets people write it, in the one form that is stored, run and drawn. A machine that has this form
- * comes back as it is, with the order of its fields, since its text is the name of its chart. What is not understood
- * stays too: `checkMachine` names it.
+ * Normalizes an XState machine config to the form that is stored, run and drawn. A normalized config is returned
+ * unchanged, including its field order, because its JSON is the statechart's name. Unknown parts are preserved for
+ * `checkMachine` to report.
  */
 export function plainMachine(written: Fields, options: Fields): Fields {
   const ids = new Map(idsIn(written).map(({ id, path }) => [id, path]))
-  return plainState(without(written, NOTES_OF_MACHINES), '', { ids, options })
+  return plainState(without(written, IGNORED_MACHINE_FIELDS), '', { ids, options })
 }
 
-/** The ids that a target may begin with, each with the path of its state and the steps to it. */
+/** Returns the IDs that a target may start with, each with its state path and its location in the config. */
 export function idsIn(state: Fields, path = '', at: Path = []): { id: string; path: string; at: Path }[] {
   const ids = [
     ...(at.length === 0 ? [ROOT_TARGET] : []),
@@ -35,12 +38,12 @@ export function idsIn(state: Fields, path = '', at: Path = []): { id: string; pa
   return [...[...new Set(ids)].map(id => ({ id, path, at })), ...inner]
 }
 
-/** Where a place of the plain machine stands in the written one, so that a problem gets its author's line. */
+/** Maps a path in the normalized config to the config as written, so that a problem gets the right line number. */
 export function writtenPath(written: unknown, [step, ...rest]: Path): Path {
   if (step === undefined || typeof written !== 'object' || written === null) return []
   const fields = written as Fields
   const operator = OPERATORS.find(name => Object.hasOwn(fields, name))
-  // Operands may stand without `params` around them, and behind the name of their operator.
+  // Operands may be written without `params`, or under the operator's name.
   if (step === 'params' && operator !== undefined) return writtenPath(written, [operator, ...rest.slice(1)])
   if (step === 'params' && !Object.hasOwn(fields, step)) return writtenPath(written, rest)
   const key = Object.hasOwn(fields, step) ? step : Object.keys(fields).find(one => durationOf(one) === step)
@@ -51,40 +54,44 @@ export function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-interface Surroundings {
+interface Scope {
   readonly ids: ReadonlyMap<string, string>
   readonly options: Fields
 }
 
-function plainState(state: Fields, path: string, around: Surroundings): Fields {
+function plainState(state: Fields, path: string, scope: Scope): Fields {
   const transitions = (given: unknown): unknown =>
     Array.isArray(given)
-      ? given.map(one => plainTransition(one, path, around))
-      : plainTransition(given, path, around)
+      ? given.map(one => plainTransition(one, path, scope))
+      : plainTransition(given, path, scope)
   const isUsual = state['type'] === 'atomic' || state['type'] === 'compound'
-  return mapValues(without(state, [...NOTES_OF_STATES, ...(isUsual ? ['type'] : [])]), (value, field) => {
-    if (field === 'always') return transitions(value)
-    if (!isFields(value)) return value
-    if (field === 'on') return mapValues(value, transitions)
-    if (field === 'after') return withDurations(mapValues(value, transitions), around.options)
-    if (field === 'initial') return Object.keys(value).join() === 'target' ? onlyOf(value['target']) : value
-    if (field !== 'states') return value
-    return mapValues(value, (child, name) =>
-      isFields(child) ? plainState(child, childPath(path, name), around) : child,
-    )
-  })
+  return mapValues(
+    without(state, [...IGNORED_STATE_FIELDS, ...(isUsual ? ['type'] : [])]),
+    (value, field) => {
+      if (field === 'always') return transitions(value)
+      if (!isFields(value)) return value
+      if (field === 'on') return mapValues(value, transitions)
+      if (field === 'after') return withDurations(mapValues(value, transitions), scope.options)
+      if (field === 'initial')
+        return Object.keys(value).join() === 'target' ? unwrapSingle(value['target']) : value
+      if (field !== 'states') return value
+      return mapValues(value, (child, name) =>
+        isFields(child) ? plainState(child, childPath(path, name), scope) : child,
+      )
+    },
+  )
 }
 
-function plainTransition(transition: unknown, from: string, around: Surroundings): unknown {
-  if (!isFields(transition)) return plainTarget(transition, from, around)
-  return mapValues(without(transition, NOTES_OF_TRANSITIONS), (value, field) => {
-    if (field === 'target') return plainTarget(onlyOf(value), from, around)
+function plainTransition(transition: unknown, from: string, scope: Scope): unknown {
+  if (!isFields(transition)) return plainTarget(transition, from, scope)
+  return mapValues(without(transition, IGNORED_TRANSITION_FIELDS), (value, field) => {
+    if (field === 'target') return plainTarget(unwrapSingle(value), from, scope)
     return field === 'guard' ? plainGuard(value) : value
   })
 }
 
-/** Ids are not stored: a target that begins with one is said by the names of states. */
-function plainTarget(target: unknown, from: string, { ids }: Surroundings): unknown {
+/** IDs are not stored, so a target that starts with one is rewritten with state names. */
+function plainTarget(target: unknown, from: string, { ids }: Scope): unknown {
   if (typeof target !== 'string') return target
   const [id = '', ...further] = target.split('.')
   const start = ids.get(id)
@@ -93,7 +100,7 @@ function plainTarget(target: unknown, from: string, { ids }: Surroundings): unkn
   return to === '' ? ROOT_TARGET : targetText(from, to)
 }
 
-/** `{ and: […] }` and `{ type: and, guards: […] }` become what every guard is: `{ type, params }`. */
+/** Normalizes `{ and: […] }` and `{ type: and, guards: […] }` to `{ type, params }`. */
 function plainGuard(guard: unknown): unknown {
   if (!isFields(guard)) return guard
   const [only = '', ...others] = Object.keys(guard)
@@ -103,7 +110,7 @@ function plainGuard(guard: unknown): unknown {
   const params = isFields(guard['params']) ? guard['params'] : guard
   const given = isShort ? guard[only] : (params['guards'] ?? params['guard'])
   if (given === undefined) return guard
-  if (type === 'not') return { type, params: { guard: plainGuard(onlyOf(given)) } }
+  if (type === 'not') return { type, params: { guard: plainGuard(unwrapSingle(given)) } }
   return { type, params: { guards: Array.isArray(given) ? given.map(plainGuard) : given } }
 }
 
@@ -115,7 +122,7 @@ function withDurations(after: Fields, options: Fields): Fields {
   return Object.fromEntries(Object.entries(after).map(([delay, value]) => [keyOf(delay), value]))
 }
 
-/** A number of milliseconds in the largest unit that divides it: `600000` is `10m`. Any other delay stays. */
+/** Converts milliseconds to the largest unit that divides them: `600000` becomes `10m`. Other delays are unchanged. */
 function durationOf(delay: string): string {
   if (!/^(0|[1-9][0-9]{0,14})$/.test(delay)) return delay
   const counts = UNITS.map(unit => [Number(delay) / durationMs(`1${unit}`), unit] as const)
@@ -123,7 +130,7 @@ function durationOf(delay: string): string {
   return delay === '0' ? '0s' : isDuration(text) ? text : delay
 }
 
-function onlyOf(value: unknown): unknown {
+function unwrapSingle(value: unknown): unknown {
   return Array.isArray(value) && value.length === 1 ? value[0] : value
 }
 

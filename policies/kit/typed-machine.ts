@@ -2,11 +2,11 @@ import type { policyGuards } from '../vocabulary/guards.ts'
 import type { policyIntents } from '../vocabulary/intents.ts'
 import type { POLICY_EVENTS } from './check-machine.ts'
 
-/** The vocabulary as types. They follow from its tables, so a new guard or action is completed without more ado. */
+/** The vocabulary as types. They derive from its tables, so editors complete a new guard or action automatically. */
 
 type Operator = 'and' | 'or' | 'not'
 
-/** A name of a table, with the parameters that its function takes. */
+/** A name in a table, with the parameters of its function. */
 type Reference<Table> = {
   [Name in keyof Table]: Table[Name] extends (...given: infer Given) => unknown
     ? Given extends [unknown, unknown, infer Params]
@@ -44,13 +44,13 @@ type Transitions<Target> = Target | Transition<Target> | readonly Transition<Tar
 type Inner<State> = State extends { readonly states: infer States } ? States : unknown
 type Names<State> = keyof Inner<State> & string
 
-/** Every state below one, by its path from there. */
+/** The relative paths of all descendants of a state. */
 type Paths<State> =
   string extends Names<State>
     ? string
     : { [Name in Names<State>]: Name | `${Name}.${Paths<Inner<State>[Name]>}` }[Names<State>]
 
-/** The targets that begin with the id of a state below this one. */
+/** The targets that start with the ID of a descendant. */
 type ByInnerId<State> =
   string extends Names<State>
     ? `#${string}`
@@ -61,16 +61,16 @@ type ById<State> =
 
 type IdOfRoot<Machine> = Machine extends { readonly id: infer Id extends string } ? Id : '(machine)'
 
-/** `Beside` are the paths of its siblings, `Anywhere` the targets with an id, `Option` the names in `with`. */
+/** `Siblings` are the sibling paths, `Anywhere` the targets with an ID, and `Option` the names in `with`. */
 interface TypedState<
   State,
-  Beside,
+  Siblings,
   Anywhere,
   Option extends string,
-  Target = Beside | Anywhere | `.${Paths<State>}`,
+  Target = Siblings | Anywhere | `.${Paths<State>}`,
 > {
   readonly id?: string
-  /** What it waits for: people read it as the reason of a wait. */
+  /** What the state waits for. Users see this text as the reason for the wait. */
   readonly description?: string
   readonly type?: 'final' | 'parallel'
   readonly initial?: Names<State>
@@ -79,10 +79,10 @@ interface TypedState<
   }
   readonly entry?: Actions
   readonly exit?: Actions
-  /** The first that may be taken is taken at once. */
+  /** Eventless transitions. The first one whose guard passes runs immediately. */
   readonly always?: Transitions<Target>
   readonly on?: { readonly [Event in EventName]?: Transitions<Target> }
-  /** By a duration, a number of milliseconds, or the name of an option that holds a duration. */
+  /** Each key is a duration, a number of milliseconds, or the name of a duration option. */
   readonly after?: {
     readonly [Delay in Duration | number | Option | 'calendar' | 'bakeTimeout']?: Transitions<Target>
   }
@@ -90,7 +90,7 @@ interface TypedState<
   readonly meta?: unknown
 }
 
-/** What a machine with the states and ids of `Machine` may say: names of the vocabulary, and targets that exist. */
+/** Restricts a config with the states and IDs of `Machine` to vocabulary names and existing targets. */
 export type TypedMachine<Machine, Option extends string> = TypedState<
   Machine,
   never,

@@ -1,11 +1,11 @@
-import { operandsOf, ROOT_TARGET, typeOf } from '../../actors/vocabulary/chart-parts.ts'
-import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/chart.ts'
+import { operandsOf, ROOT_TARGET, typeOf } from '../../actors/vocabulary/statechart-parts.ts'
+import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/statechart.ts'
 import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
 import type { Fields } from './plain-machine.ts'
 
 const WIDTH = 100
 
-/** A call of `and`, `or` or `not`: the only code within a machine. */
+/** A call of `and`, `or` or `not`, which is the only code in a config. */
 class Call {
   readonly name: string
   readonly argument: unknown
@@ -17,11 +17,11 @@ class Call {
 }
 
 /**
- * A policy as the call of `createMachine` that Stately's editor imports, and that the reader of manifests takes back.
- * Its name becomes the `id`, its options `meta.with`, and durations milliseconds.
+ * Formats a policy as a `createMachine` call that both Stately's editor and the manifest reader can import. The name
+ * becomes `id`, the options become `meta.with`, and durations become milliseconds.
  */
 export function xstateCode(name: string, machine: StateConfig, options: Fields): string {
-  // XState reads a dot in an id as a step inwards.
+  // XState treats a dot in an ID as a path separator.
   const id = name.replaceAll('.', '-')
   const meta = Object.keys(options).length === 0 ? {} : { meta: { with: options } }
   const imported = new Set(['createMachine'])
@@ -44,7 +44,7 @@ function stateOf(state: StateConfig, id: string, options: Fields): Fields {
   }
 }
 
-/** A delay keeps its name when an option has it, or when another one of the same state is as long. */
+/** A delay keeps its name if it is an option, or if another delay of the state has the same length. */
 function delayOf(delay: string, all: readonly string[], options: Fields): string {
   if (!isDuration(delay) || Object.hasOwn(options, delay)) return delay
   const ms = durationMs(delay)
@@ -69,7 +69,7 @@ function guardOf(guard: NamedRef): unknown {
   return new Call(typeOf(guard), typeOf(guard) === 'not' ? operands[0] : operands)
 }
 
-/** On one line where it fits. Notes in `imported` what it calls. */
+/** Formats a value as code, on one line if it fits. Adds the functions that it calls to `imported`. */
 function codeOf(value: unknown, indent: string, imported: Set<string>): string {
   if (value instanceof Call) {
     imported.add(value.name)

@@ -3,45 +3,45 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Counts } from '../../actors/vocabulary/counts.ts'
 import type { Revision } from '../../actors/vocabulary/revision.ts'
 
-/** What a policy decides on: its options, the latest counters, and what it asked for. */
+/** The inputs of a policy's decisions: its options, the latest counts and the results of its requests. */
 export interface PolicyContext {
   readonly group: string
   readonly revision: Revision
-  /** The upgrade of an offer that carries out its intents; left out where that is the rollout of `group`. */
+  /** The offer upgrade that executes the intents. Absent if the rollout of `group` does. */
   readonly steers?: Address
-  /** Options with every default filled in; durations as written. */
+  /** Options with defaults applied. Durations stay as written. */
   readonly options: Readonly<Record<string, CborValue>>
   readonly counts: Counts
   /**
-   * The same of those nodes alone where programs read the group: they decide, wherever there is one. Left out in
-   * rollouts of fold versions below 6.
+   * The same counts, only for nodes on which processes read the group. If such nodes exist, these counts decide.
+   * Absent before fold version 6.
    */
   readonly programs?: Counts
-  /** Offers that the rollout has seen, those of earlier policies included; left out before the first. */
+  /** Number of offers in this rollout, including those of earlier policies. Absent before the first. */
   readonly offers?: number
-  /** Offers of this policy so far: the wave that it is in. */
+  /** Number of offers by this policy, which is its current wave. */
   readonly wave?: number
-  /** How far those have come that were offered the candidate; null until the nodes of a new offer are chosen. */
+  /** The progress of the nodes that were offered the candidate. Null until a new offer's nodes are selected. */
   readonly offered?: Counts | null
   readonly offeredPrograms?: Counts
-  /** How far the nodes had come at the last `listen`, as `stepsOf` counts; left out before the first. */
+  /** The value of `stepsOf` at the last `mark-progress`. Absent before the first. */
   readonly heard?: number | undefined
   /** The reason of the last `pause`, until `resume`. */
   readonly pauseReason?: string | undefined
   readonly verdict?: ChecksVerdict | null | undefined
-  /** What each check found, as people read it. */
+  /** The human-readable result of each check. */
   readonly findings?: readonly string[] | undefined
   readonly calendar?: CalendarAnswer | null | undefined
 }
 
-/** `unknown`: there was nothing to judge. That is not healthy. */
+/** `unknown` means that there was no data to evaluate. It does not count as healthy. */
 export type ChecksVerdict = 'passed' | 'failed' | 'inconclusive' | 'unknown'
 
 export interface CalendarAnswer {
   readonly open: boolean
-  /** How long until it is worth asking again. */
+  /** Time until the next calendar check. */
   readonly waitMs: number
-  /** Why it is closed. */
+  /** Why the calendar is closed. */
   readonly reason: string | null
 }
 
@@ -49,11 +49,14 @@ export interface Facts {
   readonly type: 'FACTS'
   readonly counts: Counts
   readonly programs?: Counts
-  /** Of the nodes that were offered it, and after which offer. */
+  /** The counts of the cohort, and the offer that they belong to. */
   readonly offered?: { readonly offer: number; readonly counts: Counts; readonly programs?: Counts }
 }
 
-/** What reaches a policy. Admins' controls carry `expectsReply`: a state that does not take one refuses it by name. */
+/**
+ * The events that a policy receives. Admin controls carry `expectsReply`, and a state that does not handle one rejects
+ * it by name.
+ */
 export type PolicyEvent =
   | Facts
   | { readonly type: 'CHECKED'; readonly verdict: ChecksVerdict; readonly findings: readonly string[] }

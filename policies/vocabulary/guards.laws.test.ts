@@ -6,7 +6,7 @@ import { neededOf, policyGuards } from './guards.ts'
 
 const countsOf = (some: Partial<Counts>): Counts => ({ ...NO_COUNTS, ...some })
 
-test('a majority is more than half of who is there', t => {
+test('a majority is more than half of the live nodes', t => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 1_000 }), nodes => {
       t.true(neededOf(countsOf({ nodes }), 'majority', 0) * 2 > nodes)
@@ -14,7 +14,7 @@ test('a majority is more than half of who is there', t => {
   )
 })
 
-test('a quorum is out of reach exactly when all who have not turned it down would not be enough', t => {
+test('a quorum is unreachable if and only if too few nodes have not rejected', t => {
   const some = fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat(60)).filter(([nodes, no]) => no <= nodes)
   fc.assert(
     fc.property(some, fc.constantFrom('majority', 1, '40%'), ([nodes, rejected], quorum) => {
@@ -33,6 +33,6 @@ test('a quorum is out of reach exactly when all who have not turned it down woul
   )
 })
 
-test('a node that applied a candidate and is gone does not count for it', t => {
+test('an offline node does not count as applied', t => {
   t.is(appliedOf(countsOf({ nodes: 3, offline: 2, applied: 3, appliedOffline: 2 })), 1)
 })

@@ -1,37 +1,36 @@
 import { appliedOf, type Counts, denominatorOf, failedOf, held } from '../../actors/vocabulary/counts.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { NamedRef } from '../../actors/vocabulary/chart.ts'
+import type { NamedRef } from '../../actors/vocabulary/statechart.ts'
 import type { PolicyContext, ChecksVerdict } from './context.ts'
 
-/** The guards a policy may name. All decide on the options and on what the policy was told last. */
+/** The guards available to policies. They depend only on the options and the latest facts. */
 export const policyGuards = {
-  /** Every subscribed node, offline ones too, holds the candidate and nobody rejected it. */
+  /** Every subscribed node, including offline nodes, has staged the candidate, and none rejected it. */
   'every-node-staged': ({ counts }: PolicyContext) => held(counts) - counts.rejected === counts.nodes,
   /** At least one node rejected the candidate. */
   'any-rejected': ({ counts }: PolicyContext) => counts.rejected > 0,
   /** A connected process has the candidate and has not acknowledged it. */
   'any-unacknowledged': ({ counts }: PolicyContext) => (counts.unacknowledged ?? 0) > 0,
-  /** Every node that is not offline has applied it. */
+  /** Every node that is not offline has applied the candidate. */
   'every-live-node-applied': ({ counts }: PolicyContext) =>
     appliedOf(counts) >= counts.nodes - counts.offline,
-  /** Every node that is not offline has applied or rejected it. */
+  /** Every node that is not offline has applied or rejected the candidate. */
   'every-live-node-answered': ({ counts }: PolicyContext) =>
     appliedOf(counts) + counts.rejected - counts.rejectedOffline >= counts.nodes - counts.offline,
-  /** The quorum of options `quorum` and `floor` has applied it. */
+  /** Enough nodes for `quorum` and `floor` have applied the candidate. */
   'quorum-applied': (context: PolicyContext) => appliedOf(decidingOf(context)) >= quorumOf(context),
-  /** So many rejected it that the quorum cannot be reached any more. */
+  /** Too many nodes rejected the candidate to reach the quorum. */
   'quorum-out-of-reach': (context: PolicyContext) => {
     const counts = decidingOf(context)
     return counts.rejected > 0 && denominatorOf(counts) - counts.rejected < quorumOf(context)
   },
-  /** The group has no nodes: nobody is there to ask. */
   'no-nodes': ({ counts }: PolicyContext) => counts.nodes === 0,
-  /** All nodes that were offered it have applied it, but for those that failed. */
+  /** Every node that was offered the candidate has applied it or failed. */
   'offered-applied': (context: PolicyContext) => context.counts.nodes === 0 || isOfferApplied(context),
-  /** As `offered-applied`, and the agents report that each process has been up on it for the whole `bake`. */
+  /** Like `offered-applied`, and agents report that each process has been up for the whole `bake`. */
   'offered-baked': (context: PolicyContext) =>
     context.counts.nodes === 0 || (isOfferApplied(context) && isOfferBaked(context)),
-  /** More nodes than option `failureBudget` allows rejected it. */
+  /** More nodes rejected the candidate than `failureBudget` allows. */
   'too-many-failed': (context: PolicyContext) => {
     const offered = offeredOf(context)
     return (
@@ -39,21 +38,21 @@ export const policyGuards = {
       failuresOf(context, offered) > budgetOf(offered, context.options['failureBudget'] ?? 0)
     )
   },
-  /** The policy has made as many offers as option `of` lists. */
+  /** The number of offers has reached the length of the list option `of`. */
   'last-wave': ({ options, wave = 0 }: PolicyContext, _: unknown, { of }: { readonly of: string }) => {
     const waves = options[of]
     return !Array.isArray(waves) || wave >= waves.length
   },
-  /** The policy has made one offer, and no second. */
+  /** The policy has made exactly one offer. */
   'first-wave': ({ wave }: PolicyContext) => wave === 1,
-  /** Nodes have got further since the last `mark-progress`. */
+  /** Nodes have made progress since the last `mark-progress`. */
   'made-progress': madeProgress,
   /** @deprecated Use `made-progress`. */
   'heard-news': madeProgress,
-  /** The last `check` came to this verdict. */
+  /** The last `check` returned this verdict. */
   'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: ChecksVerdict }) =>
     verdict === is,
-  /** The calendar was looked at, and a rollout may begin now. */
+  /** The last calendar check allows a rollout to start. */
   'calendar-open': ({ calendar }: PolicyContext) => calendar?.open === true,
   'calendar-closed': ({ calendar }: PolicyContext) => calendar?.open === false,
   /** The rollout is paused for this reason. */
@@ -65,7 +64,7 @@ export const policyGuards = {
     _: unknown,
     { name, is }: { readonly name: string; readonly is: CborValue },
   ) => options[name] === is,
-  /** Option `name` is there, and is no empty list. */
+  /** Option `name` is set and is not an empty list. */
   'option-given': ({ options }: PolicyContext, _: unknown, { name }: { readonly name: string }) =>
     Object.hasOwn(options, name) && [options[name] ?? []].flat().length > 0,
   and: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>
@@ -79,15 +78,15 @@ export const policyGuards = {
 type Operands = { readonly guards: readonly NamedRef[] }
 type Guard = (context: PolicyContext, event: never, params: never) => boolean
 
-/** Evaluates a guard as a checked machine names it. */
+/** Evaluates a guard reference from a validated statechart. */
 export function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown): boolean {
   const { type, params = {} } = typeof ref === 'string' ? { type: ref } : ref
   const guard: Guard = policyGuards[type as keyof typeof policyGuards]
   return guard(context, event as never, params as never)
 }
 
-function madeProgress({ counts, heard }: PolicyContext): boolean {
-  return heard !== undefined && stepsOf(counts) > heard
+function madeProgress({ counts, heard: markedSteps }: PolicyContext): boolean {
+  return markedSteps !== undefined && stepsOf(counts) > markedSteps
 }
 
 function quorumOf(context: PolicyContext): number {
@@ -96,8 +95,9 @@ function quorumOf(context: PolicyContext): number {
 }
 
 /**
- * How many must have applied: `quorum` of the denominator (`majority`, a percentage rounded up, or a number), and at
- * least `floor` of all that are subscribed (`third`, rounded up, or a number), but never more than are subscribed.
+ * Returns how many nodes must apply the candidate. This is the larger of:
+ * - `quorum` of the denominator: `majority`, a percentage (rounded up) or a number
+ * - `floor`: `third` of the subscribed nodes (rounded up) or a number, capped at the subscribed nodes
  */
 export function neededOf(counts: Counts, quorum: CborValue, floor: CborValue): number {
   const denominator = denominatorOf(counts)
@@ -112,38 +112,39 @@ function shareOf(total: number, quorum: CborValue): number {
 }
 
 /**
- * How far those have come that may have the candidate: all nodes, unless the policy offers it to some of them first.
- * Undefined while they are being chosen: until then nothing can be said of them.
+ * Returns the counts of the nodes that may have the candidate: the cohort if there is one, otherwise all nodes.
+ * Returns undefined during cohort selection.
  */
 function offeredOf({ counts, offered }: PolicyContext): Counts | undefined {
   return offered === undefined ? counts : (offered ?? undefined)
 }
 
-/** How many nodes may fail before a rollout goes back: a number, or a share of those that were offered it. */
+/** Returns how many nodes may fail before a rollback. The budget is a number, or a percentage of the offered nodes. */
 export function budgetOf(offered: Counts, budget: CborValue): number {
   if (typeof budget !== 'string') return Number(budget)
   return Math.floor((offered.nodes * Number.parseInt(budget, 10)) / 100)
 }
 
 /**
- * The nodes that decide when enough have applied it: those where programs read the group, and those that have not told
- * yet. Where no program reads it anywhere, the agents' word is all there is, and every node decides.
+ * Returns the counts that decide the quorum: nodes on which processes read the group, and nodes that have not reported
+ * yet. If no process reads the group anywhere, all nodes count, based on their agents' reports.
  */
 export function decidingOf({ counts, programs }: Pick<PolicyContext, 'counts' | 'programs'>): Counts {
   return (programs?.known ?? 0) > 0 && programs !== undefined ? programs : counts
 }
 
 /**
- * Every node that was offered the candidate has answered, and one runs it. Nodes that are away and never had it do not
- * count.
+ * Returns whether every offered node has responded and at least one runs the candidate. Offline nodes that never
+ * received it do not count.
  */
 export function hasAnswered(offered: Counts): boolean {
   return appliedOf(offered) > 0 && appliedOf(offered) + failedOf(offered) >= denominatorOf(offered)
 }
 
 /**
- * The same, and no more nodes are away than may fail: a node that was restarted, or whose program is gone, has refused
- * nothing, and is waited for. Where the candidate went to programs, one of them runs it.
+ * Like `hasAnswered`, but the unavailable nodes must also fit the failure budget. A restarted node, or one with a
+ * missing process, has rejected nothing, so the policy waits for it. If the cohort has processes, at least one must
+ * run the candidate.
  */
 function isOfferApplied(context: PolicyContext): boolean {
   const offered = offeredOf(context)
@@ -160,32 +161,32 @@ function isOfferBaked({ counts }: PolicyContext): boolean {
   return (counts.baking ?? 0) === 0
 }
 
-/** Nodes that count against the failure budget: those that said no. Before fold version 6 those away did, too. */
+/** Counts rejections against the failure budget. Before fold version 6, offline nodes counted too. */
 function failuresOf({ programs }: PolicyContext, offered: Counts): number {
   return programs === undefined ? failedOf(offered) : offered.rejected
 }
 
 /**
- * The steps that all nodes have made with the candidate, added up. Going offline, or losing a program, takes no step
- * back and coming back makes none: nodes that flap are no news.
+ * Sums the progress steps of all nodes. Disconnects, reconnects and lost processes do not change the sum, so flapping
+ * is not progress.
  */
 export function stepsOf({ staged, activated, applied, rejected, missing = 0 }: Counts): number {
-  // A node whose program is missing has applied it, and is counted as activated meanwhile.
+  // A node with a missing process has applied the candidate but counts as activated.
   return staged + 2 * activated + 3 * (applied + rejected) + missing
 }
 
-/** What a guard asks of nodes before it lets a rollout go on. */
-export interface Need {
+/** The node progress that a guard requires before a rollout can advance. */
+export interface NodeRequirement {
   readonly phase: 'staged' | 'applied'
-  /** So many nodes must have come so far. */
+  /** The number of nodes that must reach `phase`. */
   readonly nodes: number
   readonly done: number
-  /** How many nodes can do it if none that is away returns. */
+  /** The number of nodes that can reach `phase` if no offline node reconnects. */
   readonly able: number
 }
 
-/** What a guard of the vocabulary waits for; undefined for one that does not wait for a number of nodes. */
-export function needOf(guard: string, context: PolicyContext): Need | undefined {
+/** Returns what a guard waits for, or undefined if it does not wait for a number of nodes. */
+export function requirementOf(guard: string, context: PolicyContext): NodeRequirement | undefined {
   const { counts, options } = context
   const live = counts.nodes - counts.offline
   switch (guard) {
@@ -197,23 +198,26 @@ export function needOf(guard: string, context: PolicyContext): Need | undefined 
         able: held(counts) - counts.rejected + live - heldLive(counts),
       }
     case 'every-live-node-applied':
-      return { phase: 'applied', nodes: live, done: appliedOf(counts), able: ableOf(counts) }
+      return { phase: 'applied', nodes: live, done: appliedOf(counts), able: capableOf(counts) }
     case 'quorum-applied': {
       const deciding = decidingOf(context)
       return {
         phase: 'applied',
         nodes: neededOf(deciding, options['quorum'] ?? 'majority', options['floor'] ?? 'third'),
         done: appliedOf(deciding),
-        able: ableOf(deciding),
+        able: capableOf(deciding),
       }
     }
     case 'offered-baked':
     case 'offered-applied': {
       const offered = offeredOf(context)
       if (offered === undefined) return undefined
-      // As many as may fail are not waited for.
-      const spared = Math.min(failedOf(offered), budgetOf(offered, options['failureBudget'] ?? offered.nodes))
-      const nodes = Math.max(1, denominatorOf(offered) - spared)
+      // The guard does not wait for failed nodes within the budget.
+      const tolerated = Math.min(
+        failedOf(offered),
+        budgetOf(offered, options['failureBudget'] ?? offered.nodes),
+      )
+      const nodes = Math.max(1, denominatorOf(offered) - tolerated)
       return { phase: 'applied', nodes, done: appliedOf(offered), able: nodes }
     }
     default:
@@ -221,8 +225,8 @@ export function needOf(guard: string, context: PolicyContext): Need | undefined 
   }
 }
 
-/** Live nodes that may still apply it, or have. */
-function ableOf(counts: Counts): number {
+/** Counts live nodes that have applied the candidate or still can. */
+function capableOf(counts: Counts): number {
   return counts.nodes - counts.offline - counts.rejected + counts.rejectedOffline - (counts.missing ?? 0)
 }
 

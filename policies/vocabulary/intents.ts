@@ -2,23 +2,23 @@ import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addres
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Reach } from '../../actors/vocabulary/cohort.ts'
 import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
-import { emit, type Instruction, type Stamp, tell } from '../../actors/vocabulary/instruction.ts'
+import { emit, type Instruction, type Stamp, send } from '../../actors/vocabulary/instruction.ts'
 import type { PolicyContext } from './context.ts'
 
-type Asked = { readonly expectsReply?: boolean; readonly at: Stamp }
-type Because = { readonly reason: string }
+type TriggerEvent = { readonly expectsReply?: boolean; readonly at: Stamp }
+type ReasonParams = { readonly reason: string }
 
-/** Reasons to roll back that the findings of the last `check` explain. */
-const BY_FINDING = new Set(['check-failed', 'inconclusive'])
+/** Rollback reasons to which the findings of the last `check` are appended. */
+const REASONS_WITH_FINDINGS = new Set(['check-failed', 'inconclusive'])
 
-/** The nodes that an offer is for: said in the chart, by an option, or by the next item of an option that is a list. */
+/** The nodes for an offer: a literal reach, an option, or the next item of a list option. */
 export type OfferTo = Reach | { readonly option: string } | { readonly nextOf: string }
 
-/** The intents a policy may emit; the rollout carries them out. */
+/** The intents that a policy may emit. The rollout executes them. */
 export const policyIntents = {
   /**
-   * Some nodes may have the candidate, in addition to those that may already. The same ones come first in every rollout
-   * of a group. Until they are chosen no guard holds that asks how far they are.
+   * Adds nodes to the cohort. Every rollout of a group selects nodes in the same order. Until the selection completes,
+   * no guard on cohort progress passes.
    */
   offer: (context: PolicyContext, _: unknown, { to, control }: OfferParams) => {
     const { group, options, offers = 0, wave = 0 } = context
@@ -33,48 +33,50 @@ export const policyIntents = {
       of: wavesOf(context, to),
     })
   },
-  /** Asks for a verdict on the nodes that have it: `CHECKED` brings it. */
-  check: (context: PolicyContext, event: Asked) => checkEffect(context, event, {}),
-  /** The same by what was measured during the last `bake` alone: earlier waves prove nothing of this one. */
-  'check-wave': (context: PolicyContext, event: Asked) => {
+  /** Requests a verdict on the nodes that have the candidate. It arrives as `CHECKED`. */
+  check: (context: PolicyContext, event: TriggerEvent) => checkEffect(context, event, {}),
+  /**
+   * Like `check`, but uses only measurements from the last `bake`, because earlier waves are no evidence for this one.
+   */
+  'check-wave': (context: PolicyContext, event: TriggerEvent) => {
     const bake = String(context.options['bake'])
     return checkEffect(context, event, isDuration(bake) ? { lastMs: durationMs(bake) } : {})
   },
-  /** Asks whether a rollout may begin now: `CALENDAR` brings the answer. */
-  'ask-calendar': ({ group, revision, options }: PolicyContext, { at }: Asked) => ({
+  /** Checks whether a rollout may start now. The result arrives as `CALENDAR`. */
+  'ask-calendar': ({ group, revision, options }: PolicyContext, { at }: TriggerEvent) => ({
     do: 'effect' as const,
     key: `${policyRunAddress(group, revision)}#calendar.${at.seq}`,
     kind: 'calendar',
     data: { group, revision, options },
   }),
-  /** This policy is done: the one of option `then` decides the rest. Only a final state may say so. */
-  proceed: (context: PolicyContext, event: Asked) => [
-    ...answer(event),
+  /** Hands over to the policy in the `then` option. Allowed only in a final state. */
+  proceed: (context: PolicyContext, event: TriggerEvent) => [
+    ...replyIfExpected(event),
     toRollout(context, { type: 'PROCEED' }),
   ],
-  /** Every node may fetch and fsync the candidate and ask its preparing processes. */
+  /** Lets every node fetch and fsync the candidate and run its processes' prepare handlers. */
   stage: (context: PolicyContext) => toRollout(context, { type: 'STAGE' }),
-  /** Every node that staged the candidate may serve it to its processes. */
+  /** Lets every node that staged the candidate serve it to its processes. */
   activate: (context: PolicyContext) => toRollout(context, { type: 'ACTIVATE' }),
-  /** The candidate becomes what the group committed. */
+  /** Makes the candidate the group's committed revision. */
   commit: (context: PolicyContext) => toRollout(context, { type: 'COMMIT' }),
-  /** The candidate is given up; nodes that may run it get the content before it, as a new revision. */
-  rollback: (context: PolicyContext, event: Asked, { reason }: Because) => [
-    ...answer(event),
-    toRollout(context, { type: 'ROLL_BACK', reason: explained(reason, context) }),
+  /** Abandons the candidate. Nodes that may run it get the earlier content as a new revision. */
+  rollback: (context: PolicyContext, event: TriggerEvent, { reason }: ReasonParams) => [
+    ...replyIfExpected(event),
+    toRollout(context, { type: 'ROLL_BACK', reason: withFinding(reason, context) }),
   ],
-  /** Nothing new begins until somebody resumes or aborts. */
-  pause: (context: PolicyContext, event: Asked, { reason }: Because) => [
-    ...answer(event),
+  /** Stops further nodes from starting until a caller resumes or aborts. */
+  pause: (context: PolicyContext, event: TriggerEvent, { reason }: ReasonParams) => [
+    ...replyIfExpected(event),
     toRollout(context, { type: 'HOLD', reason }),
   ],
-  resume: (context: PolicyContext, event: Asked) => [
-    ...answer(event),
+  resume: (context: PolicyContext, event: TriggerEvent) => [
+    ...replyIfExpected(event),
     toRollout(context, { type: 'CONTINUE' }),
   ],
-  /** Nothing is left to decide. */
+  /** Ends the policy. */
   finish: (context: PolicyContext) => toRollout(context, { type: 'FINISH' }),
-  /** Tells people; decides nothing. */
+  /** Emits an event for users, with no effect on the rollout. */
   notify: ({ group, revision }: PolicyContext, _: unknown, { message }: { readonly message: string }) =>
     emit('policy.notified', { group, revision, message }),
 } as const
@@ -86,7 +88,7 @@ interface OfferParams {
 
 function checkEffect(
   { group, revision, options }: PolicyContext,
-  { at }: Asked,
+  { at }: TriggerEvent,
   span: Readonly<Record<string, number>>,
 ): Instruction {
   return {
@@ -111,19 +113,19 @@ function wavesOf({ options }: PolicyContext, to: OfferTo): number {
 }
 
 function toRollout(
-  { group, revision, steers }: PolicyContext,
-  event: Parameters<typeof tell>[1],
+  { group, revision, steers: upgrade }: PolicyContext,
+  event: Parameters<typeof send>[1],
 ): Instruction {
-  return tell(steers ?? rolloutAddress(group, revision), event)
+  return send(upgrade ?? rolloutAddress(group, revision), event)
 }
 
-/** An admin's control gets an answer; a deadline or a fact asks for none. */
-function answer({ expectsReply }: Asked): Instruction[] {
+/** Replies to an admin control. Timers and facts expect no reply. */
+function replyIfExpected({ expectsReply }: TriggerEvent): Instruction[] {
   return expectsReply === true ? [{ do: 'reply', body: null }] : []
 }
 
-/** The reason with the worst finding: it outlives this policy, and is what people read first. */
-function explained(reason: string, { findings = [] }: PolicyContext): string {
-  const [worst] = BY_FINDING.has(reason) ? findings : []
+/** Appends the worst finding to the reason, which outlives this policy and is the first text that users read. */
+function withFinding(reason: string, { findings = [] }: PolicyContext): string {
+  const [worst] = REASONS_WITH_FINDINGS.has(reason) ? findings : []
   return worst === undefined ? reason : `${reason}: ${worst}`
 }

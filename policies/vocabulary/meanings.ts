@@ -1,7 +1,7 @@
 import type { policyGuards } from './guards.ts'
 import type { policyIntents } from './intents.ts'
 
-/** What a name of the vocabulary means to an author, and the parameters that it needs. */
+/** The description and required parameters of a vocabulary name. */
 export interface Meaning {
   readonly means: string
   readonly params?: Readonly<Record<string, string>>
@@ -9,7 +9,7 @@ export interface Meaning {
   readonly isDeprecated?: true
 }
 
-/** For the page on policies, for editors, and for the check of a machine. */
+/** Used by the policy docs, editor schemas and `checkMachine`. */
 export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>> = {
   'every-node-staged': {
     means: 'every node, including offline nodes, has staged the candidate, and none rejected it',

@@ -1,28 +1,28 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig } from '../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../actors/vocabulary/statechart.ts'
 
 /**
- * A policy: a statechart as data with guards and actions of the documented vocabulary (`guards.ts`, `intents.ts`), the
- * JSON Schema of its options and their defaults. A later version is a new definition beside the old one.
+ * A policy: a statechart that uses the documented guards and actions (`guards.ts`, `intents.ts`), with the JSON Schema
+ * and defaults of its options. A new version is a separate definition, and the old one remains.
  */
 export interface PolicyDefinition {
   readonly name: string
   readonly version: number
-  /** One sentence: when it commits. */
+  /** One sentence that describes when the policy commits. */
   readonly summary: string
   /** JSON Schema (2020-12) of `spec.with`. */
   readonly options: Readonly<Record<string, CborValue>>
   readonly defaults: Readonly<Record<string, CborValue>>
   readonly machine: StateConfig
   /**
-   * What digests of plans call it, where that is an earlier version with other defaults. People approved plans by their
-   * digest; a program that only carries the same policy out better leaves those approvals good.
+   * The earlier version and defaults that plan digests use for this policy. Approvals are bound to the digest, so they
+   * stay valid when a release only improves how the same policy runs.
    */
   readonly agreedAs?: Pick<PolicyDefinition, 'version' | 'defaults'> & {
-    /** Options that came later: a digest covers them only where a policy sets them. */
+    /** Options that were added later. The digest covers them only if a policy sets them. */
     readonly without?: readonly string[]
   }
-  /** What is wrong with options that their schema cannot say. */
+  /** Finds problems in the options that their schema cannot express. */
   check?(options: Readonly<Record<string, CborValue>>): readonly OptionProblem[]
 }
 
@@ -31,22 +31,22 @@ export interface OptionProblem {
   readonly message: string
 }
 
-/** The chart that runs a policy: `policy:strong@1`. */
-export function chartNameOf({ name, version }: Pick<PolicyDefinition, 'name' | 'version'>): string {
+/** Returns the name of a policy's statechart, such as `policy:strong@1`. */
+export function statechartNameOf({ name, version }: Pick<PolicyDefinition, 'name' | 'version'>): string {
   return `policy:${name}@${version}`
 }
 
-/** One story that an author expects of a policy, in sentences. */
+/** A test case for a policy, written as sentences. */
 export interface Scenario {
   readonly name: string
-  /** How many nodes there are, or the labels of each. */
+  /** The number of nodes, or the labels of each node. */
   readonly given: number | readonly Readonly<Record<string, string>>[]
   readonly steps: readonly ScenarioStep[]
 }
 
 export interface ScenarioStep {
-  /** What happens. */
+  /** The events that occur. */
   readonly when?: string | readonly string[]
-  /** What is so afterwards. */
+  /** The expected results. */
   readonly then?: string | readonly string[]
 }

@@ -3,8 +3,8 @@ import { checkPolicy, definePolicy, testPolicy } from './index.ts'
 
 const over = { type: 'final' } as const
 
-test('the compiler refuses the slips that central would refuse', t => {
-  const slips: readonly (readonly [RegExp, () => unknown])[] = [
+test('the compiler rejects the same mistakes as central', t => {
+  const mistakes: readonly (readonly [RegExp, () => unknown])[] = [
     // @ts-expect-error no such state
     [/unknown state ovr/, () => definePolicy({ name: 'p', machine: { initial: 'ovr', states: { over } } })],
     [
@@ -37,10 +37,10 @@ test('the compiler refuses the slips that central would refuse', t => {
       () => definePolicy({ name: 'p', machine: { always: { guard: () => true }, states: {} } }),
     ],
   ]
-  for (const [message, define] of slips) t.throws(define, { code: 'KONOR_MANIFEST_INVALID', message })
+  for (const [message, define] of mistakes) t.throws(define, { code: 'KONOR_MANIFEST_INVALID', message })
 })
 
-test('a unit test hears of a policy that is refuted, and of the sentence that did not come true', async t => {
+test('checkPolicy reports a refuted policy, and testPolicy reports the failed expectation', async t => {
   const late = definePolicy({
     name: 'late',
     machine: {
@@ -58,6 +58,6 @@ test('a unit test hears of a policy that is refuted, and of the sentence that di
   await t.throwsAsync(testPolicy(late), { message: /has no scenarios/ })
 })
 
-test('the package offers it as konorkestra/policy', t => {
+test('the package exports the module as konorkestra/policy', t => {
   t.is(import.meta.resolve('konorkestra/policy'), new URL('index.js', import.meta.url).href)
 })

@@ -1,4 +1,7 @@
-/** The package `konorkestra/policy`: policies in TypeScript, checked and played in a unit test. */
+/**
+ * The `konorkestra/policy` package: write policies in TypeScript, then model-check them and run their scenarios in
+ * unit tests.
+ */
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { TypedMachine } from '../../policies/kit/typed-machine.ts'
@@ -9,12 +12,12 @@ import { checkJson } from '../core/manifest/check-entries.ts'
 import type { PolicyDocument } from '../core/manifest/manifest-document.ts'
 import { API_VERSION } from '../core/manifest/schemas.ts'
 import { validateDocument } from '../core/manifest/validate-document.ts'
-import { playScenarios, proveDocuments } from '../core/model-checker/prove-documents.ts'
+import { runScenarios, modelCheckDocuments } from '../core/model-checker/check-documents.ts'
 
 export type { Action, EventName, Guard } from '../../policies/kit/typed-machine.ts'
 export type { PolicyVerdict, Scenario }
 
-/** The manifest of a policy: as JSON it is what `konor apply -f` takes. */
+/** A Policy manifest. `konor apply -f` accepts it as JSON. */
 export interface Policy {
   readonly apiVersion: string
   readonly kind: 'Policy'
@@ -24,17 +27,18 @@ export interface Policy {
 
 export interface PolicyDraft<Machine, Option extends string> {
   readonly name: string
-  /** Options that guards, offers and delays name. */
+  /** Options that guards, offers and delays refer to. */
   readonly with?: Readonly<Record<Option, CborValue>>
-  // The first branch is never taken: TypeScript infers the names of the states from it, and checks by the second.
+  // The first branch of this type never applies. TypeScript infers the state names from it, and checks the statechart
+  // against the second.
   readonly machine: [Machine] extends [never] ? Machine : NoInfer<TypedMachine<Machine, Option>>
-  /** Central plays them when the policy is declared. */
+  /** Central runs these scenarios when the policy is applied. */
   readonly scenarios?: readonly Scenario[]
-  /** Why it is to be used although it is refuted. */
+  /** The reason to use the policy although the policy check refutes it. */
   readonly unverified?: string
 }
 
-/** A policy with a machine of its own. Throws `KONOR_MANIFEST_INVALID` for what central would not read. */
+/** Defines a policy with a custom statechart. Throws `KONOR_MANIFEST_INVALID` if central would reject the manifest. */
 export function definePolicy<const Machine, Option extends string = never>({
   name,
   ...spec
@@ -44,22 +48,22 @@ export function definePolicy<const Machine, Option extends string = never>({
   return policy
 }
 
-/** What `konor policy check` finds. A policy that is refuted is an answer, not an error. */
+/** Runs the same check as `konor policy check`. A refuted policy is a result, not an error. */
 export async function checkPolicy(policy: Policy): Promise<PolicyVerdict> {
-  const [found] = (await proveDocuments([documentOf(policy)], goOn)).policies
+  const [found] = (await modelCheckDocuments([documentOf(policy)], noYield)).policies
   if (found === undefined) throw new TypeError(`${policy.metadata.name} was not verified`)
   return found
 }
 
 /**
- * Plays scenarios as `konor policy test` does: the given ones, or else those of the policy. Rejects with
- * `KONOR_POLICY_REFUTED` and the sentences that did not come true, so any test runner shows them.
+ * Runs scenarios like `konor policy test`. Defaults to the policy's own scenarios. Rejects with `KONOR_POLICY_REFUTED`
+ * and the failed expectations, so it works with any test runner.
  */
 export async function testPolicy(policy: Policy, ...scenarios: readonly Scenario[]): Promise<void> {
   const document = documentOf(
     scenarios.length === 0 ? policy : { ...policy, spec: { ...policy.spec, scenarios } },
   )
-  const results = await playScenarios(document, goOn)
+  const results = await runScenarios(document, noYield)
   if (results.length === 0)
     throw new KonorError(
       'KONOR_MANIFEST_INVALID',
@@ -70,19 +74,21 @@ export async function testPolicy(policy: Policy, ...scenarios: readonly Scenario
     throw new KonorError('KONOR_POLICY_REFUTED', `the policy ${document.name} fails ${failed.join('; ')}`)
 }
 
-const goOn = (): Promise<void> => Promise.resolve()
+const noYield = (): Promise<void> => Promise.resolve()
 
 function documentOf(policy: Policy): PolicyDocument {
-  // JSON would leave out a function without a word, and a transition would lose its guard.
-  const unfit = checkJson(policy, [])
+  // JSON would silently drop a function, and a transition would lose its guard.
+  const jsonProblems = checkJson(policy, [])
   const read =
-    unfit.length > 0 ? { problems: unfit } : validateDocument(policy, { file: '', line: 1 }, [policyKind])
+    jsonProblems.length > 0
+      ? { problems: jsonProblems }
+      : validateDocument(policy, { file: '', line: 1 }, [policyKind])
   if ('document' in read) return read.document as PolicyDocument
   const errors = 'problems' in read ? read.problems : [read.unavailable]
-  const told = errors.map(({ pointer, message }) => `${pointer}: ${message}`).join('\n')
+  const details = errors.map(({ pointer, message }) => `${pointer}: ${message}`).join('\n')
   throw new KonorError(
     'KONOR_MANIFEST_INVALID',
-    `the policy ${policy.metadata.name} is not valid:\n${told}`,
+    `the policy ${policy.metadata.name} is not valid:\n${details}`,
     { errors },
   )
 }

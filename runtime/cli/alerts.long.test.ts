@@ -19,7 +19,7 @@ metadata: { name: by-hand }
 spec: { uses: gradual, with: { waves: [1, 100%], bake: 0s, promote: manual } }
 `
 
-test('people hear of a change with its message, once across kill -9, and no secret is written down', async t => {
+test("receivers get a change's notification and message once across kill -9, and no secret is stored", async t => {
   const { home, up, konor, agent } = await startCluster(t)
   const got: { readonly to: string; readonly body: string }[] = []
   const server = createServer((request, response) => {
@@ -79,7 +79,7 @@ post: { type: mail, server: "127.0.0.1:${port}", tls: none, user: konor, passwor
     () => first.stderr.split('alert notification delivered').length > 3,
     PATIENT,
   )
-  // A write after them: their results are durable once it is.
+  // Once this later write is durable, the delivery results are too.
   await konor(['thaw'])
   await first.kill()
 

@@ -11,7 +11,7 @@ import { runKonor } from './run-konor.test.kit.ts'
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 const KEYS = ['cluster.key', 'admin.key', 'values.keys']
 
-/** A stopped central with one group, and a shell in which `konor` is the built program. */
+/** Prepares a stopped central with one group, and a shell in which `konor` is the built program. */
 async function prepare(t: ExecutionContext) {
   const { home, up, konor, journalOf } = await startCluster(t)
   const central = await up()

@@ -21,10 +21,10 @@ spec:
     then: eventual
 `
 
-/** As many errors as its configuration makes it have. */
+/** Reports the error rate that its configuration sets. */
 const PROGRAM = 'while :; do echo "errorRate=$ERROR_RATE" >> "$KONOR_REPORT"; sleep 0.2; done'
 
-test('a canary that raises the error rate goes back, and one that does not goes on to everybody', async t => {
+test('a canary that raises the error rate is rolled back, and a healthy one reaches all nodes', async t => {
   t.timeout(150_000)
   const cluster = await startCluster(t)
   const { home, konor, call } = cluster

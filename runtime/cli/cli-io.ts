@@ -8,32 +8,32 @@ export type Style = 'red' | 'green' | 'yellow' | 'cyan' | 'dim' | 'bold'
 
 const CODES: Readonly<Record<Style, number>> = { red: 31, green: 32, yellow: 33, cyan: 36, dim: 2, bold: 1 }
 
-/** What a command says, and where: answers on standard output, everything else on standard error. */
+/** A command's output channels. Results go to standard output, and everything else to standard error. */
 export interface CliIo {
-  /** A part of the answer, as it stands. */
+  /** Writes part of the result verbatim. */
   out(text: string): void
-  /** A part of a long answer: waits until the reader has taken what came before. */
+  /** Writes part of a long result, with backpressure. */
   outWhenRead(text: string): Promise<void>
-  /** A note for a person, with a line break; silent with `-q`. */
+  /** Prints a line for the user. Suppressed by `-q`. */
   note(text: string): void
-  /** A detail, only with `-v`. */
+  /** Prints a line only with `-v`. */
   detail(text: string): void
-  /** One line that replaces the one before, where a person watches; undefined clears it. */
+  /** Replaces the progress line on an interactive terminal. Undefined clears it. */
   progress(line: string | undefined): void
-  /** Several lines that replace those before, where a person watches; undefined clears them. */
+  /** Replaces a multi-line display on an interactive terminal. Undefined clears it. */
   frame(lines: readonly string[] | undefined): void
   readonly watched: boolean
   /**
-   * Whether answers go to a terminal: what looks like a secret is covered there, since others may look on. A script
-   * gets it.
+   * Whether results go to a terminal, where likely secrets are redacted because others may see the screen. Scripts get
+   * the real values.
    */
   readonly covered: boolean
   paint(style: Style, text: string): string
 }
 
 /**
- * The terminal of this process. Colours only where a terminal shows them and nobody said no. All text passes here, and
- * none of it can steer the terminal; a pipe gets the answer to the byte.
+ * Creates the I/O of this process. Uses color only on a terminal and unless disabled. Escapes control characters in
+ * all terminal output, while a pipe receives the exact bytes.
  */
 export function createIo(settings: Settings): CliIo {
   const quiet = settings.isOn('quiet')
@@ -46,7 +46,7 @@ export function createIo(settings: Settings): CliIo {
   let framed = 0
   const clear = (): void => {
     if (hasProgress) process.stderr.write('\r\x1b[K')
-    // Up to where the frame begins, and everything below is gone.
+    // Move up to the start of the frame and erase everything below.
     if (framed > 0) process.stderr.write(`\x1b[${framed}A\r\x1b[J`)
     hasProgress = false
     framed = 0
@@ -92,15 +92,15 @@ export function createIo(settings: Settings): CliIo {
   }
 }
 
-/** Splits a line at spaces, so that the terminal neither wraps nor hides the end of it. */
+/** Splits a line at spaces, so that the terminal neither wraps nor truncates it. */
 export function wrapped(line: string, width: number): readonly string[] {
   if (line.length <= width) return [line]
   const parts = line.match(new RegExp(`\\S.{0,${width - 3}}(?=\\s|$)|\\S{${width - 2}}`, 'gs')) ?? []
   return parts.map((part, index) => `${index === 0 ? '' : '  '}${part.trimEnd()}`)
 }
 
-/** What central accepts, and takes for a mistake. */
-export function tellWarnings(
+/** Prints central's warnings about input that it accepted. */
+export function printWarnings(
   io: Pick<CliIo, 'note'>,
   { warnings = [] }: { readonly warnings?: readonly string[] },
 ): void {
@@ -108,10 +108,10 @@ export function tellWarnings(
 }
 
 /**
- * Ctrl-C ends a command that only watches; people should know that what it watched goes on. Answers how to end that;
- * until then the process ends at the first Ctrl-C, after `text`.
+ * Prints `text` and exits on Ctrl-C, to explain that the watched work continues. Returns a function that removes the
+ * handler.
  */
-export function tellOnInterrupt(io: CliIo, text: string): () => void {
+export function printOnInterrupt(io: CliIo, text: string): () => void {
   const leave = (): void => {
     io.progress(undefined)
     io.note(text)

@@ -11,7 +11,7 @@ import { konorWithServer, runKonor } from './run-konor.test.kit.ts'
 
 const MANIFEST = 'apiVersion: konorkestra/v1\nkind: Group\n'
 
-test('version and help need no central; wrong usage ends with 2 and a hint', async t => {
+test('version and help need no central, and wrong usage exits with 2 and a hint', async t => {
   const home = tempDir(t)
   const version = await runKonor(home, ['version', '-o', 'json'])
   t.is(version.code, 0)
@@ -38,7 +38,7 @@ test('version and help need no central; wrong usage ends with 2 and a hint', asy
   t.regex(grace.err, /--grace soon: expected a duration such as 30s/)
 })
 
-test('konor run names the cause when its options do not fit together', async t => {
+test('konor run names the cause when its options conflict', async t => {
   const home = tempDir(t)
   for (const [args, cause] of [
     [['--on-change', 'systemctl reload nginx'], /use --reload COMMAND/],
@@ -56,7 +56,7 @@ test('konor run names the cause when its options do not fit together', async t =
   }
 })
 
-test('a certificate that cannot be used is refused before anything is started', async t => {
+test('an invalid certificate is rejected before anything starts', async t => {
   const home = tempDir(t)
   writeFileSync(join(home, 'none.pem'), 'no certificate')
   const ran = await runKonor(home, ['up', '--data', 'x', '--tls-cert', 'none.pem', '--tls-key', 'none.pem'])
@@ -68,14 +68,14 @@ test('a certificate that cannot be used is refused before anything is started', 
   t.false(existsSync(join(home, 'x')))
 })
 
-test('an address where nobody answers ends with 6 and says what to do', async t => {
+test('an unreachable address exits with 6 and suggests a next step', async t => {
   const ran = await runKonor(tempDir(t), ['get', 'groups', '--url', `http://127.0.0.1:${await freePort()}`])
   t.is(ran.code, 6)
   t.is(ran.out, '')
   t.regex(ran.err, /KONOR_CLI_UNREACHABLE[^]*next: Start central with `konor up`/)
 })
 
-test('JSON stands alone on standard output', async t => {
+test('standard output contains only the JSON result', async t => {
   const { konor } = await konorWithServer(t)
   const ran = await konor(['get', 'groups', '-o', 'json'])
   t.is(ran.code, 0)
@@ -87,7 +87,7 @@ test('JSON stands alone on standard output', async t => {
   t.regex((await konor(['get', 'groups'])).out, /^NAME +STATE +POLICY[^\n]*\npayments +steady +strong/)
 })
 
-test('exit codes follow the answer: 3 not found, 5 denied, 4 conflict', async t => {
+test('exit codes follow the response: 3 not found, 5 denied, 4 conflict', async t => {
   const { konor } = await konorWithServer(t)
   const missing = await konor(['get', 'group', 'nothing'])
   t.is(missing.code, 3)
@@ -96,7 +96,7 @@ test('exit codes follow the answer: 3 not found, 5 denied, 4 conflict', async t 
   t.is((await konor(['get', 'groups'], { env: { KONOR_API_KEY: 'wrong' } })).code, 5)
 })
 
-test('apply prints the job, and an error names file and line', async t => {
+test('apply prints the job, and an error names the file and line', async t => {
   const { konor, home } = await konorWithServer(t)
   writeFileSync(join(home, 'a.yaml'), MANIFEST)
   const applied = await konor(['apply', '-f', 'a.yaml', '-o', 'json'])
@@ -113,12 +113,12 @@ test('apply prints the job, and an error names file and line', async t => {
   t.is((await konor(['apply', '-f', 'nowhere.yaml'])).code, 2)
 })
 
-test('apply --wait follows to the end: 0, or 8 with its reason, or 7', async t => {
+test('apply --wait exits with 0 on success, 8 with the reason on failure, and 7 on timeout', async t => {
   const { konor, control, finish } = await konorWithServer(t)
   const endNext = async (state: 'succeeded' | 'failed') => {
     const before = control.jobs({ limit: 100 }).items.length
     const running = konor(['apply', '-f', '-', '--wait', '-o', 'json'], { input: MANIFEST })
-    // All tests of this file start their programs at once, and this one may be the last to get the processor.
+    // All tests in this file start their processes at once, and this one may be scheduled last.
     const accepted = pollUntil('the job is accepted', () => control.jobs({ limit: 100 }).items[before], {
       timeoutMs: 150_000,
     })
@@ -138,7 +138,7 @@ test('apply --wait follows to the end: 0, or 8 with its reason, or 7', async t =
   t.is((await konor(['apply', '-f', '-', '--wait', '--timeout', '300ms'], { input: MANIFEST })).code, 7)
 })
 
-test('a job that goes on, or was through before, is not called cancelled', async t => {
+test('a job that keeps running or has already finished is not reported as cancelled', async t => {
   const { konor, finish } = await konorWithServer(t)
   await konor(['apply', '-f', '-'], { input: MANIFEST })
   const goesOn = await konor(['job', 'cancel', 'j1'])
@@ -149,7 +149,7 @@ test('a job that goes on, or was through before, is not called cancelled', async
   t.is((await konor(['job', 'cancel', 'j1', '--abort', '--wait'])).code, 4)
 })
 
-test('wait: holds 0, never 1, not in time 7', async t => {
+test('wait exits with 0 if the condition holds, 1 if it never will, and 7 on timeout', async t => {
   const { konor, finish } = await konorWithServer(t)
   await konor(['apply', '-f', '-'], { input: MANIFEST })
   t.is((await konor(['wait', 'job/j1', '--for=succeeded', '--timeout', '300ms'])).code, 7)
@@ -163,7 +163,7 @@ test('wait: holds 0, never 1, not in time 7', async t => {
   t.is((await konor(['wait', 'job/j1', '--for=wonderful'])).code, 2)
 })
 
-test('config: set several keys in one job, read them back, remove one', async t => {
+test('config sets several keys in one job, reads them and removes one', async t => {
   const { konor, control } = await konorWithServer(t)
   const first = await konor(['config', 'set', '/teams/pay', 'limit=1000', 'region=eu', 'on=true'])
   t.is(first.code, 0)
@@ -186,7 +186,7 @@ test('config: set several keys in one job, read them back, remove one', async t 
   t.is((await konor(['config', 'set', '/teams/pay', 'novalue'])).code, 2)
 })
 
-test('a path with dots does not lead to the ConfigSet above it', async t => {
+test('a path with dot segments does not resolve to the parent ConfigSet', async t => {
   const { konor, control } = await konorWithServer(t)
   await konor(['config', 'set', '/teams/pay', 'limit=1'])
   for (const line of ['delete configset /teams/pay/old/..', 'config set /teams/pay/old/.. limit=2'])
@@ -194,7 +194,7 @@ test('a path with dots does not lead to the ConfigSet above it', async t => {
   t.is(control.jobs({ limit: 10 }).items.length, 1)
 })
 
-test('token create prints the token alone; what is for people goes to standard error', async t => {
+test('token create prints only the token, and notes go to standard error', async t => {
   const { konor } = await konorWithServer(t)
   const ran = await konor(['token', 'create', 'payments', '--uses', '3', '--expires', '24h'])
   t.is(ran.out, 'secret-86400000\n')
@@ -202,14 +202,14 @@ test('token create prints the token alone; what is for people goes to standard e
   t.is((await konor(['token', 'create', 'payments', '-q'])).err, '')
 })
 
-test('freeze and thaw', async t => {
+test("freeze and thaw change the cluster's freeze status", async t => {
   const { konor, control } = await konorWithServer(t)
   t.is((await konor(['freeze'])).code, 0)
   t.true(control.frozen())
   t.is((await konor(['thaw', '-o', 'json'])).out, '{\n  "frozen": false\n}\n')
 })
 
-test('watch prints events as they come, and leaves in good order', async t => {
+test('watch prints events as they arrive and exits cleanly', async t => {
   const { publish, home, url } = await konorWithServer(t)
   publish('GROUP_STEADY', 'group/payments', { revision: 1 })
   const env = { HOME: home, KONOR_URL: url, KONOR_API_KEY: GOOD_KEY }
@@ -222,7 +222,7 @@ test('watch prints events as they come, and leaves in good order', async t => {
   t.deepEqual(await watching.stop(), { code: 0, signal: null })
 })
 
-test('precedence: flag, then variable, then konor.yaml; unknown keys are refused', async t => {
+test('flags override variables, variables override konor.yaml, and unknown keys are rejected', async t => {
   const { konor, home, url } = await konorWithServer(t)
   const dead = `http://127.0.0.1:${await freePort()}`
   writeFileSync(join(home, 'konor.yaml'), `url: ${dead}\noutput: name\n`)
@@ -240,7 +240,7 @@ test('precedence: flag, then variable, then konor.yaml; unknown keys are refused
   t.is((await konor(['get', 'groups'], { env: { KONOR_CONFIG: '', KONOR_TIMEOUT: 'soon' } })).code, 2)
 })
 
-test('contexts: saved for the user alone, used by name or from now on', async t => {
+test('contexts are readable only by the user, and can be selected by name or as the default', async t => {
   const { home, url } = await konorWithServer(t)
   writeFileSync(join(home, 'key'), `${GOOD_KEY}\n`)
   chmodSync(join(home, 'key'), 0o600)
@@ -258,7 +258,7 @@ test('contexts: saved for the user alone, used by name or from now on', async t 
   t.is((await runKonor(home, ['context', 'ls', '-o', 'json'])).out, '{\n  "items": [],\n  "next": null\n}\n')
 })
 
-test('completion knows every verb, and bash offers what may follow', async t => {
+test('completion covers every command, and bash suggests valid next words', async t => {
   const home = tempDir(t)
   for (const shell of ['bash', 'zsh', 'fish']) {
     const { out, code } = await runKonor(home, ['completion', shell])
@@ -276,7 +276,7 @@ test('completion knows every verb, and bash offers what may follow', async t => 
   t.is(offered('konor -q rollout undo --t', 4), '--to --timeout')
 })
 
-test('for an abort any end of the job is a success', async t => {
+test('an abort succeeds however the job ends', async t => {
   const { konor, control, finish } = await konorWithServer(t)
   const aborting = konor(['rollout', 'abort', 'payments', '--wait', '-o', 'json'])
   const job = await pollUntil('it is accepted', () => control.jobs({ limit: 1 }).items[0])

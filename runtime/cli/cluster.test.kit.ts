@@ -6,7 +6,7 @@ import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { journalDirectory, placeJournal } from '../../simulations/kit/test-journal.test.kit.ts'
-import { type Ran, runKonor, type RunOptions } from './run-konor.test.kit.ts'
+import { type RunResult, runKonor, type RunOptions } from './run-konor.test.kit.ts'
 
 export const MANIFEST = `apiVersion: konorkestra/v1
 kind: ConfigSet
@@ -19,7 +19,7 @@ metadata: { name: payments }
 spec: { sets: [/teams/payments], policy: eventual }
 `
 
-/** A central and agents as processes of their own, on free ports of loopback, gone when the test ends. */
+/** Runs a central and agents as separate processes on free loopback ports, until the test ends. */
 export async function startCluster(t: ExecutionContext) {
   const home = tempDir(t)
   const [httpPort, linkPort] = [await freePort(), await freePort()]
@@ -33,17 +33,17 @@ export async function startCluster(t: ExecutionContext) {
     await central.waitForOutput(/"httpUrl"/)
     return central
   }
-  /** The data directory with the journal of a central that is stopped, for the verbs that look into one. */
+  /** Returns the data directory with a stopped central's journal, for commands that inspect one. */
   const journalOf = (data = 'central'): Promise<string> =>
     journalDirectory(args => runKonor(home, args), join(home, data))
-  /** Restores a backup for a central that begins with it. */
-  const restore = async (backup: string, data: string): Promise<Ran> => {
+  /** Restores a backup for a central to start from. */
+  const restore = async (backup: string, data: string): Promise<RunResult> => {
     const restored = await runKonor(home, ['restore', backup, '--data', data])
     if (restored.code === 0) await placeJournal(args => runKonor(home, args), join(home, data))
     return restored
   }
   const key = (data = 'central'): string => readFileSync(join(home, data, 'admin.key'), 'utf8').trim()
-  const konor = (args: readonly string[], options: RunOptions = {}): Promise<Ran> =>
+  const konor = (args: readonly string[], options: RunOptions = {}): Promise<RunResult> =>
     runKonor(home, args, { ...options, env: { KONOR_URL: url, KONOR_API_KEY: key(), ...options.env } })
   const agent = async (
     name: string,

@@ -22,7 +22,7 @@ const settled: GroupView = {
   counts: { nodes: 2, live: 2, has: 2, applied: 2, programs: 2 },
 }
 
-test('what a group ran before does not answer for the change that is waited for', t => {
+test("a group's earlier revision does not satisfy a wait for its newest change", t => {
   const held = { path: '/a', pinned: 1, head: 2 }
   const groups: Readonly<Record<string, GroupView>> = {
     settled,
@@ -35,15 +35,15 @@ test('what a group ran before does not answer for the change that is waited for'
       wentBack: { job: 'j2', outcome: 'rolled-back', revision: 2 },
     },
   }
-  const told = (wanted: string) => {
+  const statesFor = (wanted: string) => {
     const condition = conditionOf('group', wanted)
     return Object.values(groups).map(group => condition(group))
   }
-  t.deepEqual(told('applied'), ['holds', 'not-yet', 'not-yet', 'never'])
-  t.deepEqual(told('committed'), ['holds', 'not-yet', 'not-yet', 'never'])
-  t.deepEqual(told('revision=2'), ['not-yet', 'not-yet', 'not-yet', 'never'])
-  t.deepEqual(told('revision=1'), ['holds', 'holds', 'holds', 'holds'])
-  t.deepEqual(told('steady'), ['holds', 'not-yet', 'not-yet', 'holds'])
+  t.deepEqual(statesFor('applied'), ['holds', 'not-yet', 'not-yet', 'never'])
+  t.deepEqual(statesFor('committed'), ['holds', 'not-yet', 'not-yet', 'never'])
+  t.deepEqual(statesFor('revision=2'), ['not-yet', 'not-yet', 'not-yet', 'never'])
+  t.deepEqual(statesFor('revision=1'), ['holds', 'holds', 'holds', 'holds'])
+  t.deepEqual(statesFor('steady'), ['holds', 'not-yet', 'not-yet', 'holds'])
 })
 
 test('an upgrade state is accepted under its displayed name and its API value', t => {

@@ -1,14 +1,18 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { DEPLOYMENT_STATES, type DeploymentView, isAsOrdered } from '../core/contract/deployment-views.ts'
+import {
+  DEPLOYMENT_STATES,
+  type DeploymentView,
+  isInDesiredState,
+} from '../core/contract/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../core/contract/views.ts'
 import { isSpread } from '../core/kinds/group/spread.ts'
 import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../core/contract/upgrade-views.ts'
 import { displayName } from '../core/contract/display-name.ts'
 
-/** Whether a condition holds, may still come to hold, or never will. */
+/** Whether a condition holds, may hold later, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'
 
-/** Judges what was read; undefined when there is no such thing. */
+/** Evaluates a view, which is undefined if the resource does not exist. */
 export type Condition = (view: unknown) => ConditionState
 
 const JOB_STATES = ['accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled', 'ended']
@@ -17,9 +21,12 @@ const GROUP_STATES = ['steady', 'rolling', 'paused', 'degraded']
 const NODE_LIFECYCLES = ['joining', 'syncing', 'operating', 'reacting', 'draining', 'left']
 const NODE_LIVENESS = ['alive', 'suspect', 'offline']
 
-/** The condition that `--for` names for a kind, or `KONOR_CLI_USAGE` with those that there are. */
+/**
+ * Returns the condition that `--for` names for a kind. Throws `KONOR_CLI_USAGE` with the valid conditions if it is
+ * unknown.
+ */
 export function conditionOf(kind: string, wanted: string): Condition {
-  // `state=steady` and `condition=succeeded` say the same as the state alone.
+  // Prefixes such as `state=` and `condition=` are optional.
   const text = wanted.replace(/^(condition|state|lifecycle|liveness)=/, '')
   if (text === 'exists') return view => (view === undefined ? 'not-yet' : 'holds')
   if (text === 'deleted') return view => (view === undefined ? 'holds' : 'not-yet')
@@ -65,30 +72,30 @@ const OF_KIND: Readonly<Record<string, (text: string) => Condition | undefined>>
   },
 }
 
-/** A job that will roll out in a group once it has its turn. */
-export function comingJob({ held }: GroupView): string | undefined {
+/** Returns a queued job that will roll out to the group. */
+export function queuedJob({ held }: GroupView): string | undefined {
   return held.find(({ job }) => job !== undefined)?.job
 }
 
-/** Nothing rolls, and nothing begins to in the next moment. */
+/** Whether no rollout is running or about to start. */
 function isSteady(group: GroupView): boolean {
-  return group.state === 'steady' && (comingJob(group) === undefined || group.frozen !== undefined)
+  return group.state === 'steady' && (queuedJob(group) === undefined || group.frozen !== undefined)
 }
 
-/** Asks about the newest change: what the group ran before it says nothing of that one. */
+/** Evaluates the newest change. What the group ran before it does not count. */
 function ofNewest(group: GroupView, holds: (group: GroupView) => boolean): ConditionState {
   if (group.wentBack !== undefined) return 'never'
-  return yes(group.candidate === undefined && comingJob(group) === undefined && holds(group))
+  return yes(group.candidate === undefined && queuedJob(group) === undefined && holds(group))
 }
 
-/** Older content that came back has a number of its own, and is not the revision that went back before it. */
-function hasCommitted({ committed, wentBack }: GroupView, wanted: number): ConditionState {
+/** A rollback has its own revision number, which must not satisfy a wait for the revision that it rolled back. */
+function hasCommitted({ committed, wentBack: rolledBack }: GroupView, wanted: number): ConditionState {
   const content = committed?.restores ?? committed?.revision ?? 0
-  const isUndone = wentBack?.revision !== undefined && wanted > content && wanted <= wentBack.revision
+  const isUndone = rolledBack?.revision !== undefined && wanted > content && wanted <= rolledBack.revision
   return isUndone ? 'never' : yes((committed?.revision ?? 0) >= wanted)
 }
 
-/** Every program runs what is committed; where there is none, every agent has it. */
+/** Whether every process runs the committed revision or, without processes, every agent has it. */
 function isApplied({ committed, counts }: GroupView): boolean {
   return committed !== null && isSpread({ counts })
 }
@@ -99,11 +106,11 @@ function jobVerdict(state: string, wanted: string): ConditionState {
   return hasEnded ? 'never' : 'not-yet'
 }
 
-/** An order that has failed or was aborted does not become ready: that takes a retry, which is another job. */
+/** A failed or aborted operation never becomes ready. That needs a retry, which is another job. */
 function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: string): ConditionState {
   if (wanted !== 'ready' && wanted !== 'committed') return yes(state === wanted)
-  // A delivery without Argo CD gets no further than `committed`, and one with it goes past that.
-  if (isAsOrdered(state) && held === undefined)
+  // A delivery without Argo CD ends at `committed`. One with Argo CD continues past it.
+  if (isInDesiredState(state) && held === undefined)
     return state === 'committed' && wanted === 'ready' ? 'never' : 'holds'
   return actions.includes('retry') ? 'never' : 'not-yet'
 }

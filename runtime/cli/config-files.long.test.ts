@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { startCluster } from './cluster.test.kit.ts'
 
-test('a file comes in, is taken out, and what get prints is declared again', async t => {
+test('a file can be imported and exported, and the output of get can be applied again', async t => {
   const { home, up, konor } = await startCluster(t)
   await up()
   writeFileSync(join(home, '.env'), 'DB_HOST=db\nPORT=8080\nVERSION=1.10\n')
@@ -29,7 +29,7 @@ test('a file comes in, is taken out, and what get prints is declared again', asy
   }
 })
 
-test('each key that a file brings is read, set and removed again, by command and by address', async t => {
+test('every imported key can be read, set and removed, by command and by URL', async t => {
   const { home, up, konor, call } = await startCluster(t)
   await up()
   const text = 'one\ntwo\n'
@@ -50,7 +50,7 @@ test('each key that a file brings is read, set and removed again, by command and
   t.deepEqual(JSON.parse(out), { 'a=b': 'c=d', 'conf/app.ini': 1 })
 })
 
-test('a text that a program of YAML 1.1 would take for false is declared with a warning', async t => {
+test('a string that YAML 1.1 would parse as false is declared with a warning', async t => {
   const { home, up, konor } = await startCluster(t)
   await up()
   const head = 'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /a }\n'
@@ -61,7 +61,7 @@ test('a text that a program of YAML 1.1 would take for false is declared with a 
   t.notRegex(err, /day/)
 })
 
-test('what looks like a secret is named, never shown, and sealed when somebody says so', async t => {
+test('a likely secret is named but never shown, and is sealed on request', async t => {
   const { home, up, konor } = await startCluster(t)
   await up()
   const secrets = ['hunter2', 'sk_live_hunter2', '20021991']
@@ -72,10 +72,10 @@ test('what looks like a secret is named, never shown, and sealed when somebody s
     'TOKEN_TTL=5m',
   ]
   writeFileSync(join(home, '.env'), lines.join('\n'))
-  const said: string[] = []
+  const output: string[] = []
   const run = async (...args: readonly string[]) => {
     const ran = await konor(['config', ...args])
-    said.push(ran.out, ran.err)
+    output.push(ran.out, ran.err)
     return ran
   }
   t.regex(
@@ -97,7 +97,7 @@ test('what looks like a secret is named, never shown, and sealed when somebody s
     /NOTE changed \(text became a sealed value\)/,
   )
   t.regex((await run('rm', '/open', 'DB_PASSWORD')).err, /^DB_PASSWORD removed\n/)
-  for (const secret of secrets) t.false(said.join('').includes(secret), secret)
+  for (const secret of secrets) t.false(output.join('').includes(secret), secret)
   t.is((await konor(['config', 'get', '/open/PIN_PASSWORD'])).out, `${secrets[2]}\n`, 'a script gets it')
   t.is((await konor(['config', 'get', '/shop/NOTE', '--reveal'])).out, `${secrets[1]}\n`)
 })

@@ -13,23 +13,23 @@ const SIGNALS = ['SIGTERM', 'SIGINT'] as const
 
 interface Program {
   readonly logger: Logger
-  /** Drains and leaves in good order. */
+  /** Drains and shuts down gracefully. */
   readonly close: () => Promise<void>
-  /** Resolves when the program is over by itself, with the reason when that is an error. */
+  /** Resolves when the program stops on its own, with the error if there is one. */
   readonly ended: Promise<unknown>
 }
 
 /**
- * Runs until it is told to end: the first SIGTERM or SIGINT drains and leaves, with exit code 0; a second one stops at
- * once. A program that ends by itself throws its reason.
+ * Runs until a signal arrives. The first SIGTERM or SIGINT shuts down gracefully with exit code 0, and a second one
+ * exits immediately. If the program stops on its own, throws its error.
  */
 export async function runUntilSignalled({ logger, close, ended }: Program): Promise<void> {
   const signalled = new Promise<'signalled'>(resolve => {
-    let told = false
+    let isStopping = false
     for (const signal of SIGNALS)
       process.on(signal, () => {
-        if (told) process.exit(128 + constants.signals[signal])
-        told = true
+        if (isStopping) process.exit(128 + constants.signals[signal])
+        isStopping = true
         logger.info({ signal }, 'shutting down; send the signal again to exit immediately')
         resolve('signalled')
       })
@@ -40,22 +40,22 @@ export async function runUntilSignalled({ logger, close, ended }: Program): Prom
   process.exit(0)
 }
 
-/** How often the log is asked for counts that are due. */
+/** Interval for flushing the counts of repeated log lines. */
 const COUNTS_EVERY_MS = 5_000
 
-/** The ports that a long-running program gets from this process; its log goes to standard error. */
+/** Creates the ports of a long-running program. Logs go to standard error. */
 export async function programPorts(name: string, settings: Settings) {
   const { createPinoLogger } = await import('../lib/ports/node/pino-logger.ts')
   const level = (settings.text('log-level') ?? 'info') as Parameters<typeof createPinoLogger>[0]['level']
-  // Reloads set the level of `rootLogger`, and answer every signal there, however often it comes.
+  // Reloads set the level of `rootLogger` and log to it directly, so that every signal gets a line.
   const rootLogger = createPinoLogger({ level, pretty: process.stderr.isTTY === true, name })
   const logger = countRepeats(rootLogger, nodeClock)
-  setInterval(logger.tellDue, COUNTS_EVERY_MS).unref()
-  process.once('exit', logger.tellAll)
+  setInterval(logger.flushDue, COUNTS_EVERY_MS).unref()
+  process.once('exit', logger.flushAll)
   return { logger, rootLogger, clock: nodeClock, random: nodeRandom, faults: createEnvFaults(process.env) }
 }
 
-/** How this program takes part in hyperswarm; undefined: it does not. */
+/** Returns the Hyperswarm options, or undefined if Hyperswarm is disabled. */
 export function swarmSettings(settings: Settings): DhtOptions | undefined {
   const bootstrap = settings.list('swarm-bootstrap')
   for (const node of bootstrap)

@@ -2,7 +2,7 @@ import test from 'ava'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { DB, startOffering } from './deployments.test.kit.ts'
 
-test('a deployment that fails, drifts, is held back and is deleted says so at each verb', async t => {
+test('each command reports a deployment that fails, drifts, is held and is deleted', async t => {
   const { cluster, konor, order, startRunner, world } = await startOffering(t)
   t.regex(await konor(0, 'describe catalog postgres'), /size +small \| large/)
   t.regex(
@@ -51,7 +51,7 @@ test('a deployment that fails, drifts, is held back and is deleted says so at ea
   t.is(world.effects().at(-1), 'destroyed')
 })
 
-test('a log is followed through a restart of central, with each line once', async t => {
+test('a followed log survives a restart of central and prints each line once', async t => {
   const { cluster, central, konor, order, startRunner, world } = await startOffering(t)
   await startRunner()
   world.set('hold')
@@ -67,7 +67,7 @@ test('a log is followed through a restart of central, with each line once', asyn
   t.is(reader.stdout, (await cluster.konor(['job', 'log', id])).out)
 })
 
-test('a reference is given by a flag, and is found again in lists, as text and as a picture', async t => {
+test('a reference set by a flag appears in lists, as text and as a diagram', async t => {
   const { konor, order, startRunner, world } = await startOffering(t)
   await startRunner()
   const quota = {

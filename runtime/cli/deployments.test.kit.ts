@@ -13,12 +13,12 @@ spec:
   engines: [{ script: db, runners: payments }]
 `
 
-/** A central with the offer `postgres`, whose scripts came from a folder and print a colour. */
+/** Starts a central with the offer `postgres`, whose scripts come from a folder and print a color code. */
 export async function startOffering(t: ExecutionContext) {
   t.timeout(10 * 60_000)
   const cluster = await startCluster(t)
   const world = worldOf(t)
-  /** All that a command line says; it has to end with `code`. */
+  /** Runs a command line, asserts its exit code, and returns all its output. */
   const konor = async (code: number, line: string, input = ''): Promise<string> => {
     const ran = await cluster.konor(line.split(' '), { input })
     t.is(ran.code, code, `konor ${line}\n${ran.out}${ran.err}`)

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { DB, startOffering } from './deployments.test.kit.ts'
 
-test('an order is followed until its outputs are rolled out, and its log steers no terminal', async t => {
+test('a deploy is followed until its outputs roll out, and its log escapes control characters', async t => {
   const { konor, order, startRunner } = await startOffering(t)
   await startRunner()
   const made = await konor(0, `${order} --for payments --prefix db- --wait`)

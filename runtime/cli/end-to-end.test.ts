@@ -9,7 +9,7 @@ import { startCluster } from './cluster.test.kit.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 
-test('from apply to a node that has applied, and back by one command', async t => {
+test('an applied change reaches a node, and one command rolls it back', async t => {
   const { home, up, agent, konor, journalOf } = await startCluster(t)
   const central = await up()
   t.is((await konor(['diff', '-f', 'payments.yaml'])).code, 1)
@@ -54,13 +54,13 @@ test('from apply to a node that has applied, and back by one command', async t =
   t.is((await konor(['journal', 'verify', '--data', await journalOf()])).code, 0)
 })
 
-test('a value that its process rejects is rolled back: exit 8, and the reason is told', async t => {
+test('a value that a process rejects is rolled back, with exit code 8 and the reason', async t => {
   const { home, up, agent, konor } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   const { out: token } = await konor(['token', 'create', 'payments'])
   await agent('n1', token.trim())
-  // A shell, since it ends well within the time to settle also on a busy machine.
+  // Uses a shell, which exits well within the settle time even on a busy machine.
   const program = '[ "$RATE_LIMIT" = 0 ] && exit 3; echo "limit $RATE_LIMIT"; exec sleep 600'
   const how = ['--group', 'payments', '--socket', join(home, 'n1.sock'), '--settle', '3s']
   const running = spawnKonor(t, ['run', ...how, '--', 'sh', '-c', program], { cwd: home })
@@ -76,7 +76,7 @@ test('a value that its process rejects is rolled back: exit 8, and the reason is
   t.regex(status.err, /version 2 of \/teams\/payments was rolled back; nodes run version 1/)
   t.regex(status.err, /the latest change \(revision 2\) was rolled back: rejected: n1: /)
 
-  // What was refused is declared: applied again it changes nothing, and is no success.
+  // The rejected value is still the desired state. Applying it again changes nothing and fails.
   const manifest = 'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /teams/payments }\n'
   const input = `${manifest}spec: { entries: { rate-limit: 0, region: eu } }\n`
   const again = await konor(['apply', '-f', '-', '--wait'], { input })
@@ -84,7 +84,7 @@ test('a value that its process rejects is rolled back: exit 8, and the reason is
   t.regex(again.err, /payments does not run the applied configuration\n[^]*konor rollout retry payments/)
 })
 
-test('of two writes on one version one wins; a repeated request is one request', async t => {
+test('only one of several writes on the same version wins, and a repeated request is idempotent', async t => {
   const { up, konor, call } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -107,7 +107,7 @@ test('of two writes on one version one wins; a repeated request is one request',
   t.like(await other.json(), { code: 'KONOR_ENGINE_IDEMPOTENCY_REUSED' })
 })
 
-test('events resume exactly across a restart of the central', async t => {
+test('the event stream resumes without gaps or duplicates after central restarts', async t => {
   const { up, konor, call } = await startCluster(t)
   const first = await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -122,10 +122,10 @@ test('events resume exactly across a restart of the central', async t => {
   t.is(new Set(all.map(idOf)).size, all.length)
 })
 
-// On a shared journal a second central follows.
+// On a shared journal, a second central becomes a follower.
 const testInFiles = isJournalInFiles() ? test : () => {}
 testInFiles(
-  'a second central on one data directory, a plain wildcard and a missing key are refused',
+  'rejects a second central on one data directory, a plaintext wildcard address and a missing key',
   async t => {
     const { home, up, konor, key } = await startCluster(t)
     await up()
@@ -144,7 +144,7 @@ testInFiles(
   },
 )
 
-testInFull('a restored backup serves its agents on, under a new timeline', async t => {
+testInFull('a central restored from a backup serves its agents under a new journal timeline', async t => {
   const { home, up, agent, konor, call, journalOf, restore } = await startCluster(t)
   let central = await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -162,7 +162,7 @@ testInFull('a restored backup serves its agents on, under a new timeline', async
   t.is((await restore('monday.backup', 'restored')).code, 0)
 
   central = await up('restored', ['--take-over'])
-  // Until it leads, a central on a shared journal shows what was restored as it was.
+  // Until it becomes the leader, a central on a shared journal serves the restored state unchanged.
   const timelineAfter = (before: number): Promise<number> =>
     pollUntil('it goes on in a timeline of its own', async () => {
       const { headers } = await call('/api/v1/groups')
@@ -170,7 +170,7 @@ testInFull('a restored backup serves its agents on, under a new timeline', async
       return timeline > before && timeline
     })
   const restored = await timelineAfter(1)
-  // As the guide says of restores: a change that agents ahead of the backup overtake can be tried again.
+  // Agents that are ahead of the backup can supersede a change. Retry it, as the restore guide advises.
   const change = async (value: number) => {
     const set = await konor([
       'config',
@@ -189,7 +189,7 @@ testInFull('a restored backup serves its agents on, under a new timeline', async
   t.is((await change(3)).code, 0)
   t.true(await pollUntil('the agent follows the restored central', async () => (await read()).out === '3\n'))
 
-  // The same backup once more: what it goes on with has names that the first one never gave.
+  // Restore the same backup again. The second restore must not reuse IDs from the first.
   await central.stop()
   t.is((await restore('monday.backup', 'again')).code, 0)
   await up('again', ['--take-over'])
@@ -204,7 +204,7 @@ type Call = (
   init?: { headers?: Record<string, string>; signal?: AbortSignal },
 ) => Promise<Response>
 
-/** The first `count` events after an id, as frames. */
+/** Returns the first `count` events after the ID `since`, as SSE frames. */
 async function eventsSince(call: Call, since: string, count: number): Promise<string[]> {
   const leave = new AbortController()
   const response = await call('/api/v1/events', { headers: { 'last-event-id': since }, signal: leave.signal })

@@ -16,7 +16,7 @@ async function prepare(t: ExecutionContext) {
   return { ...cluster, createToken }
 }
 
-test('an ephemeral agent exits when its current token is refused, also after it has used an earlier one', async t => {
+test('an ephemeral agent exits when its current token is rejected, even if it used an earlier token', async t => {
   const { agent, konor, createToken } = await prepare(t)
   const [first, second] = [await createToken('--ephemeral'), await createToken('--ephemeral')]
   const before = await agent('n1', first.token)
@@ -31,7 +31,7 @@ test('an ephemeral agent exits when its current token is refused, also after it 
   await (await agent('n1', (await createToken('--ephemeral')).token)).waitForOutput(WELCOMED)
 })
 
-test('an ephemeral agent waits for a name that is taken, and an ordinary agent exits', async t => {
+test('if the node name is taken, an ephemeral agent waits and an ordinary agent exits', async t => {
   const { agent, konor, createToken } = await prepare(t)
   const { token } = await createToken('--ephemeral')
   const killed = await agent('pod-0', token)
@@ -46,7 +46,7 @@ test('an ephemeral agent waits for a name that is taken, and an ordinary agent e
   t.true(next.running)
 })
 
-test('an agent that central does not know is not ready', async t => {
+test('an agent that is unknown to central is not ready', async t => {
   const { agent, konor, createToken } = await prepare(t)
   const { token, err } = await createToken()
   t.regex(err, /warning: the token contains the address 127\.0\.0\.1:/)

@@ -1,12 +1,12 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type DeploymentView, isAsOrdered } from '../core/contract/deployment-views.ts'
-import { tellOnInterrupt } from './cli-io.ts'
-import { type Client, patientClient } from './client/client.ts'
+import { type DeploymentView, isInDesiredState } from '../core/contract/deployment-views.ts'
+import { printOnInterrupt } from './cli-io.ts'
+import { type Client, retryingClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'
 import { followOutputs } from './follow-job.ts'
 import { isAtGate, shortDigest, troubleText } from './output/deployment-text.ts'
 import { renderTable } from './output/print.ts'
-import { createPatience } from './patience.ts'
+import { createTimeoutCheck } from './follow-timeout.ts'
 import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
@@ -15,8 +15,9 @@ import { deploymentRowColumns, deployments, enginePlanOf } from './resources/dep
 const POLL_MS = 200
 
 /**
- * Follows a deployment until its engine is through or it needs a person, and prints it. Ends with 1 at the gate, so
- * that no script takes that for ready, and throws `KONOR_CLI_ROLLOUT_FAILED` when what is declared does not run.
+ * Follows a deployment until its engine finishes or it needs a user, then prints it. Exits with 1 at the approval
+ * gate, so that scripts do not treat it as ready. Throws `KONOR_CLI_ROLLOUT_FAILED` if the deployment does not match
+ * its desired state.
  */
 export async function followDeployment(
   session: Session,
@@ -26,12 +27,12 @@ export async function followDeployment(
 ): Promise<void> {
   const { io } = session
   const first = await client.get<DeploymentView>(deployments.route(path))
-  const stopTelling = tellOnInterrupt(
+  const removeInterruptHint = printOnInterrupt(
     io,
     `the operation continues; follow it with: konor rollout status ${path}`,
   )
-  const view = await (follow ? untilStill(session, client, first) : Promise.resolve(first)).finally(
-    stopTelling,
+  const view = await (follow ? untilSettled(session, client, first) : Promise.resolve(first)).finally(
+    removeInterruptHint,
   )
   io.progress(undefined)
   const names = [`deployment${first.path}`]
@@ -44,7 +45,7 @@ export async function followDeployment(
       .filter(Boolean)
       .join('\n')
   await session.print({ data: { ...view, enginePlan }, names, text })
-  if (isMoving(view)) return
+  if (isInProgress(view)) return
   if (isAtGate(view)) {
     const seen = enginePlan === undefined ? '' : ` --plan ${shortDigest(enginePlan)}`
     io.note(
@@ -53,7 +54,7 @@ export async function followDeployment(
     if (follow) throw new ExitWith(1)
     return
   }
-  if (!isAsOrdered(view.state) || view.held !== undefined) {
+  if (!isInDesiredState(view.state) || view.held !== undefined) {
     const what = view.held === undefined ? `is ${view.state}` : 'does not match its desired state'
     const help = `Run \`konor job log ${view.job}\` to see the engine output.`
     throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${path} ${what}`, { help })
@@ -62,30 +63,30 @@ export async function followDeployment(
     await followOutputs(session, client, { path, rollout: view.rollout }, ({ id }) => id !== first.rollout)
 }
 
-/** The deployment when no engine works on it any more; undefined when it is gone. */
-async function untilStill(
+/** Polls until the deployment's operation stops running. Returns undefined if the deployment was deleted. */
+async function untilSettled(
   { io, timeoutMs }: Session,
   client: Client,
   first: DeploymentView,
 ): Promise<DeploymentView | undefined> {
-  const reads = patientClient(client, io, timeoutMs, true)
-  const isOver = createPatience(timeoutMs)
+  const reads = retryingClient(client, io, timeoutMs, true)
+  const isTimedOut = createTimeoutCheck(timeoutMs)
   let view: DeploymentView | undefined = first
-  let told = ''
-  while (view !== undefined && isMoving(view)) {
+  let printed = ''
+  while (view !== undefined && isInProgress(view)) {
     const line = `${view.path} is ${view.state}, waiting for ${view.waitsFor}`
-    if (isOver({ state: view.state, waitsFor: view.waitsFor })) {
+    if (isTimedOut({ state: view.state, waitsFor: view.waitsFor })) {
       io.progress(undefined)
       throw new KonorError('KONOR_CLI_TIMED_OUT', line)
     }
-    if (line !== told) io.note(line)
-    told = line
+    if (line !== printed) io.note(line)
+    printed = line
     await sleep(POLL_MS)
     view = await unlessMissing(reads.get<DeploymentView>(deployments.route(first.path)))
   }
   return view
 }
 
-function isMoving({ state }: DeploymentView): boolean {
+function isInProgress({ state }: DeploymentView): boolean {
   return state === 'changing' || state === 'deleting'
 }

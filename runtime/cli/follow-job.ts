@@ -3,15 +3,15 @@ import { advisesFlag, type DeploymentView, overriddenText } from '../core/contra
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
 import type { GroupOutcome, GroupView, JobView } from '../core/contract/views.ts'
 import { visibleText } from '../lib/ports/printable-text.ts'
-import { tellOnInterrupt } from './cli-io.ts'
-import { type Client, patientClient } from './client/client.ts'
+import { printOnInterrupt } from './cli-io.ts'
+import { type Client, retryingClient } from './client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { oneOf } from './output/print.ts'
 import { RolloutProgress } from './output/rollout-progress.ts'
-import { hintOf, isFrozen } from './output/tell-waiting.ts'
-import { createPatience } from './patience.ts'
+import { hintOf, isFrozen } from './output/waiting-text.ts'
+import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { noteText } from '../../actors/vocabulary/engine-plan.ts'
@@ -20,9 +20,9 @@ const POLL_MS = 200
 const NOTED_DEPLOYMENTS_MAX = 20
 
 /**
- * Follows a job to its end, with updating lines on a terminal and a line for each change elsewhere, prints it, and
- * throws `KONOR_CLI_JOB_FAILED` when it did not succeed (unless any end is `fine`, as after an abort),
- * `KONOR_CLI_TIMED_OUT` when it took longer than `--timeout` says, or waits for a person all too long.
+ * Follows a job until it finishes, then prints it. Progress updates in place on a terminal, and is one line per change
+ * elsewhere. Throws `KONOR_CLI_JOB_FAILED` if the job did not succeed, unless `fine` accepts any outcome, as after an
+ * abort. Throws `KONOR_CLI_TIMED_OUT` if the job exceeds `--timeout` or waits too long for a user.
  */
 export async function followJob(
   session: Session,
@@ -31,13 +31,13 @@ export async function followJob(
   fine: 'success' | 'any-end' = 'success',
 ): Promise<JobView> {
   const { io } = session
-  const goesOn = `the job continues; check it with: konor job show ${accepted.id}\nor stop it with: konor job cancel ${accepted.id} --abort`
-  const stopTelling = tellOnInterrupt(io, goesOn)
-  const job = await untilEnded(session, client, accepted).finally(stopTelling)
+  const interruptHint = `the job continues; check it with: konor job show ${accepted.id}\nor stop it with: konor job cancel ${accepted.id} --abort`
+  const removeInterruptHint = printOnInterrupt(io, interruptHint)
+  const job = await untilEnded(session, client, accepted).finally(removeInterruptHint)
   io.progress(undefined)
   await session.print(oneOf(job, jobColumns, `job/${job.id}`))
   if (job.state === 'succeeded') {
-    // It went through, and still some process may have refused it, or died of it.
+    // Even in a successful job, a process may have rejected the revision or crashed.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
     for (const [index, { path, rollout }] of (job.deployments ?? []).entries()) {
       if (index < NOTED_DEPLOYMENTS_MAX) await printPlanNotes(session, client, path, job.id)
@@ -59,8 +59,8 @@ async function printPlanNotes({ io }: Session, client: Client, path: string, job
 }
 
 /**
- * Follows the job that rolls the outputs of a deployment out, and says how it ended. Throws when it did not succeed,
- * unless that is old news: it had ended before, and is not `isNew`.
+ * Follows the job that rolls out a deployment's outputs and reports its outcome. Throws if the job did not succeed,
+ * unless it had already finished and `isNew` returns false.
  */
 export async function followOutputs(
   session: Session,
@@ -69,7 +69,7 @@ export async function followOutputs(
   isNew: (job: JobView) => boolean,
 ): Promise<void> {
   const { io } = session
-  const reads = patientClient(client, io, session.timeoutMs, true)
+  const reads = retryingClient(client, io, session.timeoutMs, true)
   const found = await reads
     .get<JobView>(`/api/v1/jobs/${encodeURIComponent(rollout)}`)
     .catch((error: unknown) => {
@@ -79,17 +79,17 @@ export async function followOutputs(
   const what = `the outputs of ${path}`
   if (found === undefined)
     return io.note(`${what} roll out in job ${rollout}, which has expired or which you cannot read`)
-  const stopTelling = tellOnInterrupt(
+  const removeInterruptHint = printOnInterrupt(
     io,
     `${what} continue to roll out; check them with: konor job show ${rollout}`,
   )
-  const job = await untilEnded(session, client, found).finally(stopTelling)
+  const job = await untilEnded(session, client, found).finally(removeInterruptHint)
   io.progress(undefined)
   const isOld = !isNew(found) && hasEnded(found.state)
   if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
   const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
   io.note(`${what}${isOld ? ' rolled out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
-  // It is gone where this job has destroyed it.
+  // The deployment no longer exists if this job destroyed it.
   const now = await client.get<DeploymentView>(`/api/v1/deployments${path}`).catch(() => undefined)
   for (const one of now?.overridden ?? []) io.note(`warning: ${overriddenText(one)}`)
 }
@@ -103,7 +103,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
       message: visibleText(`${order.path} ${order.outcome}: ${order.reason ?? ''}`),
     })),
   ]
-  // The reason of a job sums up what its groups say one by one, if they say anything.
+  // The job's reason summarizes the reasons of its groups, so show it only if they have none.
   const reason = [...failed, ...orders].every(one => one.reason === undefined) ? because(job.reason) : ''
   const path = orders[0]?.path
   const retry = advisesFlag(orders[0]?.reason ?? '')
@@ -118,7 +118,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
   })
 }
 
-/** The choices after the rollback of a job's only group. Other failures get the general help of the error code. */
+/** Lists the options after a job's only group rolled back. Other failures get the error code's general help. */
 function recoveryHelp({ kind, groups }: JobView): { readonly help?: string } {
   const [only] = groups
   if (kind === 'rollback' || groups.length !== 1 || only?.outcome !== 'rolled-back') return {}
@@ -128,26 +128,26 @@ function recoveryHelp({ kind, groups }: JobView): { readonly help?: string } {
   }
 }
 
-/** The job when it has ended, however it did; what it does meanwhile goes to standard error. */
+/** Polls until the job finishes, with any outcome. Writes progress to standard error. */
 export async function untilEnded(session: Session, client: Client, accepted: JobView): Promise<JobView> {
   const { io, timeoutMs } = session
-  const isOver = createPatience(timeoutMs)
-  const reads = patientClient(client, io, timeoutMs, true)
+  const isTimedOut = createTimeoutCheck(timeoutMs)
+  const reads = retryingClient(client, io, timeoutMs, true)
   const progress = new RolloutProgress(io, reads, accepted.groups.length > 1)
   let job = accepted
-  const tellOrders = createOrderNotes(io)
+  const printOrderNotes = createOrderNotes(io)
   if (!hasEnded(job.state)) await client.learnOthers()
   while (!hasEnded(job.state)) {
-    if (isOver(job)) {
+    if (isTimedOut(job)) {
       io.progress(undefined)
-      const byItself =
+      const defaultHint =
         job.needsPerson === true || job.blockedBy !== undefined
           ? job.reason
           : [...waitingOrders(job), 'it continues in the background'].join('; ')
-      const hint = isFrozen(job) ? job.reason : hintOf(job) || byItself
+      const hint = isFrozen(job) ? job.reason : hintOf(job) || defaultHint
       throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${job.id} is still ${job.state}; ${hint}`)
     }
-    tellOrders(job)
+    printOrderNotes(job)
     const open = job.groups.filter(({ outcome }) => outcome === 'pending')
     const groups = await Promise.all(
       open.map(({ group }) => reads.get<GroupView>(`/api/v1/groups/${encodeURIComponent(group)}`)),
@@ -163,7 +163,7 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   return job
 }
 
-/** Prints and answers the job of a write: as it was accepted, or its end when the caller waits. */
+/** Prints and returns the job of a write: as accepted, or in its final state with `--wait`. */
 export async function finishWrite(
   session: Session,
   client: Client,
@@ -175,25 +175,25 @@ export async function finishWrite(
   await session.print(oneOf(job, jobColumns, `job/${job.id}`))
   if (job.state !== 'cancelled')
     session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=succeeded`)
-  tellStanding(session.io, job)
+  printJobStatus(session.io, job)
   return job
 }
 
-/** Refuses to call a job stopped that went through before anybody could stop it. */
-export function refuseThrough({ id, state }: JobView): void {
+/** Throws if the job succeeded before it could be stopped. */
+export function refuseIfSucceeded({ id, state }: JobView): void {
   if (state !== 'succeeded') return
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot stop job ${id}: it has already succeeded`)
 }
 
-/** Why a job stands still, and what somebody can do for it; nothing when it goes on by itself. */
-export function tellStanding(io: Session['io'], job: JobView): void {
+/** Prints why a job is blocked and how to unblock it. Prints nothing if the job needs no action. */
+export function printJobStatus(io: Session['io'], job: JobView): void {
   const hint = hintOf(job)
   if (job.needsPerson === true) for (const order of waitingOrders(job)) io.note(order)
   if (hint === '' && !isFrozen(job) && job.blockedBy === undefined) return
   io.note(`job ${job.id} is ${job.state}${because(job.reason)}${hint === '' ? '' : `; ${hint}`}`)
 }
 
-/** For each open deployment of a job: `PATH waits for …`. */
+/** Returns `PATH waits for …` for each pending deployment of a job. */
 function waitingOrders({ deployments = [] }: JobView): readonly string[] {
   return deployments.flatMap(({ path, outcome, reason }) =>
     outcome === 'pending' && reason !== undefined ? [visibleText(`${path} ${reason}`)] : [],
@@ -201,25 +201,25 @@ function waitingOrders({ deployments = [] }: JobView): readonly string[] {
 }
 
 /**
- * Tells what deployments wait for, in lines that stay: a bar would cut the sentence off. A sentence has to last for two
- * looks, since every new order waits for a runner for an instant.
+ * Prints what deployments wait for as permanent lines, because a progress bar would truncate the text. A reason must
+ * last for two polls, because every new operation briefly waits for a runner.
  */
 function createOrderNotes(io: Session['io']): (job: JobView) => void {
   let seen: readonly string[] = []
-  let told: readonly string[] = []
+  let printed: readonly string[] = []
   return job => {
     const now = waitingOrders(job)
     const lasting = now.filter(order => job.needsPerson === true || seen.includes(order))
-    for (const order of lasting) if (!told.includes(order)) io.note(order)
+    for (const order of lasting) if (!printed.includes(order)) io.note(order)
     seen = now
-    told = lasting
+    printed = lasting
   }
 }
 
-/** The lines above the rollouts of a job: its state, the groups that have finished, and what a user can do. */
+/** Returns the lines above a job's rollouts: its state, the finished groups and a hint for the user. */
 function statusLines(job: JobView, rolling: readonly GroupView[]): readonly string[] {
   const done = job.groups.filter(({ outcome }) => outcome !== 'pending')
-  // While it only deploys, its reason is what `waitingOrders` says.
+  // If only deployments remain, the job's reason duplicates `waitingOrders`.
   const isDeploying =
     done.length === job.groups.length && waitingOrders(job).length > 0 && job.state !== 'queued'
   const isShownBelow = rolling.some(({ rollout }) =>

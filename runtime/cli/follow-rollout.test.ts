@@ -73,7 +73,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
   return { notes, follow }
 }
 
-test('a paused rollout says once how it goes on, and a limit of time says so again', async t => {
+test('prints the resume hint for a paused rollout once, and again in the timeout error', async t => {
   const paused: GroupView = { ...steady, state: 'paused', reason: 'paused by an admin' }
   const resumed = setUp(paused, paused, steady)
   await resumed.follow(60_000)
@@ -88,7 +88,7 @@ test('a paused rollout says once how it goes on, and a limit of time says so aga
   })
 })
 
-test('what is held is told beside a group that looks steady', async t => {
+test('reports the held paths of a steady group', async t => {
   const { notes, follow } = setUp({
     ...steady,
     held: [
@@ -104,7 +104,7 @@ test('what is held is told beside a group that looks steady', async t => {
   ])
 })
 
-test('a change that went back is told, though the older content came back as a revision of its own', async t => {
+test('reports a rolled-back change even though the rollback was committed as a new revision', async t => {
   const revisions = [
     revision(3, 'committed'),
     revision(2, 'rolled-back', 'rejected: n1: no'),
@@ -120,7 +120,7 @@ test('a change that went back is told, though the older content came back as a r
   await t.notThrowsAsync(newer.follow(60_000), 'it was committed, and another one came soon after')
 })
 
-test('a change that went back before anybody looked is told, and one that has its turn next is waited for', async t => {
+test('waits for a queued change, and reports a rollback that finished between polls', async t => {
   const held = { path: '/teams/payments', pinned: 1, head: 2 }
   const coming = { ...steady, held: [{ ...held, job: 'j2' }] }
   const wentBack = { job: 'j2', outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: no' } as const

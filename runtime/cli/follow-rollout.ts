@@ -3,24 +3,23 @@ import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../core/c
 import { waveText } from '../core/contract/wave-text.ts'
 import { groupColumns } from '../core/kinds/group/columns.ts'
 import { troubleOf } from '../core/kinds/group/spread.ts'
-import { type Client, patientClient } from './client/client.ts'
-import { heldText, wentBackText } from './output/held-text.ts'
+import { type Client, retryingClient } from './client/client.ts'
+import { heldText, rolledBackText } from './output/held-text.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { oneOf } from './output/print.ts'
-import { createPatience } from './patience.ts'
+import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { type CliIo, type Style, tellOnInterrupt } from './cli-io.ts'
-import { comingJob } from './condition.ts'
+import { type CliIo, type Style, printOnInterrupt } from './cli-io.ts'
+import { queuedJob } from './condition.ts'
 import { progressText, RolloutProgress } from './output/rollout-progress.ts'
-import { timeOfDay } from './output/tell-waiting.ts'
+import { timeOfDay } from './output/waiting-text.ts'
 
 const POLL_MS = 200
 
 /**
- * Follows a group until nothing rolls and nothing is to come, prints it, and throws `KONOR_CLI_ROLLOUT_FAILED` when the
- * group does not run what was wanted last: what rolled was not committed, the newest change went back before anybody
- * looked, or the group is degraded.
+ * Follows a group until no rollout is running or queued, then prints it. Throws `KONOR_CLI_ROLLOUT_FAILED` if the
+ * followed revision was not committed, the latest change was already rolled back, or the group is degraded.
  */
 export async function followRollout(
   session: Pick<Session, 'io' | 'timeoutMs' | 'print'>,
@@ -30,16 +29,16 @@ export async function followRollout(
 ): Promise<void> {
   const { io } = session
   const route = `/api/v1/groups/${encodeURIComponent(name)}`
-  const stopTelling = tellOnInterrupt(
+  const removeInterruptHint = printOnInterrupt(
     io,
     `the rollout continues; follow it with: konor rollout status ${name}`,
   )
-  const { group, rolled } = await untilStill(session, client, {
+  const { group, rolled } = await untilSettled(session, client, {
     name,
     route,
     follow: follow || watch,
     watch,
-  }).finally(stopTelling)
+  }).finally(removeInterruptHint)
   io.progress(undefined)
   await session.print(oneOf(group, groupColumns, `group/${name}`))
   const { policy, unproved } = group.rollout ?? {}
@@ -56,7 +55,7 @@ export async function followRollout(
   const { wentBack } = group
   if (undone !== undefined) throw failed(name, `revision ${rolled} was not committed`, undone.reason)
   if (group.state === 'degraded') throw failed(name, 'the group is degraded', group.reason)
-  if (wentBack !== undefined) throw failed(name, wentBackText(wentBack))
+  if (wentBack !== undefined) throw failed(name, rolledBackText(wentBack))
 }
 
 function failed(name: string, what: string, reason?: string): KonorError {
@@ -64,7 +63,7 @@ function failed(name: string, what: string, reason?: string): KonorError {
   return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, hungProcessHelp([what, why]))
 }
 
-/** The revision that rolled, when it did not stay; a newer one may have come after its commit. */
+/** Returns the followed revision if it was not committed. A newer revision may have been committed after it. */
 async function undoneRevision(
   client: Pick<Client, 'list'>,
   route: string,
@@ -81,66 +80,66 @@ interface Followed {
   readonly name: string
   readonly route: string
   readonly follow: boolean
-  /** Draws a tree instead of a line. */
+  /** Draws a tree instead of a progress line. */
   readonly watch: boolean
 }
 
-/** The group when nothing rolls any more, and the revision that was rolled out last. */
-async function untilStill(
+/** Polls until no rollout is running. Returns the group and the last revision that rolled out. */
+async function untilSettled(
   { io, timeoutMs }: Pick<Session, 'io' | 'timeoutMs'>,
-  asked: Pick<Client, 'get' | 'list'>,
+  baseClient: Pick<Client, 'get' | 'list'>,
   { name, route, follow, watch }: Followed,
 ): Promise<{ readonly group: GroupView; readonly rolled: number | undefined }> {
-  const client = patientClient(asked, io, timeoutMs)
+  const client = retryingClient(baseClient, io, timeoutMs)
   const progress = new RolloutProgress(io, client)
-  const isOver = createPatience(timeoutMs)
+  const isTimedOut = createTimeoutCheck(timeoutMs)
   let group = await client.get<GroupView>(route)
   let rolled = group.candidate?.revision ?? group.rollout?.revision
-  let told = ''
-  while (follow && (isMoving(group) || comingJob(group) !== undefined)) {
-    if (isOver(group)) {
+  let printed = ''
+  while (follow && (isInProgress(group) || queuedJob(group) !== undefined)) {
+    if (isTimedOut(group)) {
       io.progress(undefined)
       const waits = group.rollout?.needsPerson === true ? (group.rollout.waitsFor ?? '') : ''
       const hint = hintOf(group) || waits
-      const still = isMoving(group)
+      const still = isInProgress(group)
         ? `is still ${group.state}`
-        : `is still waiting for job ${comingJob(group)}`
+        : `is still waiting for job ${queuedJob(group)}`
       throw new KonorError('KONOR_CLI_TIMED_OUT', `group ${name} ${still}${hint && `; ${hint}`}`)
     }
     if (watch) {
       const nodes = await client.list<GroupNodeView>(`${route}/nodes`)
       const lines = rolloutTree(group, nodes, io.paint)
       if (io.watched) io.frame(lines)
-      else if (lines.join('\n') !== told) io.note(lines.join('\n'))
-      told = lines.join('\n')
+      else if (lines.join('\n') !== printed) io.note(lines.join('\n'))
+      printed = lines.join('\n')
     } else await progress.show(group.rollout === undefined ? [] : [group], statusLines(group))
     await sleep(POLL_MS)
     group = await client.get<GroupView>(route)
     progress.commit(name, group.rollout === undefined ? group.committed?.revision : undefined)
-    // While older content is put back, that is what rolls, and not what was followed.
+    // During a rollback, keep tracking the original candidate instead of the revision that restores earlier content.
     rolled = group.candidate?.revision ?? rolled
   }
   return { group, rolled }
 }
 
-function isMoving({ state }: GroupView): boolean {
+function isInProgress({ state }: GroupView): boolean {
   return state === 'rolling' || state === 'paused'
 }
 
-/** The lines above the progress of a rollout: why it has not started, and how to continue it. */
+/** Returns the lines above a rollout's progress: why it has not started, and how to continue it. */
 function statusLines(group: GroupView): readonly string[] {
-  if (!isMoving(group)) return [group.frozen ?? `waiting for job ${comingJob(group)} to start`]
+  if (!isInProgress(group)) return [group.frozen ?? `waiting for job ${queuedJob(group)} to start`]
   return [group.rollout === undefined ? progressText(group) : '', hintOf(group)].filter(line => line !== '')
 }
 
-/** A paused rollout waits for a person, who may be the one that looks. */
+/** Returns the commands that resume or abort a paused rollout. */
 function hintOf({ name, state }: Pick<GroupView, 'name' | 'state'>): string {
   return state === 'paused'
     ? `continue with: konor rollout resume ${name}; or roll back with: konor rollout abort ${name}`
     : ''
 }
 
-/** Nodes of a tree; the others are counted. */
+/** Maximum number of nodes that the tree lists. The rest are only counted. */
 const NODES_SHOWN_MAX = 20
 
 const MARKS: Readonly<Record<string, readonly [mark: string, style: Style]>> = {
@@ -150,7 +149,10 @@ const MARKS: Readonly<Record<string, readonly [mark: string, style: Style]>> = {
   delivered: ['✔', 'dim'],
 }
 
-/** A rollout as a tree: what it waits for, its wave, and the nodes that may have it, those in trouble first. */
+/**
+ * Renders a rollout as a tree: what it waits for, its wave, and the nodes that it has reached, with failing nodes
+ * first.
+ */
 function rolloutTree(
   { name, state, rollout, reason }: GroupView,
   nodes: readonly GroupNodeView[],
@@ -189,11 +191,11 @@ function phaseOf({ liveness, progress, processes, programs }: GroupNodeView, rev
   if (liveness === 'offline' || liveness === 'left') return 'offline'
   if (progress?.revision !== revision) return 'waiting'
   if (progress.phase !== 'applied') return progress.phase
-  // Where no program runs nobody has applied anything: its agent has it.
+  // A node without processes counts as delivered, not applied.
   return troubleOf(processes) ?? (programs === 'none' ? 'delivered' : 'applied')
 }
 
-/** Trouble first, then what is awaited, then what is done. */
+/** Sorts failing nodes first, then pending nodes, then finished nodes. */
 function rank(node: GroupNodeView, revision: number): number {
   const phase = phaseOf(node, revision)
   return phase === 'rejected'

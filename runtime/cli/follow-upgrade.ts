@@ -3,21 +3,21 @@ import {
   OPEN_UPGRADE_STATES,
   type UpgradeAction,
   type UpgradeState,
-  upgradeTail,
+  upgradeActionPath,
   type UpgradeView,
 } from '../core/contract/upgrade-views.ts'
 import type { Column } from '../core/kinds/column.ts'
-import { tellOnInterrupt } from './cli-io.ts'
-import { jsonBody, patientClient } from './client/client.ts'
+import { printOnInterrupt } from './cli-io.ts'
+import { jsonBody, retryingClient } from './client/client.ts'
 import { titledTable } from './output/print.ts'
-import { createPatience } from './patience.ts'
+import { createTimeoutCheck } from './follow-timeout.ts'
 import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { catalog } from './resources/deployments.ts'
 import { displayName } from '../core/contract/display-name.ts'
 
-/** An upgrade takes a step a second at most. */
+/** An upgrade advances at most once per second. */
 const POLL_MS = 500
 
 const waveColumns: readonly Column<UpgradeView['waves'][number] & { readonly wave: string }>[] = [
@@ -35,16 +35,16 @@ const behindColumns: readonly Column<UpgradeView['deployments'][number]>[] = [
   { title: 'REASON', cell: ({ reason }) => reason },
 ]
 
-/** The name in `offer/NAME`; undefined for every other word. */
-export function offerNamed(word: string): string | undefined {
-  return /^offers?\/(.+)$/.exec(word)?.[1]
+/** Returns the name in `offer/NAME`, or undefined for any other argument. */
+export function offerNamed(argument: string): string | undefined {
+  return /^offers?\/(.+)$/.exec(argument)?.[1]
 }
 
 export function upgradeRoute(offer: string): string {
   return `${catalog.route(offer)}/rollout`
 }
 
-interface SteerOptions {
+interface ControlOptions {
   readonly wait?: boolean
   readonly policy?: string
   readonly wave?: number
@@ -52,11 +52,11 @@ interface SteerOptions {
   readonly to?: string
 }
 
-export async function steerUpgrade(
+export async function controlUpgrade(
   session: Session,
   offer: string,
   action: UpgradeAction,
-  { wait, policy, plan, to, wave }: SteerOptions,
+  { wait, policy, plan, to, wave }: ControlOptions,
 ): Promise<void> {
   if (plan !== undefined || to !== undefined) {
     const why =
@@ -65,7 +65,7 @@ export async function steerUpgrade(
         : '--to does not apply to an offer: each deployment rolls back to its previous version'
     throw new KonorError('KONOR_CLI_USAGE', why)
   }
-  const route = `${catalog.route(offer)}/${upgradeTail(action)}`
+  const route = `${catalog.route(offer)}/${upgradeActionPath(action)}`
   const view = await session.client().write<UpgradeView>('POST', route, { body: jsonBody({ policy, wave }) })
   if (wait === true && action !== 'pause')
     return followUpgrade(
@@ -78,8 +78,8 @@ export async function steerUpgrade(
 }
 
 /**
- * Follows an upgrade until it ends or needs a person, and prints it. Ends with 1 where it needs one, and throws
- * `KONOR_CLI_ROLLOUT_FAILED` when it has ended otherwise than `wanted`.
+ * Follows an upgrade until it finishes or needs a user, then prints it. Exits with 1 if it needs a user. Throws
+ * `KONOR_CLI_ROLLOUT_FAILED` if its final state is not `wanted`.
  */
 export async function followUpgrade(
   session: Session,
@@ -88,11 +88,13 @@ export async function followUpgrade(
   wanted: UpgradeState = 'succeeded',
 ): Promise<void> {
   const first = await session.client().get<UpgradeView>(upgradeRoute(offer))
-  const stopTelling = tellOnInterrupt(
+  const removeInterruptHint = printOnInterrupt(
     session.io,
     `the upgrade continues; follow it with: konor rollout status offer/${offer}`,
   )
-  const view = await (follow ? untilStill(session, first) : Promise.resolve(first)).finally(stopTelling)
+  const view = await (follow ? untilSettled(session, first) : Promise.resolve(first)).finally(
+    removeInterruptHint,
+  )
   await session.print({ data: view, names: [`offer/${offer}`], text: isWide => upgradeText(view, isWide) })
   if (OPEN_UPGRADE_STATES.includes(view.state)) {
     if (follow) throw new ExitWith(1)
@@ -106,16 +108,16 @@ export async function followUpgrade(
     )
 }
 
-async function untilStill(session: Session, first: UpgradeView): Promise<UpgradeView> {
+async function untilSettled(session: Session, first: UpgradeView): Promise<UpgradeView> {
   const { io, timeoutMs } = session
-  const reads = patientClient(session.client(), io, timeoutMs, true)
-  const isOver = createPatience(timeoutMs)
-  let [view, told] = [first, '']
+  const reads = retryingClient(session.client(), io, timeoutMs, true)
+  const isTimedOut = createTimeoutCheck(timeoutMs)
+  let [view, printed] = [first, '']
   while (OPEN_UPGRADE_STATES.includes(view.state) && !view.needsPerson) {
     const line = `${headline(view)} (${countsText(view)})`
-    if (isOver({ state: view.state })) throw new KonorError('KONOR_CLI_TIMED_OUT', line)
-    if (line !== told) io.note(line)
-    told = line
+    if (isTimedOut({ state: view.state })) throw new KonorError('KONOR_CLI_TIMED_OUT', line)
+    if (line !== printed) io.note(line)
+    printed = line
     await sleep(POLL_MS)
     view = await reads.get<UpgradeView>(upgradeRoute(first.offer))
   }

@@ -10,7 +10,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
-test('an agent that is not let in tells its programs and its operator why, and a good token mends it', async t => {
+test('an agent that cannot join reports why to its processes and operator, and a valid token fixes it', async t => {
   const { home, up, agent, konor } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -44,9 +44,9 @@ test('an agent that is not let in tells its programs and its operator why, and a
   t.regex((await konor(second)).err, /no valid token left.*used up/)
 })
 
-test('without hyperswarm an agent with --swarm ends with the command that installs it', async t => {
+test('without hyperswarm, an agent with --swarm exits and prints the install command', async t => {
   const home = tempDir(t)
-  // Stands for an installation without the optional packages.
+  // Simulates an installation without the optional packages.
   const hidden = join(home, 'without-hyperswarm.cjs')
   writeFileSync(
     hidden,

@@ -5,7 +5,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { keysToBackUp } from './commands/backup.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
-test('the keys of the backup before may be there already, and others are never lost', t => {
+test('a backup accepts an existing key file with the same keys and never overwrites different keys', t => {
   const dataDir = tempDir(t)
   const file = join(dataDir, 'monday.backup.keys')
   writeFileSync(join(dataDir, 'cluster.key'), 'one')
@@ -24,9 +24,9 @@ test('the keys of the backup before may be there already, and others are never l
   t.is(readFileSync(file, 'utf8'), before)
 })
 
-test('a key or secret that cannot be read is named, with the cause', async t => {
+test('the error for an unreadable key or secret names the file and the cause', async t => {
   const home = tempDir(t)
-  // A folder, since root may read any file.
+  // Uses a folder, because root can read any file.
   const file = join(home, 'mounted')
   mkdirSync(file)
   const up = ['up', '--data', join(home, 'central'), '--http', '127.0.0.1:0', '--link', '127.0.0.1:0']

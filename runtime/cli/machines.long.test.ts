@@ -6,7 +6,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { manifests } from '../core/governance/central.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
-test('a machine joins with one line, gains and loses services untouched, and follows a central that moves', async t => {
+test('a machine joins with one command, gains and loses groups automatically, and follows a moved central', async t => {
   t.timeout(5 * 60_000)
   const { home, up, agent, konor } = await startCluster(t)
   const central = await up()

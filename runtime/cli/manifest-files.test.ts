@@ -10,7 +10,7 @@ import { KINDS } from '../kinds.ts'
 const SET =
   'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /a }\nspec: { entries: { a: 1 } }\n'
 
-test('the files of other tools in a repository are skipped, but manifests and unknown files are not', async t => {
+test('skips the files of other tools in a repository, but reads manifests and unknown files', async t => {
   const root = tempDir(t)
   const files = {
     '.git/copy.yaml': SET,
@@ -32,7 +32,7 @@ test('the files of other tools in a repository are skipped, but manifests and un
   t.is((await readManifests([join(root, '.gitlab-ci.yml')])).length, 1, 'a file that is named is read')
 })
 
-test('a compressed manifest is refused with that cause', async t => {
+test('rejects a compressed manifest and names the cause', async t => {
   const file = join(tempDir(t), 'app.yaml')
   writeFileSync(file, gzipSync(SET))
   await t.throwsAsync(readManifests([file]), { message: /is compressed with gzip: unpack it first/ })
@@ -40,7 +40,7 @@ test('a compressed manifest is refused with that cause', async t => {
   await t.throwsAsync(readManifests([file]), { message: /zip archive/ })
 })
 
-test('a manifest in a Markdown fence with prose around it is refused with that cause', t => {
+test('rejects a manifest in a Markdown code fence with surrounding prose and names the cause', t => {
   const fenced = `\`\`\`yaml\n${SET}\`\`\`\n`
   for (const text of [`Here is the file:\n\n${fenced}`, `${fenced}Note: apply it\n`])
     t.throws(() => parseManifests([{ file: 'a.yaml', text }], KINDS), { message: /Markdown code fence/ })

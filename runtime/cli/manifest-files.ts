@@ -12,35 +12,41 @@ import type { Body } from './client/client.ts'
 import { readText, textOf } from './text-file.ts'
 
 const MANIFEST = /\.(ya?ml|json)$/i
-/** Manifests without this are not parsed here: central does that. */
+/** Only manifests that match are parsed locally. Central parses the rest. */
 const OFFER = /\bkind["']?\s*:\s*["']?Offer\b/
-/** What other programs leave beside a person's files: Finder, locks of Emacs, the folders of a mounted ConfigMap. */
+/** Files that other programs create: Finder metadata, Emacs locks and the folders of a mounted ConfigMap. */
 const LEFTOVER = /^(\._|\.#|\.\.)/
 const NEVER_SEARCHED = new Set(['.git', 'node_modules'])
 /** Names that other tools use in a repository: hidden files and folders, and well-known project files. */
-const OF_OTHER_TOOLS = new RegExp(
+const OTHER_TOOL_FILES = new RegExp(
   `^(${[
     '\\..*',
     '(package|package-lock|composer|deno|renovate|biome|[tj]sconfig(\\..+)?)\\.json',
     '((docker-)?compose(\\..+)?|pnpm-.+|.+-pipelines|buildspec|cloudbuild|codecov|mkdocs)\\.ya?ml',
   ].join('|')})$`,
 )
-/** Our `apiVersion` at the top level of a document. A workflow may contain an indented manifest in a script. */
+/**
+ * Matches our `apiVersion` only at the top level of a document, because a CI workflow may contain an indented manifest
+ * in a script.
+ */
 const OUR_VERSION = /(^\W{0,3}(?<![ \t#])apiVersion'?|"apiVersion")\s*:\s*["']?konor/m
 
 /**
- * The manifests that `-f` names: a file, `-` for standard input, or a directory with everything in it that ends in
- * .yaml, .yml or .json, in the order of the names. Files of other tools are skipped, unless they have our
- * `apiVersion`. An empty directory is refused: it never means "delete everything".
+ * Reads the manifests that `-f` names: a file, `-` for standard input, or a directory. A directory yields its .yaml,
+ * .yml and .json files in name order. Files of other tools are skipped unless they have our `apiVersion`. An empty
+ * directory is an error and never means "delete everything".
  */
 export async function readManifests(named: readonly string[]): Promise<readonly ManifestSource[]> {
   const sources = (await Promise.all(named.map(sourcesIn))).flat()
-  // Said here, because a central that refuses a body may close before all of it was sent.
+  // Check the size locally, because central may close the connection before an oversized body is fully sent.
   refuseTooManyBytes(sources)
   return sources
 }
 
-/** The body that carries them, so that errors can name file and line, and the modules of their offers. */
+/**
+ * Builds the request body from the manifests and their offers' modules. It keeps file names, so that errors can cite
+ * file and line.
+ */
 export async function manifestBody(named: readonly string[]): Promise<Body> {
   const read = await readManifests(named)
   const sources = read.some(({ text }) => OFFER.test(text)) ? await withOffers(read, named) : read
@@ -54,7 +60,7 @@ async function withOffers(
   const { isWithin, withModules } = await import('../platform/sources/disk/offer-modules.ts')
   const packed = read.map(source => (OFFER.test(source.text) ? withModules(source) : { source, folders: [] }))
   const folders = packed.flatMap(one => one.folders)
-  // `-f catalog/` finds the YAML and JSON files of the modules below it, too.
+  // `-f catalog/` also finds the YAML and JSON files of the modules in that folder.
   const isOfModule = ({ file, text, offers }: ManifestSource): boolean =>
     offers === undefined &&
     !['stdin', ...named].includes(file) &&
@@ -79,7 +85,7 @@ async function sourcesIn(name: string): Promise<readonly ManifestSource[]> {
   }
 }
 
-/** Links are followed, but not into a folder that we are in already: `within` are their real paths. */
+/** Follows symlinks, except in cycles. `within` holds the real paths of the ancestor directories. */
 function filesIn(directory: string, within: readonly string[], isForeignFolder = false): string[] {
   const real = realpathSync(directory)
   if (within.includes(real)) return []
@@ -88,7 +94,7 @@ function filesIn(directory: string, within: readonly string[], isForeignFolder =
     .sort()
     .flatMap(name => {
       const path = join(directory, name)
-      const isForeign = isForeignFolder || OF_OTHER_TOOLS.test(name)
+      const isForeign = isForeignFolder || OTHER_TOOL_FILES.test(name)
       const found = statSync(path, { throwIfNoEntry: MANIFEST.test(name) && !isForeign })
       if (found?.isDirectory() === true) return filesIn(path, [...within, real], isForeign)
       if (found === undefined || !MANIFEST.test(name)) return []
@@ -99,11 +105,11 @@ function filesIn(directory: string, within: readonly string[], isForeignFolder =
 }
 
 function hasOurVersion(file: string): boolean {
-  // Without the zero bytes of UTF-16, ASCII reads the same in every encoding.
+  // Without UTF-16's zero bytes, ASCII text is the same in every encoding.
   return OUR_VERSION.test(readFileSync(file, 'latin1').replaceAll('\0', ''))
 }
 
-/** `-f`, repeatable: a file, a directory, or `-`. */
+/** The repeatable `-f` option: a file, a directory or `-`. */
 export function fileOption(): Option {
   return new Option('-f, --file <path>', 'manifest file or directory, or - for standard input (repeatable)')
     .argParser((path: string, before: string[] | undefined) => [...(before ?? []), path])

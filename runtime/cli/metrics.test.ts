@@ -4,7 +4,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
-test('an agent tells its revisions, programs and staleness, and central its disk and its last backup', async t => {
+test('an agent exports revision, process and staleness metrics, and central exports disk and backup metrics', async t => {
   const { home, up, konor, agent, call } = await startCluster(t)
   const central = await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -31,17 +31,17 @@ test('an agent tells its revisions, programs and staleness, and central its disk
   const ofCentral = async () => (await call('/metrics')).text()
   t.regex(await ofCentral(), /^konor_disk_free_bytes\{of="data"\} \d/m)
   t.notRegex(await ofCentral(), /^konor_(backup_age|certificate)/m)
-  // A journal on a log service has no backup of this kind.
+  // A journal on a log service does not support this kind of backup.
   if (process.env['KONOR_TEST_JOURNAL'] === undefined) {
     await konor(['backup', 'first.backup', '--data', 'central'])
     t.regex(await ofCentral(), /^konor_backup_age_seconds\{of="journal"\} \d/m)
   }
 
   await central.stop()
-  const away = await shows(
+  const disconnected = await shows(
     'link_up 0',
     'group_stale{group="payments"} 1',
     'group_revision{group="payments"} 1',
   )
-  t.regex(away, /^konor_agent_group_stale_seconds\{group="payments"\} \d/m)
+  t.regex(disconnected, /^konor_agent_group_stale_seconds\{group="payments"\} \d/m)
 })

@@ -1,7 +1,7 @@
 import test from 'ava'
-import { chosenIn, droppedEntries, fieldsOf } from './offer-form.ts'
+import { parseFormValues, droppedEntries, fieldsOf } from './offer-form.ts'
 
-test('what is typed for an order has the type that the form asks for', t => {
+test('converts command-line values to the types that the form declares', t => {
   const properties = {
     version: { enum: ['15', '16'] },
     replicas: { enum: [1, 3] },
@@ -14,7 +14,7 @@ test('what is typed for an order has the type that the form asks for', t => {
   }
   const form = { properties, $defs: { zone: { anyOf: [{ const: '1' }, { $ref: '#/$defs/zone' }] } } }
   const typed = 'version=16 replicas=3 name=true zone=1 ratio=1.50 public=true owner=7 tags=["a"] other=2'
-  t.deepEqual(chosenIn(form, typed.split(' ')), {
+  t.deepEqual(parseFormValues(form, typed.split(' ')), {
     version: '16',
     replicas: 3,
     name: 'true',
@@ -47,7 +47,7 @@ const NESTED = {
 test('dotted keys set nested fields, and names with dots stay whole', t => {
   const typed = String.raw`app.name=1 app.other=2 free.key=3 server.version=16 server.a.b=4 server.next.version=5
     pool.max=9 labels.example.com/tier=6 users.ana.pin=7 extra.x.y=8 extra.x\.y=9`
-  t.deepEqual(chosenIn(NESTED, typed.split(/\s+/), ['users.bob.pin=/vault#pin']), {
+  t.deepEqual(parseFormValues(NESTED, typed.split(/\s+/), ['users.bob.pin=/vault#pin']), {
     'app.name': '1',
     'app.other': 2,
     'free.key': 3,
@@ -57,21 +57,21 @@ test('dotted keys set nested fields, and names with dots stay whole', t => {
     users: { ana: { pin: '7' }, bob: { pin: { $output: '/vault#pin' } } },
     extra: { x: { y: 8 }, 'x.y': 9 },
   })
-  t.deepEqual(chosenIn(NESTED, ['pool.max=9', 'pool={"min":3}']), { pool: { min: 3, max: 9 } })
-  t.is(JSON.stringify(chosenIn(NESTED, ['extra.__proto__.x=1'])), '{"extra":{"__proto__":{"x":1}}}')
+  t.deepEqual(parseFormValues(NESTED, ['pool.max=9', 'pool={"min":3}']), { pool: { min: 3, max: 9 } })
+  t.is(JSON.stringify(parseFormValues(NESTED, ['extra.__proto__.x=1'])), '{"extra":{"__proto__":{"x":1}}}')
 })
 
-test('dotted keys that contradict each other are refused', t => {
-  t.throws(() => chosenIn(NESTED, ['pool=1', 'pool.max=2']), {
+test('rejects conflicting dotted keys', t => {
+  t.throws(() => parseFormValues(NESTED, ['pool=1', 'pool.max=2']), {
     message: /cannot set pool\.max: pool already/,
   })
-  t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool=/a#b']), { message: /cannot set pool\.max/ })
-  t.throws(() => chosenIn(NESTED, ['pool.max=2'], ['pool.max=/a#b']), { message: /specified twice/ })
-  t.throws(() => chosenIn(NESTED, ['pool..max=2']), { message: /a name on each side/ })
-  t.throws(() => chosenIn(NESTED, [`extra${'.a'.repeat(32)}=1`]), { message: /at most 32/ })
+  t.throws(() => parseFormValues(NESTED, ['pool.max=2'], ['pool=/a#b']), { message: /cannot set pool\.max/ })
+  t.throws(() => parseFormValues(NESTED, ['pool.max=2'], ['pool.max=/a#b']), { message: /specified twice/ })
+  t.throws(() => parseFormValues(NESTED, ['pool..max=2']), { message: /a name on each side/ })
+  t.throws(() => parseFormValues(NESTED, [`extra${'.a'.repeat(32)}=1`]), { message: /at most 32/ })
 })
 
-test('the catalog lists nested fields, and an order names the nested fields that it drops', t => {
+test('the catalog lists nested fields, and a deploy names the nested fields that it drops', t => {
   const names = fieldsOf(NESTED).map(({ name }) => name)
   t.deepEqual(names.slice(2, 8), [
     'server',

@@ -8,14 +8,14 @@ import { OUTPUT_KEY, referencesIn } from '../core/manifest/output-references.ts'
 import { isSchema } from '../core/manifest/schema-parts.ts'
 import { lostNumber, typedEntries, typedValue } from './typed-entries.ts'
 
-/** Nested fields that `fieldsOf` lists. A recursive form has no end. */
+/** Maximum number of nested fields that `fieldsOf` lists. A recursive form is unbounded. */
 const NESTED_FIELDS_MAX = 1_000
 /** A dot that separates two names. `\.` is a dot within a name. */
 const SEPARATOR = /(?<!\\)\./
 
 type Form = OfferView['form']
 
-/** The words of JSON Schema that say what a field takes. Central checks all the others. */
+/** The JSON Schema keywords that describe a field's input. Central validates all other keywords. */
 interface Shape {
   readonly type?: string | readonly string[]
   readonly enum?: readonly unknown[]
@@ -52,7 +52,7 @@ export function fieldsOf(form: Form): readonly Field[] {
     listedFields(schemas).flatMap(name => {
       if (prefix !== '' && ++nested > NESTED_FIELDS_MAX) return []
       const own = fieldSchemas(form, schemas, name)
-      // A nested field is needed only when its object is given.
+      // A nested field is required only if its object is present.
       const isRequired = prefix === '' && [form['required']].flat().includes(name)
       const isRecursive = own.some(one => above.includes(one))
       const inner = isRecursive ? [] : list(own, `${prefix}${name}.`, [...above, ...own])
@@ -73,10 +73,14 @@ function fieldOf(name: string, shapes: readonly Shape[], isRequired = false): Fi
 }
 
 /**
- * The values of `KEY=VALUE` entries and of `KEY=PATH#OUTPUT` references. The form decides each type: `version=16` is a
- * string where the form takes strings. `server.retention=30d` sets a nested field.
+ * Parses `KEY=VALUE` entries and `KEY=PATH#OUTPUT` references. The form determines each type: `version=16` is a string
+ * if the field accepts strings. `server.retention=30d` sets a nested field.
  */
-export function chosenIn(form: Form, entries: readonly string[], from: readonly string[] = []): Values {
+export function parseFormValues(
+  form: Form,
+  entries: readonly string[],
+  from: readonly string[] = [],
+): Values {
   const settings = [
     ...Object.entries(typedEntries(entries, true)).map(([key, text]) => {
       const path = pathOf(form, key)
@@ -99,7 +103,7 @@ export function chosenIn(form: Form, entries: readonly string[], from: readonly 
   return chosen
 }
 
-/** The `KEY=VALUE` entries of an earlier order that the new one leaves out. */
+/** Returns the `KEY=VALUE` entries of the previous request that the new request omits. */
 export function droppedEntries(before: Values, chosen: Values, prefix = ''): readonly string[] {
   return Object.entries(before).flatMap(([name, value]) => {
     if (!Object.hasOwn(chosen, name)) return [`${prefix}${name}=${JSON.stringify(value)}`]
@@ -117,8 +121,8 @@ function referenceOf(key: string, text: string): unknown {
 }
 
 /**
- * Splits a key at its dots, as far as the form has objects there. The longest listed name wins, so a field with dots in
- * its own name needs no escape. A top-level key that starts with no listed field stays whole.
+ * Splits a key at its dots, as deep as the form has objects. The longest listed name wins, so a field with dots in its
+ * name needs no escaping. A top-level key that starts with no listed field is not split.
  */
 function pathOf(form: Form, key: string): readonly Segment[] {
   const path: Segment[] = []
@@ -133,7 +137,7 @@ function pathOf(form: Form, key: string): readonly Segment[] {
     const listed = listedFields(parent)
     const prefixes = rest.map((_, index) => rest.slice(0, index + 1).join('.'))
     const fits = (name: string): boolean =>
-      name === prefixes.at(-1) || takesObject(fieldSchemas(form, parent, name))
+      name === prefixes.at(-1) || acceptsObject(fieldSchemas(form, parent, name))
     const longest = prefixes.findLastIndex(name => listed.includes(name) && fits(name))
     const isMapKey = path.length > 0 && fits(prefixes[0] ?? '')
     const end = longest >= 0 ? longest : isMapKey ? 0 : rest.length - 1
@@ -145,12 +149,12 @@ function pathOf(form: Form, key: string): readonly Segment[] {
   return path
 }
 
-function takesObject(schemas: readonly Schema[]): boolean {
+function acceptsObject(schemas: readonly Schema[]): boolean {
   const { types, choices } = fieldOf('', schemas)
   return types.includes('object') || (types.length === 0 && choices.length === 0)
 }
 
-/** An object that is not given yet starts from its default, so that setting one field keeps the others. */
+/** A missing object starts from its default, so that setting one field preserves the others. */
 function withValue(
   values: Values,
   [first, ...rest]: readonly Segment[],
@@ -182,7 +186,7 @@ function valueFor({ types, choices, shape }: Field, text: string): unknown {
   const value = typedValue(text)
   if (taken.has('string')) return taken.has(typeOf(value)) ? value : text
   const number = taken.has('number') ? lostNumber(value) : undefined
-  // `1.50` is that number; one that has lost digits stays a text, and is refused.
+  // `1.50` becomes a number. A value that would lose digits stays a string and is rejected.
   return number !== undefined && Math.abs(number) <= Number.MAX_SAFE_INTEGER ? number : value
 }
 
@@ -192,16 +196,16 @@ function typeOf(value: unknown): string {
 
 export const fieldColumns: readonly Column<Field>[] = [
   { title: 'FIELD', cell: ({ name }) => name },
-  { title: 'TYPE', cell: takesText },
+  { title: 'TYPE', cell: typeText },
   {
     title: 'DEFAULT',
-    cell: ({ shape, isRequired }) => wordOf(shape.default) ?? (isRequired ? '(required)' : undefined),
+    cell: ({ shape, isRequired }) => formatValue(shape.default) ?? (isRequired ? '(required)' : undefined),
   },
   { title: 'DESCRIPTION', cell: ({ shape }) => shape.description ?? shape.title },
 ]
 
-function takesText({ types, choices, shape: { minimum, maximum, pattern } }: Field): string {
-  if (choices.length > 0) return choices.map(wordOf).join(' | ')
+function typeText({ types, choices, shape: { minimum, maximum, pattern } }: Field): string {
+  if (choices.length > 0) return choices.map(formatValue).join(' | ')
   return [
     types.join(' | ') || 'any',
     ...(minimum === undefined ? [] : [`from ${minimum}`]),
@@ -210,7 +214,7 @@ function takesText({ types, choices, shape: { minimum, maximum, pattern } }: Fie
   ].join(' ')
 }
 
-/** As it is typed after `KEY=`. */
-function wordOf(value: unknown): string | undefined {
+/** Formats a value as the user would type it after `KEY=`. */
+function formatValue(value: unknown): string | undefined {
   return typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
 }

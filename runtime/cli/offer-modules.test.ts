@@ -25,7 +25,7 @@ async function sent(path: string): Promise<readonly ManifestSource[]> {
   return JSON.parse((await manifestBody([path])).text).sources
 }
 
-test('an offer brings its module and those that it calls, and no state, however it was saved', async t => {
+test('an offer includes its module and the modules it calls, but no state, in any file encoding', async t => {
   const folder = folderWith(t, {
     'db.yaml': Buffer.from(`\uFEFF${offerText()}`, 'utf16le'),
     'modules/rds/main.tf': `module "net" {\n  # source = "../old"\n  source = "../net"\n}
@@ -53,7 +53,7 @@ resource "x" "y" {\n  source = "../unused"\n}`,
   t.is(files['modules/rds/logo'], 'AP8=')
 })
 
-test('a missing folder, a link that leaves, and too much are refused by name', async t => {
+test('rejects a missing folder, an escaping symlink and an oversized module by name', async t => {
   await t.throwsAsync(sent(folderWith(t, {})), {
     message: /db\.yaml:1: offer db names the folder .*modules\/rds/,
   })
@@ -64,7 +64,7 @@ test('a missing folder, a link that leaves, and too much are refused by name', a
   await t.throwsAsync(sent(large), { message: /exceeds 8 MiB at .* in the folder .*modules\/rds/ })
 })
 
-test('manifests that need no folder are sent as they were', async t => {
+test('manifests that need no folder are sent unchanged', async t => {
   const inline = offerText(', files: { modules/rds/main.tf: "" }')
   for (const text of [inline, 'kind: Group\n', 'kind: Offer\nspec: [']) {
     const file = join(folderWith(t, { 'db.yaml': text }), 'db.yaml')
@@ -72,7 +72,7 @@ test('manifests that need no folder are sent as they were', async t => {
   }
 })
 
-test('an offer brings what its module reads or includes, a linked Terraform file, and unusual modes', async t => {
+test('an offer includes files that its module reads or lists, a symlinked Terraform file and file modes', async t => {
   const folder = folderWith(t, {
     'db.yaml': offerText().replace('rds/ }', 'rds/, include: [extra/a.txt] }'),
     'modules/rds/main.tf': `locals {

@@ -9,15 +9,15 @@ export interface SignInLink {
 }
 
 /**
- * An address of the inspector that signs a browser in, once. The code stands behind the `#`: a browser sends that part
- * to nobody, so no log and no proxy has it.
+ * Returns a single-use sign-in URL for the inspector. The code is in the URL fragment, which browsers never send, so
+ * logs and proxies do not see it.
  */
 export async function signInLink(client: Client, page = '/'): Promise<SignInLink> {
   const made = await client.write<{ code: string; expiresAt: string }>('POST', '/api/v1/session/codes')
   return { url: `${client.url}${page}#code=${made.code}`, expiresAt: made.expiresAt }
 }
 
-/** Opens an address in the browser of this desktop; false where there is none. */
+/** Opens a URL in the desktop's browser. Returns false if there is none. */
 export async function openBrowser(url: string): Promise<boolean> {
   const [program, ...args] = opener()
   if (program === undefined) return false
@@ -27,12 +27,12 @@ export async function openBrowser(url: string): Promise<boolean> {
     await once(child, 'spawn')
     return true
   } catch {
-    // A desktop without the program that opens things: the link is printed, and that is enough.
+    // The opener is not installed. The printed link is enough.
     return false
   }
 }
 
-/** Whether a browser would open before the eyes of the person at this terminal. */
+/** Whether a browser would open on the screen of this terminal's user. */
 export function hasBrowser(): boolean {
   return opener().length > 0 && !process.env['SSH_CONNECTION']
 }

@@ -2,7 +2,7 @@ import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
-test('a built-in policy is given to XState with its options, under a name that can be declared', async t => {
+test('exports a built-in policy to XState with its options, under a name that can be declared', async t => {
   const home = tempDir(t)
   const given = await runKonor(home, ['policy', 'graph', 'gradual', '-o', 'xstate'])
   t.regex(given.out, /createMachine\(\{\n {2}id: "my-gradual",\n {2}meta: \{\s+with: \{\s[^]*waves: /)

@@ -6,7 +6,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 
 const NOTE = "import('./.ci/build-version.mjs').then(build => build.writeBuildVersion())"
 
-/** The version that a build in `folder` would have. */
+/** Returns the version that a build in `folder` would have. */
 function builtIn(folder: string, env = process.env): unknown {
   mkdirSync(join(folder, 'build'), { recursive: true })
   execFileSync(process.execPath, ['-e', NOTE], { cwd: folder, env })
@@ -14,12 +14,12 @@ function builtIn(folder: string, env = process.env): unknown {
     .version
 }
 
-test('a build is named by its commit, and by the release alone only at its tag; also from an archive', t => {
+test('the build version includes the commit except at a release tag, also in a build from an archive', t => {
   const clone = tempDir(t)
   const git = (...args: readonly string[]): Buffer =>
     execFileSync('git', ['-C', clone, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args])
   const archived = (): string => {
-    // Inside the clone, whose newer commits say nothing about the archive.
+    // Extract inside the clone, whose newer commits must not affect the archive's version.
     const folder = join(clone, `archive-${git('tag').length}`)
     mkdirSync(folder)
     execFileSync('tar', ['-x', '-C', folder], { input: git('archive', 'HEAD') })

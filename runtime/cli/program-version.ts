@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs'
 
-/** What this build is: `0.2.0` for a release, otherwise `0.2.0+COMMIT`, as `npm run build` noted it. */
+/** Returns the version that `npm run build` recorded: `0.2.0` for a release, otherwise `0.2.0+COMMIT`. */
 export function programVersion(): string {
   const noted = new URL('../../version.json', import.meta.url)
-  // The compiler alone notes nothing.
+  // A compiler-only build records no version.
   return existsSync(noted) ? versionIn(noted) : `${releaseVersion()}+unknown`
 }
 
-/** The version in the package that this file was installed with: the same for all commits towards one release. */
+/** Returns the version in `package.json`. All commits that lead up to a release share it. */
 export function releaseVersion(): string {
   return versionIn(new URL('../../../package.json', import.meta.url))
 }

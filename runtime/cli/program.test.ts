@@ -1,7 +1,7 @@
 import test from 'ava'
 import { createKonor } from '../../simulations/commands/konor.ts'
 import { reportError } from './run-program.ts'
-import { VERBS_OF_OTHER_TOOLS } from './unknown-verbs.ts'
+import { COMMANDS_OF_OTHER_TOOLS } from './unknown-commands.ts'
 
 async function refusalOf(...args: string[]): Promise<{ readonly exitCode: number; readonly text: string }> {
   let text = ''
@@ -10,13 +10,13 @@ async function refusalOf(...args: string[]): Promise<{ readonly exitCode: number
   return { exitCode: reportError(thrown, false).exitCode, text }
 }
 
-test('help lists every verb in a family', t => {
+test('help lists every command in a group', t => {
   const program = createKonor()
-  for (const verb of program.commands) t.not(verb.helpGroup(), '', verb.name())
+  for (const command of program.commands) t.not(command.helpGroup(), '', command.name())
   t.notRegex(program.helpInformation(), /^Commands:/m)
 })
 
-test('a word that is a verb elsewhere is refused with the commands that may be meant', async t => {
+test('an unknown command that exists elsewhere fails with suggestions', async t => {
   const set = await refusalOf('set', '/shop', 'a=1', '--wait')
   t.is(set.exitCode, 2)
   t.regex(set.text, /^error: unknown command 'set'\nDid you mean:\n {2}konor config set PATH KEY=VALUE\n/)
@@ -25,29 +25,29 @@ test('a word that is a verb elsewhere is refused with the commands that may be m
   t.regex((await refusalOf('aply')).text, /Did you mean apply\?/)
 })
 
-test('what is suggested for a verb of another tool exists', t => {
+test("every suggestion for another tool's command exists", t => {
   const program = createKonor()
-  for (const [word, suggestions] of VERBS_OF_OTHER_TOOLS) {
+  for (const [word, suggestions] of COMMANDS_OF_OTHER_TOOLS) {
     t.false(
-      program.commands.some(verb => verb.name() === word),
+      program.commands.some(command => command.name() === word),
       word,
     )
     for (const suggestion of suggestions) {
       const [, name, second] = suggestion.split(' ')
-      const verb = program.commands.find(one => one.name() === name)
-      const isAlone = verb?.commands.length === 0 || second?.startsWith('--') === true
-      const isWhole = isAlone || verb?.commands.some(one => one.name() === second)
+      const command = program.commands.find(one => one.name() === name)
+      const isAlone = command?.commands.length === 0 || second?.startsWith('--') === true
+      const isWhole = isAlone || command?.commands.some(one => one.name() === second)
       t.true(isWhole, suggestion)
       for (const flag of suggestion.match(/(?<= )-[a-z-]+/g) ?? [])
         t.true(
-          verb?.options.some(({ short, long }) => flag === short || flag === long),
+          command?.options.some(({ short, long }) => flag === short || flag === long),
           suggestion,
         )
     }
   }
 })
 
-test('help for a command shows its own options and examples, and only points to the global options', async t => {
+test("a command's help shows its own options and examples, and only refers to the global options", async t => {
   const helpOf = async (...words: string[]): Promise<string> => {
     let text = ''
     const program = createKonor()

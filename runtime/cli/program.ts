@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
 import type { Kind } from '../core/kinds/kind.ts'
 import { createRootCommand } from './root-command.ts'
-import type { ProgramParts, Simulator } from './verb.ts'
-import { thingsOf } from './resources/things.ts'
+import type { ProgramParts, Simulator } from './command-help.ts'
+import { resourceTypesOf } from './resources/resource-types.ts'
 import { declareAgent } from './commands/agent.ts'
 import { declareApply } from './commands/apply.ts'
 import { declareBackup } from './commands/backup.ts'
@@ -50,13 +50,13 @@ import { declareKindActions } from './commands/kind-actions.ts'
 
 export type { Command }
 
-type DeclareVerb = (program: Command, parts: ProgramParts) => void
+type DeclareCliCommand = (program: Command, parts: ProgramParts) => void
 
 /**
- * All verbs by what people are doing, in the order in which help lists them. Declaring one is cheap; what it needs it
- * loads when it runs.
+ * All commands, grouped by task, in help order. Declaring a command is cheap, because it loads its dependencies only
+ * when it runs.
  */
-const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
+const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
   'Get started:': [declareDemo, declareUp, declareToken, declareAgent],
   'Change configuration:': [
     declareApply,
@@ -94,13 +94,13 @@ const FAMILIES: Readonly<Record<string, readonly DeclareVerb[]>> = {
   ],
 }
 
-/** The command tree of `konor`. */
+/** Builds the `konor` command tree. */
 export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KINDS): Command {
-  const parts = { things: thingsOf(kinds), simulator }
+  const parts = { resources: resourceTypesOf(kinds), simulator }
   return createRootCommand(program => {
-    for (const [heading, verbs] of Object.entries(FAMILIES)) {
+    for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {
       program.commandsGroup(heading)
-      for (const declare of verbs) declare(program, parts)
+      for (const declare of commands) declare(program, parts)
     }
     declareKindActions(program, kinds)
   })

@@ -1,10 +1,10 @@
 import test from 'ava'
 import type { ActorAtView } from '../core/contract/actor-views.ts'
 import type { StateSummary } from '../core/replay/state-summary.ts'
-import type { StoryRecord } from '../core/replay/tell-story.ts'
+import type { TraceRecord } from '../core/replay/trace-records.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
-test('a journal replays to any point, beside a central that runs and of one that is stopped', async t => {
+test('a journal replays to any point, whether central is running or stopped', async t => {
   const { up, konor, call } = await startCluster(t)
   const central = await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -51,7 +51,7 @@ test('a journal replays to any point, beside a central that runs and of one that
   const records = story.out
     .trimEnd()
     .split('\n')
-    .map(line => JSON.parse(line) as StoryRecord)
+    .map(line => JSON.parse(line) as TraceRecord)
   t.deepEqual(
     records.map(record => record.seq),
     records.map((_, index) => index + 1),

@@ -1,15 +1,18 @@
 import { Command } from 'commander'
 import { programVersion } from './program-version.ts'
 import { declareSettings } from './settings/resolve-settings.ts'
-import { refuseHelpOfUnknownVerbs, suggestCommands } from './unknown-verbs.ts'
-import { descriptionOf } from './verb.ts'
+import { refuseHelpOfUnknownCommands, suggestCommands } from './unknown-commands.ts'
+import { descriptionOf } from './command-help.ts'
 
 const GLOBAL_OPTIONS = 'Run "konor --help" for the global options, such as --url, --timeout and -o.'
 
-/** `konor` with its global flags and the given verbs. Usage errors throw `CommanderError` and end no process. */
+/**
+ * Creates `konor` with its global flags and the given commands. Usage errors throw `CommanderError` instead of
+ * exiting.
+ */
 export function createRootCommand(
-  declareVerbs: (program: Command) => void,
-  beginning = 'To get started, run konor demo. To set up a cluster, run konor up.',
+  declareCommands: (program: Command) => void,
+  gettingStarted = 'To get started, run konor demo. To set up a cluster, run konor up.',
 ): Command {
   const program = new Command('konor')
     .description(
@@ -19,22 +22,22 @@ export function createRootCommand(
     .showHelpAfterError('Run "konor COMMAND --help" for usage and examples.')
     .configureHelp({
       commandDescription: descriptionOf,
-      // With their arguments, the names would leave too little room for the summaries.
+      // Omit the arguments, which would leave too little room for the summaries.
       subcommandTerm: command => [command.name(), ...command.aliases()].join('|'),
       sortSubcommands: false,
     })
-    .addHelpText('after', `\n${beginning}`)
+    .addHelpText('after', `\n${gettingStarted}`)
     .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : `\n${GLOBAL_OPTIONS}`))
   declareSettings(program, 'client')
-  declareVerbs(program)
+  declareCommands(program)
   throwUsageErrors(program)
-  refuseHelpOfUnknownVerbs(program)
+  refuseHelpOfUnknownCommands(program)
   suggestCommands(program)
   return program
 }
 
-/** Commander copies its settings to verbs when they are declared, so each one is told. */
+/** Commander copies settings to a subcommand only at declaration, so set the override on each one. */
 function throwUsageErrors(command: Command): void {
   command.exitOverride()
-  for (const verb of command.commands) throwUsageErrors(verb)
+  for (const subcommand of command.commands) throwUsageErrors(subcommand)
 }

@@ -16,7 +16,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 
 const RUN_BUNDLE = new URL('run-bundle.js', import.meta.url).href
 
-/** A program of one bundle that prints a word. */
+/** Installs a single-bundle program that prints a word. */
 function installed(t: ExecutionContext, env: NodeJS.ProcessEnv = {}) {
   const folder = tempDir(t)
   const main = join(folder, 'main.mjs')
@@ -36,7 +36,7 @@ function installed(t: ExecutionContext, env: NodeJS.ProcessEnv = {}) {
   }
 }
 
-test('compiled code is kept by the first run that does work, and used from then on', async t => {
+test('the first run that does real work writes the code cache, and later runs use it', async t => {
   const { run, caches } = installed(t)
   await run('--help')
   t.deepEqual(caches(), [])
@@ -47,14 +47,14 @@ test('compiled code is kept by the first run that does work, and used from then 
   t.is(statSync(cache).mtimeMs, mtimeMs)
 })
 
-test('the code of an older bundle does not run, even when both have the same length', async t => {
+test('ignores the cache of an older bundle of the same length', async t => {
   const { run, say } = installed(t)
   await run()
   say('two')
   t.is(await run(), 'two')
 })
 
-test('damaged code does not run, and a program that cannot keep its code runs without', async t => {
+test('ignores a corrupt cache, and runs without a cache that it cannot write', async t => {
   const { run, caches } = installed(t)
   await run()
   const [cache = ''] = caches()
@@ -63,13 +63,13 @@ test('damaged code does not run, and a program that cannot keep its code runs wi
   writeFileSync(cache, damaged)
   t.is(await run(), 'one')
   t.notDeepEqual(readFileSync(cache), damaged)
-  // A folder in its place stops root as well, which permissions do not.
+  // A folder at that path also blocks root, which permissions do not.
   rmSync(cache)
   mkdirSync(cache)
   t.is(await run(), 'one')
 })
 
-test('the code is kept where NODE_COMPILE_CACHE says, and then not in the install', async t => {
+test('stores the cache in NODE_COMPILE_CACHE instead of the installation', async t => {
   const folder = tempDir(t)
   const { run, caches } = installed(t, { NODE_COMPILE_CACHE: folder })
   await run()
@@ -77,7 +77,7 @@ test('the code is kept where NODE_COMPILE_CACHE says, and then not in the instal
   t.true(readdirSync(folder).some(name => name.endsWith('.cache')))
 })
 
-test('a folder of NODE_COMPILE_CACHE that other users can write is not used', async t => {
+test('ignores a NODE_COMPILE_CACHE folder that other users can write', async t => {
   const folder = tempDir(t)
   chmodSync(folder, 0o1777)
   const { run, caches } = installed(t, { NODE_COMPILE_CACHE: folder })
@@ -86,7 +86,7 @@ test('a folder of NODE_COMPILE_CACHE that other users can write is not used', as
   t.is(caches().length, 1)
 })
 
-test('code is not written through a link to another file', async t => {
+test('does not write the cache through a symlink', async t => {
   const { run, caches } = installed(t)
   await run()
   const [cache = ''] = caches()

@@ -1,4 +1,4 @@
-// `konor run` with a real central, a real agent, and nginx, PostgreSQL and Redis as Debian ships them.
+// Tests `konor run` with a real central, a real agent, and Debian's nginx, PostgreSQL and Redis.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ const testWithNginx = await testWith('nginx')
 const testWithRedis = await testWith('redis-server')
 const testWithPostgres = await testWith('pg_createcluster')
 
-/** One node in the group `payments`. */
+/** Starts one node in the group `payments`. */
 async function startNode(t: ExecutionContext) {
   const { home, up, agent, konor } = await startCluster(t)
   await up()
@@ -106,7 +106,7 @@ testWithNginx('nginx without "daemon off" is reported', async (t, nginx) => {
 })
 
 testWithRedis(
-  'Redis takes changes by CONFIG SET, and keeps its value when it refuses one',
+  'Redis applies changes through CONFIG SET and keeps its value when it rejects one',
   async (t, redis) => {
     const { home, set, run } = await startNode(t)
     const socket = join(home, 'redis.sock')
@@ -207,16 +207,19 @@ testWithPostgres('PostgreSQL with an idle client restarts cleanly with --stop-si
   t.notRegex(running.stderr, /SIGKILL|automatic recovery/)
 })
 
-testWithPostgres('PostgreSQL with an idle client is killed after SIGTERM, and that is reported', async t => {
-  const { set, start, connectIdleClient, nodes } = await startPostgresNode(t)
-  const running = await start('--grace', '1s')
-  await connectIdleClient()
-  await set('conf=max_connections = 50')
-  t.regex(running.stderr, /did not stop within 1 s of SIGTERM and was killed/)
-  await pollUntil('the node shows it', async () => (await nodes()).includes('did not stop within'))
-})
+testWithPostgres(
+  'PostgreSQL with an idle client is killed after SIGTERM, and the kill is reported',
+  async t => {
+    const { set, start, connectIdleClient, nodes } = await startPostgresNode(t)
+    const running = await start('--grace', '1s')
+    await connectIdleClient()
+    await set('conf=max_connections = 50')
+    t.regex(running.stderr, /did not stop within 1 s of SIGTERM and was killed/)
+    await pollUntil('the node shows it', async () => (await nodes()).includes('did not stop within'))
+  },
+)
 
-test('a mistyped konor run blocks no rollout, but a failed start during a bake is a crash', async t => {
+test('a mistyped konor run does not block a rollout, but a failed start during a bake counts as a crash', async t => {
   const { home, konor, set, run, nodes } = await startNode(t)
   const mistyped = [
     ['--', './missing'],

@@ -5,9 +5,9 @@ import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/kon
 import { RemoteError } from '../client/remote-error.ts'
 import { singleLine } from './client/free-text.ts'
 
-/** Runs the program with the arguments of this process; what goes wrong becomes its text and its exit code. */
+/** Runs the program with this process's arguments. Converts errors to a message and an exit code. */
 export async function runProgram(program: Command): Promise<void> {
-  // The reader of a pipe, such as `head`, has read enough: that is no error.
+  // EPIPE is not an error: the pipe's reader, such as `head`, has read enough.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(0)
     throw error
@@ -17,12 +17,12 @@ export async function runProgram(program: Command): Promise<void> {
   } catch (thrown) {
     const { exitCode, text } = reportError(thrown, program.opts()['verbose'] === true)
     process.stderr.write(visibleText(text))
-    // The code alone, not an exit: what is still being written to a pipe gets out whole.
+    // Set the code instead of exiting, so that pending writes to a pipe are flushed.
     process.exitCode = exitCode
   }
 }
 
-/** Ends the command with an exit code and no message: what there was to say has been said. */
+/** Exits the command with a code and no message, because its output is already printed. */
 export class ExitWith extends Error {
   readonly exitCode: number
 
@@ -35,21 +35,21 @@ export class ExitWith extends Error {
 
 export interface ErrorReport {
   readonly exitCode: number
-  /** What goes to standard error; empty when all has been said. */
+  /** Text for standard error. Empty if everything is already printed. */
   readonly text: string
 }
 
 /**
- * What to say of a thrown thing and how to end: the code, what happened, where (file and line), what to do next, and
- * the trace. `verbose` adds causes.
+ * Converts a thrown value to an exit code and a message with the error code, description, location, next step and
+ * trace ID. `verbose` adds causes.
  */
 export function reportError(thrown: unknown, verbose: boolean): ErrorReport {
   if (thrown instanceof ExitWith) return { exitCode: thrown.exitCode, text: '' }
-  // Commander has printed what it says; help or a version that was asked for is no error (0), anything else is usage.
+  // Commander has already printed its message. Requested help or version exits with 0. Anything else is a usage error.
   if (thrown instanceof CommanderError) return { exitCode: thrown.exitCode === 0 ? 0 : 2, text: '' }
   if (thrown instanceof RemoteError) {
     const { code, detail, traceId, details } = thrown.problem
-    // The reason of a failed job can quote a program.
+    // A failed job's reason can quote process output.
     const summary = code === 'KONOR_API_JOB_FAILED' ? singleLine(detail) : detail
     const lines = [...describe(code, summary, thrown.errors, thrown.help), `  trace: ${traceId}`]
     return { exitCode: thrown.exitCode, text: join(withDetails(lines, details, verbose)) }
@@ -79,17 +79,17 @@ function describe(
   errors: readonly ErrorDetail[],
   help: string | undefined,
 ): readonly string[] {
-  const told = errors.map(error => `${placeOf(error)}${error.message}`)
+  const detailLines = errors.map(error => `${locationOf(error)}${error.message}`)
   return [
     `error ${code}: ${message}`,
-    // One that stands in the first line already is not said again.
-    ...told.filter(line => told.length > 1 || !message.endsWith(line)).map(line => `  ${line}`),
+    // Omit a single detail that the first line already contains.
+    ...detailLines.filter(line => detailLines.length > 1 || !message.endsWith(line)).map(line => `  ${line}`),
     ...(help === undefined ? [] : [`  next: ${help}`]),
   ]
 }
 
-/** `payments.yaml:12 /spec/sets/0: `, as far as it is known. */
-function placeOf({ file, line, pointer }: ErrorDetail): string {
+/** Formats the known parts of a location: `payments.yaml:12 /spec/sets/0: `. */
+function locationOf({ file, line, pointer }: ErrorDetail): string {
   const place = file === undefined ? undefined : line === undefined ? file : `${file}:${line}`
   const parts = [place, pointer].filter(part => part !== undefined && part !== '')
   return parts.length === 0 ? '' : `${parts.join(' ')}: `

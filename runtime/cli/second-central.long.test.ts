@@ -16,7 +16,7 @@ spec: { uses: gradual, with: { waves: [1, 100%], bake: 0s, promote: manual } }
 `
 const NEWER = MANIFEST.replace('rate-limit: 1000', 'rate-limit: 2000')
 
-/** A central, and two nodes with a program each, which notes every limit that it is given. */
+/** Starts a central and two nodes. Each node has a process that records every limit it receives. */
 async function startFleet(t: ExecutionContext) {
   const cluster = await startCluster(t)
   const { call, home } = cluster
@@ -61,7 +61,7 @@ async function startFleet(t: ExecutionContext) {
   return { ...cluster, central, agents, get, post, apply, tokenOf, given, limits, run, role }
 }
 
-test('a restored backup only looks; taking over is a rollout that a person can stop', async t => {
+test('a restored backup starts in recovery mode, and takeover is a rollout that a user can stop', async t => {
   const fleet = await startFleet(t)
   const { up, konor, get, post, apply, run, role } = fleet
   await apply(BY_HAND)
@@ -103,7 +103,7 @@ test('a restored backup only looks; taking over is a rollout that a person can s
     groups: [{ changes: [{ key: 'rate-limit', before: 2000, after: 1000 }] }],
   })
   t.regex((await konor(['config', 'set', '/teams/payments', 'region=us'])).err, /would revert its other keys/)
-  // The set is as it is declared already, and the nodes do not run it.
+  // The ConfigSet already matches the manifest, but the nodes do not run it.
   await post('apply', MANIFEST.split('---')[0], 'yaml')
   await waitsForPerson()
   await post('groups/payments/rollout/promote')
@@ -114,7 +114,7 @@ test('a restored backup only looks; taking over is a rollout that a person can s
   await run(2000, 2000)
 })
 
-test('a copied journal only looks, also after a restart, until it is told to take over', async t => {
+test('a copied journal stays in recovery mode across restarts until takeover', async t => {
   const { up, konor, call, home, journalOf } = await startCluster(t)
   await (await up()).stop()
   t.is((await konor(['journal', 'copy', await journalOf(), 'copy'])).code, 0)
@@ -131,14 +131,14 @@ test('a copied journal only looks, also after a restart, until it is told to tak
   t.false(existsSync(join(home, 'copy', 'take-over')))
 })
 
-// On a shared log a data directory holds no journal that could be copied with it.
+// With a shared log, a copy of the data directory contains no journal.
 if (isJournalInFiles())
-  test('an old machine that is switched on again takes no node, also with a higher epoch, and is told of', async t => {
+  test('agents reject and report a restarted old central, even if its epoch is higher', async t => {
     const fleet = await startFleet(t)
     const { up, apply, run, role, home } = fleet
     await fleet.central.stop()
     cpSync(join(home, 'central'), join(home, 'old'), { recursive: true })
-    // Where no agent finds it, it counts epochs as the living one will.
+    // Raise the old central's epoch on an address that no agent knows.
     for (const _ of [1, 2]) await (await up('old', ['--link', '127.0.0.1:0'])).stop()
     const living = await up()
     await apply(NEWER)

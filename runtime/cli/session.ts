@@ -8,35 +8,38 @@ import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import { type CliIo, createIo } from './cli-io.ts'
 import { type Body, type Client, createClient } from './client/client.ts'
 import { centralOf, SavedLogin } from './login/saved-login.ts'
-import { STILL_MS_MAX } from './patience.ts'
+import { STALL_MS_MAX } from './follow-timeout.ts'
 import { type OutputFormat, print, type Printable } from './output/print.ts'
 import { type Context, contextNamed, readContexts } from './settings/contexts.ts'
 import { contextsFile, defaultDataDir } from './settings/default-paths.ts'
 import { givenFlags, readConfigFile, resolveSettings, type Settings } from './settings/resolve-settings.ts'
 import type { SettingSection } from './settings/setting.ts'
-import { readWord } from './text-file.ts'
+import { readSingleValue } from './text-file.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
-/** Central waits five minutes for the plan of an engine. */
+/** Central waits five minutes for an engine plan. */
 const ENGINE_TIMEOUT_MS = 5 * 60_000 + REQUEST_TIMEOUT_MS
 
-/** An API key, or what gives the token of a sign-in. */
+/** An API key, or a function that returns a sign-in token. */
 type Credential = string | (() => Promise<string>) | undefined
 
-/** What a verb works with: its settings, its terminal, and a central when it asks for one. */
+/** A command's context: its settings, its terminal and a client factory. */
 export interface Session {
   readonly io: CliIo
   readonly settings: Settings
   readonly format: OutputFormat
-  /** What `--timeout` says. */
+  /** The value of `--timeout`. */
   readonly timeoutMs?: number | undefined
-  /** How long a verb may take that waits for something which nobody decides on. */
+  /** Time limit for waits that do not depend on a user's decision. */
   readonly followTimeoutMs: number
-  /** When `patient`, or with `manifests` that may hold a Deployment, it waits as long as engines may take to plan. */
+  /**
+   * With `patient`, or with `manifests` that may contain a Deployment, the client's timeout allows for engine
+   * planning.
+   */
   client(manifests?: Body | 'patient'): Client
-  /** A client that sends what it is given, and no key of the settings. */
+  /** Returns a client that sends only the given credential, never the configured key. */
   clientAt(url: string, credential?: Credential): Client
-  /** Prints an answer in the wanted format. */
+  /** Prints a response in the selected format. */
   print(printable: Printable): Promise<void>
 }
 
@@ -56,7 +59,7 @@ export async function openSession(command: Command): Promise<Session> {
       timeoutMs: timeoutMs ?? waitMs,
       random: nodeRandom,
       trace: io.detail,
-      onLooking: () =>
+      onRecoveryMode: () =>
         io.note(
           'central is in read-only recovery mode: node and rollout status comes from its stored data and may be out of date',
         ),
@@ -66,14 +69,14 @@ export async function openSession(command: Command): Promise<Session> {
     settings,
     format,
     timeoutMs,
-    followTimeoutMs: timeoutMs ?? STILL_MS_MAX,
+    followTimeoutMs: timeoutMs ?? STALL_MS_MAX,
     client(manifests) {
       const chosen = endpoint(settings)
-      const isPatient = manifests === 'patient' || manifests?.text.includes('Deployment') === true
+      const needsEngineTimeout = manifests === 'patient' || manifests?.text.includes('Deployment') === true
       return connect(
         chosen.url,
         chosenCredential(settings, chosen),
-        isPatient ? ENGINE_TIMEOUT_MS : undefined,
+        needsEngineTimeout ? ENGINE_TIMEOUT_MS : undefined,
       )
     },
     clientAt: connect,
@@ -81,7 +84,7 @@ export async function openSession(command: Command): Promise<Session> {
   }
 }
 
-/** The settings of a section: flags of the command, variables, and the configuration file. */
+/** Resolves a section's settings from flags, environment variables and the configuration file. */
 export async function sectionSettings(command: Command, section: SettingSection): Promise<Settings> {
   const named = command.optsWithGlobals()['config'] ?? process.env['KONOR_CONFIG']
   const file = await readConfigFile(typeof named === 'string' && named !== '' ? named : undefined, section)
@@ -91,11 +94,14 @@ export async function sectionSettings(command: Command, section: SettingSection)
 interface Endpoint {
   readonly url: string
   readonly context: Context | undefined
-  /** The context was asked for, and is not merely the current one. */
+  /** Whether the context was selected explicitly instead of being the current one. */
   readonly isNamed: boolean
 }
 
-/** A context named by a flag beats variables and file; the current one only fills what nothing else says. */
+/**
+ * A context named by a flag overrides variables and the file. The current context only supplies values that are
+ * otherwise unset.
+ */
 export function endpoint(settings: Settings): Endpoint {
   const contexts = readContexts(contextsFile(process.env))
   const name = settings.text('context') ?? contexts.current
@@ -118,7 +124,7 @@ function chosenUrl(settings: Settings, context: Context | undefined, isNamed: bo
 
 function chosenCredential(settings: Settings, { url, context, isNamed }: Endpoint): Credential {
   const saved = new SavedLogin(url)
-  const login = saved.isThere ? () => saved.token() : undefined
+  const login = saved.exists ? () => saved.token() : undefined
   const file = settings.text('api-key-file')
   if (settings.origin('api-key-file') === 'flag' && file !== undefined) return readKey(file)
   if (isNamed && context?.apiKeyFile !== undefined) return readKey(context.apiKeyFile)
@@ -137,16 +143,16 @@ function chosenCredential(settings: Settings, { url, context, isNamed }: Endpoin
 }
 
 function readKey(file: string, what = 'the API key'): string {
-  return readWord(file, what)
+  return readSingleValue(file, what)
 }
 
-/** The first key of a central of this machine and user. It is only ever sent to this machine. */
+/** Returns the root key of this user's local central. The key is only sent to loopback addresses. */
 function localKey(): string | undefined {
   try {
     const dataDir = process.env['KONOR_DATA'] || defaultDataDir(process.env)
     return readFileSync(join(dataDir, 'admin.key'), 'utf8').trim()
   } catch {
-    // Absent or not ours: the central then says that a key is missing, and how to give it.
+    // The file is missing or unreadable. Central then reports the missing key and how to provide it.
     return undefined
   }
 }

@@ -1,4 +1,4 @@
-// The `konor` of the single file: the verbs that a node needs, and nothing of central.
+// The single-file `konor`. It contains only the commands that a node needs, and no code of central.
 import { createRootCommand } from './root-command.ts'
 import { runProgram } from './run-program.ts'
 import { declareAgent } from './commands/agent.ts'
@@ -6,10 +6,10 @@ import { declareRead } from './commands/read.ts'
 import { declareRun } from './commands/run.ts'
 import { declareVersion } from './commands/version.ts'
 
-const OTHER_VERBS =
+const OTHER_COMMANDS =
   'This executable has only the node commands. For the others, such as up and get, install the konorkestra package.'
 
 const program = createRootCommand(root => {
   for (const declare of [declareAgent, declareRun, declareRead, declareVersion]) declare(root)
-}, `To get started, run konor agent install --token TOKEN. ${OTHER_VERBS}`)
-await runProgram(program.showHelpAfterError(OTHER_VERBS))
+}, `To get started, run konor agent install --token TOKEN. ${OTHER_COMMANDS}`)
+await runProgram(program.showHelpAfterError(OTHER_COMMANDS))

@@ -6,12 +6,12 @@ import { startLoopbackDht } from '../network/links/swarm/loopback-dht.test.kit.t
 import { startCluster } from './cluster.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
-test('an agent that no address leads to central finds it through a swarm, and again after a restart', async t => {
+test('an agent without an address for central finds it through a swarm, also after a restart', async t => {
   const dht = await startLoopbackDht()
   t.teardown(() => dht.close())
   const swarm = ['--swarm', ...dht.bootstrap.flatMap(node => ['--swarm-bootstrap', node])]
   const { home, up, agent, konor } = await startCluster(t)
-  // Nobody listens where the token says.
+  // Nothing listens on the token's address.
   const hidden = [...swarm, '--advertise', '127.0.0.1:1']
   const central = await up('central', hidden)
   t.is((await konor(['apply', '-f', 'payments.yaml', '--wait'])).code, 0)
@@ -26,7 +26,7 @@ test('an agent that no address leads to central finds it through a swarm, and ag
   await pollUntil('the agent has what changed since', async () => (await read()).out === '7\n')
 })
 
-test('a swarm is asked for, and its nodes are addresses', async t => {
+test('--swarm-bootstrap requires --swarm and a valid address', async t => {
   const home = tempDir(t)
   const missing = await runKonor(home, ['up', '--data', 'x', '--swarm-bootstrap', '127.0.0.1:1'])
   t.is(missing.code, 2)

@@ -4,9 +4,9 @@ import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { readValues } from './formats/read-values.ts'
-import { readText, readWord } from './text-file.ts'
+import { readText, readSingleValue } from './text-file.ts'
 
-test('each way in which a file cannot be read has its reason and a next step of its own', async t => {
+test('each kind of unreadable file has its own reason and next step', async t => {
   const home = tempDir(t)
   const file = (name: string, content: string | Buffer): string => {
     writeFileSync(join(home, name), content)
@@ -35,7 +35,11 @@ test('each way in which a file cannot be read has its reason and a next step of 
     ],
     [/is empty/, /you saved it/, json('empty.json', '\n')],
     [/line 1: /, /Fix this line/, json('comma.json', '{ "a": 1,, "b": 2 }')],
-    [/must contain only the token/, /as it was printed/, () => readWord(file('token', ''), 'the token')],
+    [
+      /must contain only the token/,
+      /as it was printed/,
+      () => readSingleValue(file('token', ''), 'the token'),
+    ],
   ]
   for (const [why, next, read] of cases) {
     const { message, help = '' } = (await t.throwsAsync(async () => read(), { instanceOf: KonorError })) ?? {}

@@ -5,8 +5,8 @@ import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.t
 import { compressionOf, decodeText, EncodingFault } from '../core/manifest/decode-text.ts'
 
 /**
- * The text of a file that a person wrote, however their editor saved it. `what` is what it should hold; `older` the
- * encoding that files of its kind have where they are not UTF-8.
+ * Reads a user's text file and detects its encoding. `what` describes the expected content. `older` is the legacy
+ * encoding of this file type, used if the file is not UTF-8.
  */
 export function readText(file: string, what: string, older?: 'latin1'): string {
   let bytes: Uint8Array
@@ -15,14 +15,14 @@ export function readText(file: string, what: string, older?: 'latin1'): string {
   } catch (cause) {
     throw unreadableFile(`cannot read ${what} in ${file}`, cause)
   }
-  // Latin-1 has no letters from 0x80 to 0x9F: a file with such bytes, as the € of Windows, has another encoding.
+  // Latin-1 has no letters from 0x80 to 0x9F. A file with such bytes, such as the Windows €, has another encoding.
   const isLatin = !bytes.includes(0) && !bytes.some(byte => byte >= 0x80 && byte < 0xa0)
   if (older !== undefined && !isUtf8(bytes) && isLatin && compressionOf(bytes) === undefined)
     return Buffer.from(bytes).toString(older)
   return textOf(bytes, file)
 }
 
-/** As `readText`, of bytes that came another way. */
+/** Like `readText`, for bytes from another source. */
 export function textOf(bytes: Uint8Array, name: string): string {
   try {
     return decodeText(bytes)
@@ -46,9 +46,9 @@ function isBinary(bytes: Uint8Array): boolean {
 }
 
 /**
- * The one word in a file of a key or token. Lines with a `#` in front are comments: people note there whose it is.
+ * Reads the single value in a key or token file. Lines that start with `#` are comments, where users note the owner.
  */
-export function readWord(file: string, what: string): string {
+export function readSingleValue(file: string, what: string): string {
   const lines = readText(file, what).split(/\r\n?|\n/)
   const words = lines.map(line => line.trim()).filter(line => line !== '' && !line.startsWith('#'))
   const [word] = words

@@ -5,7 +5,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
 
-test('a change is one trace from the span of its caller to the process that applied it', async t => {
+test("a change produces one trace, from the caller's span to the process that applied it", async t => {
   const collector = await startCollector(t)
   const { home, up, konor, agent } = await startCluster(t)
   const central = await up('central', ['--otlp-endpoint', collector.url])
@@ -19,7 +19,7 @@ test('a change is one trace from the span of its caller to the process that appl
   const [traceId, callerId] = ['ab'.repeat(16), 'cd'.repeat(8)]
   const env = { TRACEPARENT: `00-${traceId}-${callerId}-01` }
   t.is((await konor(['config', 'set', '/teams/payments', 'region=hunter2', '--wait'], { env })).code, 0)
-  // What still waits is sent when central ends.
+  // Central flushes pending spans when it stops.
   await central.stop()
 
   const { spans } = collector

@@ -5,7 +5,7 @@ import test from 'ava'
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { keysFromFiles, lostNumber, typedEntries, typedValue } from './typed-entries.ts'
 
-test('a value is a number only when it is written as we would write it', t => {
+test('a value is a number only if it round-trips to the same text', t => {
   for (const text of [
     '1.10',
     '10.00',
@@ -37,7 +37,7 @@ test('a value is a number only when it is written as we would write it', t => {
   ])
 })
 
-test('entries are given once each; a file gives its text, and --string takes all as it stands', t => {
+test('rejects duplicate keys, reads @FILE values, and treats values literally with --string', t => {
   const file = join(mkdtempSync(join(tmpdir(), 'typed-')), 'nginx.conf')
   writeFileSync(file, Buffer.from('\uFEFFuser é;\r\n', 'utf16le'))
   t.deepEqual({ ...typedEntries([`a=@${file}`, 'b=x=1'], false) }, { a: 'user é;\r\n', b: 'x=1' })

@@ -3,7 +3,7 @@ import { hasEachKeyOnce, isTooDeep } from '../core/manifest/read-json.ts'
 import { SYNTAX_DEPTH_MAX } from '../core/manifest/manifest-bounds.ts'
 import { readText } from './text-file.ts'
 
-/** Entries as they were typed, `KEY=VALUE` each. With `asText` every value is the text that stands there. */
+/** Parses `KEY=VALUE` arguments. With `asText`, every value is a literal string. */
 export function typedEntries(entries: readonly string[], asText: boolean): Record<string, unknown> {
   const typed: Record<string, unknown> = Object.create(null)
   for (const entry of entries) {
@@ -14,13 +14,13 @@ export function typedEntries(entries: readonly string[], asText: boolean): Recor
   return typed
 }
 
-/** The keys of entries such as `KEY=@FILE`. */
+/** Returns the keys of `KEY=@FILE` entries. */
 export function keysFromFiles(entries: readonly string[], asText: boolean): ReadonlySet<string> {
   const found = entries.map(keyAndText).flatMap(([key, text]) => (text.startsWith('@') ? [key] : []))
   return new Set(asText ? [] : found)
 }
 
-/** A `=` that belongs to the key has a backslash in front, where another one follows. */
+/** A backslash escapes a `=` in the key, provided that another `=` follows. */
 function keyAndText(entry: string): readonly [key: string, text: string] {
   const [, key, text] = /^([^]+?)(?<!\\)=([^]*)$/.exec(entry) ?? /^([^=]+)=([^]*)$/.exec(entry) ?? []
   if (key === undefined || text === undefined)
@@ -29,8 +29,8 @@ function keyAndText(entry: string): readonly [key: string, text: string] {
 }
 
 /**
- * JSON where it reads as JSON. A number only when we would write it the same way: `1.10` is a version, `1234e5` a
- * commit and `0042` a PIN, and as a number each would become another text.
+ * Parses the text as JSON if possible. A number must round-trip to the same text, because `1.10` may be a version,
+ * `1234e5` a commit and `0042` a PIN.
  */
 export function typedValue(text: string): unknown {
   let value: unknown
@@ -49,7 +49,7 @@ export function typedValue(text: string): unknown {
   throw new KonorError('KONOR_CLI_USAGE', `${text.slice(0, 80)}: duplicate key in one object`)
 }
 
-/** What a number that stayed text would have been, in case the number was meant. */
+/** Returns the numeric value of a string that `typedValue` did not convert, in case the user meant a number. */
 export function lostNumber(value: unknown): number | undefined {
   if (typeof value !== 'string' || !/^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(value)) return undefined
   return String(Number(value)) === value ? undefined : Number(value)
@@ -71,7 +71,7 @@ function textIn(key: string, file: string): string {
   }
 }
 
-/** The version that a flag was given. */
+/** Parses a flag's value as a version. */
 export function versionIn(flag: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected a version, got ${JSON.stringify(text)}`)

@@ -4,7 +4,7 @@ import { konorWithServer } from './run-konor.test.kit.ts'
 
 const JSON_BODY = { 'content-type': 'application/json' }
 
-test('the link of `konor ui` signs in once, and the session outlives a central that is killed', async t => {
+test('the konor ui link signs in once, and the session survives a central crash', async t => {
   const { url, up, konor } = await startCluster(t)
   const central = await up('central', ['--label', 'staging=teal'])
   const ran = await konor(['ui'])
@@ -25,7 +25,7 @@ test('the link of `konor ui` signs in once, and the session outlives a central t
   t.deepEqual(await (await fetch(`${url}/api/v1/session`, { headers })).json(), view)
 })
 
-test('a script gets the link as JSON; a label that is none is refused', async t => {
+test('prints the link as JSON for scripts, and rejects an invalid label', async t => {
   const { konor, url } = await konorWithServer(t)
   const { out } = await konor(['ui', '-o', 'json', '--no-open'])
   const made = JSON.parse(out) as { url: string; expiresAt: string }

@@ -1,13 +1,13 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { SOURCES_MEDIA_TYPE } from '../core/contract/rest-terms.ts'
-import { forUsers } from './client-error.ts'
-import { type Asking, jsonOf, newIdempotencyKey, type Query, type Requester } from './requester.ts'
+import { toClientError } from './client-error.ts'
+import { type RequestSpec, jsonOf, newIdempotencyKey, type Query, type Requester } from './requester.ts'
 import type { Route, VersionedWriteOptions } from './route.ts'
 
-/** The parameters of path and query by their names, and `body`. */
+/** Path and query parameters by name, and `body`. */
 export type Parameters = Readonly<Record<string, unknown>>
 
-/** Calls one operation; throws `ClientError`. */
+/** Calls one operation. Throws `ClientError`. */
 export async function callRoute(
   requester: Requester,
   route: Route,
@@ -19,22 +19,22 @@ export async function callRoute(
   const idempotencyKey = isKeyed ? (options.idempotencyKey ?? newIdempotencyKey(requester.random)) : undefined
   let mayHaveHappened = false
   try {
-    const asking = askingOf(requester, route, parameters, options)
-    return await requester.ask(
-      { ...asking, idempotencyKey, onDoubt: () => void (mayHaveHappened = isWrite) },
+    const request = requestOf(requester, route, parameters, options)
+    return await requester.request(
+      { ...request, idempotencyKey, onDoubt: () => void (mayHaveHappened = isWrite) },
       route.answers === 'text' ? response => response.text() : jsonOf,
     )
   } catch (thrown) {
-    throw forUsers(thrown, { idempotencyKey, mayHaveHappened })
+    throw toClientError(thrown, { idempotencyKey, mayHaveHappened })
   }
 }
 
-export function askingOf(
+export function requestOf(
   requester: Requester,
   route: Route,
   { body, ...named }: Parameters,
   { signal, timeoutMs, message, ifVersion, headers }: VersionedWriteOptions,
-): Asking {
+): RequestSpec {
   const query = { ...named }
   const path = route.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
     delete query[name]
@@ -60,7 +60,7 @@ export function askingOf(
   }
 }
 
-/** An empty segment leads to another route: deleting the key `''` would delete its ConfigSet. */
+/** An empty segment would select another route. Deleting the key `''` would delete its ConfigSet. */
 function segmentOf(name: string, value: unknown): string {
   const text = typeof value === 'string' || typeof value === 'number' ? String(value) : ''
   if (text !== '' && text.isWellFormed()) return encodeURIComponent(text)
@@ -72,7 +72,7 @@ function conditionOf(version: number | undefined): Readonly<Record<string, strin
   return version === 0 ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` }
 }
 
-function bodyOf({ takesManifests }: Route, body: unknown): Asking['body'] {
+function bodyOf({ takesManifests }: Route, body: unknown): RequestSpec['body'] {
   if (body === undefined) return undefined
   if (takesManifests === true && typeof body === 'string') return { type: 'application/yaml', text: body }
   const isFiles = takesManifests === true && Object.hasOwn(Object(body) as object, 'sources')
@@ -82,7 +82,7 @@ function bodyOf({ takesManifests }: Route, body: unknown): Asking['body'] {
   }
 }
 
-/** JSON would write `null` for them, and that would be rolled out. */
+/** JSON would encode a non-finite number as `null`, which would then be rolled out. */
 function refuseNonFinite(key: string, value: unknown): unknown {
   if (typeof value !== 'number' || Number.isFinite(value)) return value
   throw new KonorError(

@@ -9,19 +9,19 @@ interface Facts {
   readonly mayHaveHappened?: boolean
 }
 
-/** Whatever a call of the client fails with, but for the reason of an `AbortSignal`. It never holds the key. */
+/** The error of every failed client call, except for an `AbortSignal`'s reason. It never contains the API key. */
 export class ClientError extends Error {
-  /** Stable; each has a page in `docs/reference/errors`. A newer central may answer one that is not listed here. */
+  /** A stable code with a page in `docs/reference/errors`. A newer central may return an unlisted code. */
   readonly code: ErrorCode | (string & {})
-  /** Whether the same call may succeed later. The client has retried already. */
+  /** Whether the same call may succeed later. The client has already retried. */
   readonly retryable: boolean
-  /** What central answered; undefined when none did. */
+  /** Central's response. Undefined if no central responded. */
   readonly problem: Problem | undefined
-  /** Of `waitForJob`: the job as it was last seen. */
+  /** For `waitForJob`, the last known state of the job. */
   readonly job: Job | undefined
-  /** Of a write: true when an attempt got no clear answer, so that the write may have been done all the same. */
+  /** For a write, true if an attempt had no definite response, so the write may have been applied. */
   readonly mayHaveHappened: boolean
-  /** Of a write that a key makes safe to repeat: call it again with this one, and it is done once. */
+  /** For an idempotent write, the key to retry with so that it is applied only once. */
   readonly idempotencyKey: string | undefined
 
   constructor(error: Error, facts: Facts = {}) {
@@ -37,13 +37,13 @@ export class ClientError extends Error {
   }
 }
 
-/** Whether a thrown thing is an error of the client, of this code or of any. */
+/** Whether a thrown value is a `ClientError`, optionally with the given code. */
 export function isClientError(thrown: unknown, code?: ErrorCode): thrown is ClientError {
   return thrown instanceof ClientError && (code === undefined || thrown.code === code)
 }
 
-/** An operating error as users get it; anything else stays what it is. */
-export function forUsers(thrown: unknown, facts?: Facts): unknown {
+/** Wraps an operational error in a `ClientError`. Returns other errors unchanged. */
+export function toClientError(thrown: unknown, facts?: Facts): unknown {
   return thrown instanceof RemoteError || thrown instanceof KonorError
     ? new ClientError(thrown, facts)
     : thrown

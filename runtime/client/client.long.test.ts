@@ -11,7 +11,7 @@ import { scripted } from './scripted-central.test.kit.ts'
 const EXAMPLE = fileURLToPath(new URL('../../docs/examples/client/set-limit.js', import.meta.url))
 const path = '/teams/payments'
 
-test('through kill -9 a write is done once and no event is lost; after a restore the gap is said', async t => {
+test('a write applies once and no event is lost across kill -9, and a restore is reported as a gap', async t => {
   const { home, url, up, key, konor: cli, journalOf, restore } = await startCluster(t)
   let central = await up()
   const konor = createClient({ url, apiKey: key(), timeoutMs: 120_000, retries: 100 })
@@ -40,20 +40,22 @@ test('through kill -9 a write is done once and no event is lost; after a restore
   t.is((await cli(['backup', 'early.backup', '--data', await journalOf()])).code, 0)
   central = await up()
 
-  // The first address hands the write on, and central is killed before its answer gets to the client.
+  // The first address forwards the write, and central is killed before the response reaches the client.
   let lostJob: unknown
   const proxy = await scripted(t, response => {
-    const [heard] = proxy.heard
-    const headers = heard?.headers as Record<string, string>
-    void fetch(`${url}${heard?.url.pathname}`, { method: 'PUT', headers, body: heard?.body ?? '' }).then(
-      async answer => {
-        lostJob = await answer.json()
-        await central.kill()
-        response.destroy()
-        proxy.close()
-        central = await up()
-      },
-    )
+    const [received] = proxy.received
+    const headers = received?.headers as Record<string, string>
+    void fetch(`${url}${received?.url.pathname}`, {
+      method: 'PUT',
+      headers,
+      body: received?.body ?? '',
+    }).then(async answer => {
+      lostJob = await answer.json()
+      await central.kill()
+      response.destroy()
+      proxy.close()
+      central = await up()
+    })
   })
   const writer = createClient({ url: [proxy.url, url], apiKey: key(), timeoutMs: 120_000, retries: 100 })
   const job = await writer.putConfigPathKey({ path, key: 'once', body: { value: 2 } }, { ifVersion: 0 })

@@ -4,7 +4,7 @@ import { GOOD_KEY } from '../server/api/memory-control.test.kit.ts'
 import { startTestApi } from '../server/api/start-test-api.test.kit.ts'
 import { createClient } from './index.ts'
 
-test('the routes of the API understand what the client sends', async t => {
+test('the API routes accept what the client sends', async t => {
   const { url, callers, finish } = await startTestApi(t)
   const konor = createClient({ url, apiKey: `${GOOD_KEY}\n` })
   const since = await konor.position()

@@ -3,22 +3,22 @@ import type { Page } from '../core/contract/views.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
 import { type Event, type Job, type Operations, type Reset, ROUTES } from './api.generated.ts'
-import { askingOf, callRoute, type Parameters } from './call-route.ts'
-import { ClientError, forUsers } from './client-error.ts'
+import { requestOf, callRoute, type Parameters } from './call-route.ts'
+import { ClientError, toClientError } from './client-error.ts'
 import type { Client, ClientOptions, EventOptions, EventOrGap, Gap, StreamMessage } from './client.ts'
 import { chunksOf, readEventStream } from './event-stream.ts'
 import { unexpected, unreachable } from './failures.ts'
 import { followEvents, positionAt } from './follow-events.ts'
 import { pagesOf } from './pages.ts'
 import { createRequester, type Requester } from './requester.ts'
-import { AWAY_MS_MAX, whenRetryable } from './retry-rules.ts'
+import { UNREACHABLE_MS_MAX, whenRetryable } from './retry-rules.ts'
 import type { CallOptions, Route } from './route.ts'
 import { waitForJob } from './wait-for-job.ts'
 
 const TIMEOUT_MS_DEFAULT = 30_000
 const RETRIES_DEFAULT = 10
 
-/** As `createClient`, with the clock and the randomness given. */
+/** Like `createClient`, with an injected clock and random source. */
 export function createClientOn(clock: Clock, random: Random, options: ClientOptions): Client {
   const { token, apiKey, timeoutMs = TIMEOUT_MS_DEFAULT, retries = RETRIES_DEFAULT } = options
   if (!(timeoutMs > 0)) throw invalid('timeoutMs must be greater than 0')
@@ -59,7 +59,7 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
   }
 }
 
-/** An address is not quoted where it is refused: a key may have got into it. */
+/** Errors do not quote the address, because it may contain a key. */
 function addressesOf(given: ClientOptions['url']): string {
   const all = [given].flat().join(',')
   for (const [at, text] of all.split(',').entries()) {
@@ -88,7 +88,7 @@ async function* itemsOf<Item>(
 }
 
 async function* eventsOf(requester: Requester, options: EventOptions): AsyncGenerator<EventOrGap> {
-  const { awayMsMax = AWAY_MS_MAX, onConnection } = options
+  const { awayMsMax = UNREACHABLE_MS_MAX, onConnection } = options
   const events = followEvents(requester, {
     ...options,
     awayMsMax,
@@ -101,7 +101,7 @@ async function* eventsOf(requester: Requester, options: EventOptions): AsyncGene
         ? gapOf(JSON.parse(data) as Reset, after)
         : { kind: 'event', ...(JSON.parse(data) as Event) }
   } catch (thrown) {
-    throw forUsers(thrown)
+    throw toClientError(thrown)
   }
 }
 
@@ -123,14 +123,14 @@ async function* messagesOf(
 ): AsyncGenerator<StreamMessage> {
   const { signal } = options
   try {
-    const response = await requester.open(askingOf(requester, route, parameters, options))
-    // Not every stream has a heartbeat, so silence says nothing here.
+    const response = await requester.open(requestOf(requester, route, parameters, options))
+    // Not every stream has a heartbeat, so there is no idle timeout.
     for await (const message of readEventStream(chunksOf(response, requester.clock, Infinity, signal)))
       yield { ...message, data: JSON.parse(message.data) }
   } catch (thrown) {
     signal?.throwIfAborted()
-    // `fetch` tells of a body that broke with a `TypeError`.
-    throw forUsers(thrown instanceof TypeError ? unreachable(requester.centrals.names, thrown) : thrown)
+    // `fetch` reports a broken body as a `TypeError`.
+    throw toClientError(thrown instanceof TypeError ? unreachable(requester.centrals.names, thrown) : thrown)
   }
   signal?.throwIfAborted()
 }

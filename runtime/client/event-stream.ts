@@ -7,10 +7,10 @@ export interface StreamedEvent {
   readonly data: string
 }
 
-/** Longest single line that is read: a server that sends more is not one of ours. */
+/** Maximum line length. Central never sends a longer line. */
 const LINE_LENGTH_MAX = 64 * 1024 * 1024
 
-/** The events of a `text/event-stream` body (HTML standard, 9.2.6). An id without data only moves the position. */
+/** Parses a `text/event-stream` body (HTML standard, 9.2.6). An ID without data only advances the position. */
 export async function* readEventStream(
   body: AsyncIterable<Uint8Array>,
   onPosition: (id: string) => void = () => {},
@@ -45,10 +45,10 @@ async function* linesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string>
   }
 }
 
-/** A connection that lost three heartbeats is dead, though nothing has closed it. */
+/** A connection that misses three heartbeats is dead, even if it is still open. */
 export const SILENCE_MS_MAX = 3 * EVENT_HEARTBEAT_MS
 
-/** The body of a stream. It ends early with the signal, and when nothing came for `silenceMs` while it was read. */
+/** Yields the chunks of a response body. Ends early if the signal aborts or a read waits longer than `silenceMs`. */
 export async function* chunksOf(
   { body }: Response,
   clock: Clock,
@@ -57,7 +57,7 @@ export async function* chunksOf(
 ): AsyncGenerator<Uint8Array> {
   if (body === null) return
   const reader = body.getReader()
-  // Cancelling fails for a body that broke, and `read` tells of that.
+  // Cancelling a broken body fails, and `read` reports that error.
   const close = (): void => void reader.cancel().catch(() => {})
   signal?.addEventListener('abort', close)
   try {

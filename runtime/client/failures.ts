@@ -2,11 +2,11 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { PROBLEM_MEDIA_TYPE, type Problem } from '../core/contract/problem.ts'
 import { RemoteError } from './remote-error.ts'
 
-/** What a proxy answers when nothing behind it does. */
+/** Statuses that a proxy returns when its upstream does not respond. */
 const GATEWAY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504])
 
-/** What an answer that is no success means. */
-export async function refusalIn(response: Response, base: string): Promise<RemoteError | KonorError> {
+/** Converts an unsuccessful response to an error. */
+export async function errorOfResponse(response: Response, base: string): Promise<RemoteError | KonorError> {
   const { status, headers } = response
   if (headers.get('content-type')?.startsWith(PROBLEM_MEDIA_TYPE) === true) {
     const problem = (await response.json()) as Problem | null
@@ -40,14 +40,14 @@ export function unreachable(base: string, cause: unknown): KonorError {
   return new KonorError('KONOR_CLI_UNREACHABLE', message, { cause })
 }
 
-/** Why `fetch` failed, as the system says it. */
+/** Returns the system error code behind a `fetch` failure. */
 export function causeCode(error: unknown): string | undefined {
   const cause = error instanceof Error ? error.cause : undefined
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   return typeof code === 'string' ? code : undefined
 }
 
-/** Whether `fetch` failed before there was a connection, so that no central can have seen the request. */
+/** Whether `fetch` failed before connecting, so that no central can have received the request. */
 export function wasNeverSent(error: unknown): boolean {
   return /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$|CERT/.test(causeCode(error) ?? '')
 }

@@ -16,7 +16,7 @@ async function first(count: number, events: AsyncIterable<EventOrGap>): Promise<
   return seen
 }
 
-test('events go on after the last whole one, also when the break came before the first', async t => {
+test('events resume after the last complete one, even if the stream broke before the first', async t => {
   const central = await scripted(
     t,
     sends(''),
@@ -33,13 +33,13 @@ test('events go on after the last whole one, also when the break came before the
   t.is(states.join(' '), 'connected lost connected lost connected lost connected')
 })
 
-test('"so long ago" reaches further back by the time that the break took', async t => {
+test('a relative start is extended by the time spent disconnected', async t => {
   const central = await scripted(t, sends(''), sends(event('1-2.0')))
   await first(1, hastyClient(central.url).client.events({ since: '10m' }))
   t.regex(central.queried('since').join(' '), /^10m0ms 10m[1-9]\d*ms$/)
 })
 
-test('a gap is said, with its reason', async t => {
+test('a gap is reported with its reason', async t => {
   const restored = refusal('KONOR_ENGINE_INVALID', {}, { index: '1-40' })
   const central = await scripted(
     t,
@@ -51,17 +51,17 @@ test('a gap is said, with its reason', async t => {
   t.deepEqual(await first(3, events), ['compacted', 'other-history', '2-31.0'])
 })
 
-test('a connection that has fallen silent is made again', async t => {
+test('a silent connection is reopened', async t => {
   const silent: Step = response => response.writeHead(200, head).flushHeaders()
   const central = await scripted(t, silent, sends(event('1-6.0')))
   const { client, timeOut } = hastyClient(central.url)
   const onConnection = (state: string): void => {
-    if (state === 'connected' && central.heard.length === 1) setImmediate(timeOut)
+    if (state === 'connected' && central.received.length === 1) setImmediate(timeOut)
   }
   t.deepEqual(await first(1, client.events({ onConnection })), ['1-6.0'])
 })
 
-test('a refusal and a central that stays away are thrown; the signal just ends the events', async t => {
+test('a rejection or a lasting outage throws, and the signal ends the iteration cleanly', async t => {
   const revoked = await scripted(t, sends(''), refusal('KONOR_API_UNAUTHENTICATED'))
   await t.throwsAsync(first(1, hastyClient(revoked.url).client.events()), {
     code: 'KONOR_API_UNAUTHENTICATED',

@@ -1,64 +1,65 @@
 import { parseDuration } from '../../actors/vocabulary/duration.ts'
 import { chunksOf, readEventStream, SILENCE_MS_MAX, type StreamedEvent } from './event-stream.ts'
-import type { Asking, Requester } from './requester.ts'
-import { backoffMs, isAway, pause } from './retry-rules.ts'
+import type { RequestSpec, Requester } from './requester.ts'
+import { backoffMs, isRetryable, pause } from './retry-rules.ts'
 
-export interface Following {
+export interface FollowEventsOptions {
   readonly group?: string | undefined
-  /** The id of an event, or how long ago; left out, from now on. */
+  /** An event ID or a duration. Defaults to now. */
   readonly since?: string | undefined
   readonly signal?: AbortSignal | undefined
-  /** How long no central may answer before that is thrown. */
+  /** How long all centrals may be unreachable before the iteration throws. */
   readonly awayMsMax: number
   readonly onConnected?: ((isAgain: boolean) => void | Promise<void>) | undefined
-  /** Told once for each break, with the error if there was one. */
+  /** Called once per disconnection, with the error if there is one. */
   readonly onLost?: ((cause: unknown) => void) | undefined
 }
 
 export interface FollowedEvent extends StreamedEvent {
-  /** The position before it; of a `reset`, where the gap begins. */
+  /** The position before this event. For a `reset`, the start of the gap. */
   readonly after: string | undefined
 }
 
-/** The position behind every event of the record with this index. */
+/** Returns the position after all events of the record with this index. */
 export function positionAt(index: string): string {
   return `${index}.999999999`
 }
 
 /**
- * Public events, each once and in order, connecting again after the last one whenever the stream breaks, until the
- * signal. Where central cannot go on from there, its `reset` is among them. A refusal is thrown, and so is a central
- * that was never there.
+ * Yields public events, each once and in order, until the signal aborts. Reconnects after the last event whenever the
+ * stream breaks. Yields a `reset` if central cannot resume from there. Throws on a rejection, or if the first
+ * connection fails.
  */
 export async function* followEvents(
   requester: Requester,
-  following: Following,
+  options: FollowEventsOptions,
 ): AsyncGenerator<FollowedEvent> {
-  const { since, signal, onConnected, onLost } = following
+  const { since, signal, onConnected, onLost } = options
   const { clock } = requester
   const agoMs = since === undefined ? undefined : parseDuration(since)
-  const beganMs = clock.monotonicMs()
+  const startedMs = clock.monotonicMs()
   let position = agoMs === undefined ? since : undefined
   let after = position
   const moveTo = (id: string): void => {
     after = position
     position = id
   }
-  const asking = (): Asking => ({
+  const request = (): RequestSpec => ({
     path: '/api/v1/events',
     query: {
-      group: following.group,
-      // "So long ago" is counted from the first attempt, or a break before the first event would cut off the oldest.
-      since: position ?? (agoMs === undefined ? undefined : agoText(agoMs + clock.monotonicMs() - beganMs)),
+      group: options.group,
+      // Measure the duration from the first attempt. Otherwise a reconnect before the first event would skip the
+      // oldest events.
+      since: position ?? (agoMs === undefined ? undefined : agoText(agoMs + clock.monotonicMs() - startedMs)),
     },
-    // A central that is behind would take the position for lost: it has to catch up first.
+    // A lagging central would treat the position as lost, so make it catch up first.
     index: /^(\d+-\d+)\.\d+$/.exec(position ?? '')?.[1],
     signal,
   })
   const isStopped = (): boolean => signal?.aborted === true
   try {
     for (let isAgain = false; !isStopped(); isAgain = true) {
-      const response = await (isAgain ? reopen(requester, asking, following) : requester.open(asking()))
+      const response = await (isAgain ? reopen(requester, request, options) : requester.open(request()))
       const index = response.headers.get('konor-index')
       if (since === undefined && index !== null) position ??= positionAt(index)
       await onConnected?.(isAgain)
@@ -72,7 +73,7 @@ export async function* followEvents(
           yield { ...event, after }
         }
       } catch (error) {
-        // A line that is too long would come again.
+        // An overlong line would recur after a reconnect.
         if (error instanceof RangeError) throw error
         cause = error
       }
@@ -83,15 +84,19 @@ export async function* followEvents(
   }
 }
 
-async function reopen(requester: Requester, asking: () => Asking, following: Following): Promise<Response> {
+async function reopen(
+  requester: Requester,
+  request: () => RequestSpec,
+  options: FollowEventsOptions,
+): Promise<Response> {
   const { clock, random } = requester
-  const endMs = clock.monotonicMs() + following.awayMsMax
+  const endMs = clock.monotonicMs() + options.awayMsMax
   for (let failures = 1; ; failures++) {
-    await pause(clock, backoffMs(failures, random.fraction()), following.signal)
+    await pause(clock, backoffMs(failures, random.fraction()), options.signal)
     try {
-      return await requester.open({ ...asking(), isAskedOnce: true })
+      return await requester.open({ ...request(), skipsRetries: true })
     } catch (error) {
-      if (!isAway(error) || clock.monotonicMs() >= endMs) throw error
+      if (!isRetryable(error) || clock.monotonicMs() >= endMs) throw error
     }
   }
 }

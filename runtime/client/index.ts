@@ -9,7 +9,7 @@ export type * from './client.ts'
 export type { CallOptions, VersionedWriteOptions, WriteOptions } from './route.ts'
 export type { WaitOptions } from './wait-for-job.ts'
 
-/** A client of a cluster. It connects with its first call, and there is nothing to close. */
+/** Creates a client for a cluster. It connects on its first call and does not need to be closed. */
 export function createClient(options: ClientOptions): Client {
   return createClientOn(nodeClock, nodeRandom, options)
 }

@@ -1,11 +1,11 @@
 import { isLoopback } from '../core/contract/rest-terms.ts'
 
-/** The addresses at which one client can ask: those that it was given, and those that a central named. */
+/** The centrals that a client can contact: the configured ones, and those learned from a central. */
 export class KnownCentrals {
   readonly #urls: string[]
   #at = 0
 
-  /** @param given One address, or several with commas between. */
+  /** @param given One address, or a comma-separated list. */
   constructor(given: string) {
     this.#urls = given.split(',').map(url => url.trim().replace(/\/+$/, ''))
   }
@@ -14,22 +14,25 @@ export class KnownCentrals {
     return this.#urls.length
   }
 
-  /** The one that is asked now. */
+  /** The central currently in use. */
   get url(): string {
     return this.#urls[this.#at] ?? ''
   }
 
-  /** All of them, for people. */
+  /** All addresses, for display. */
   get names(): string {
     return this.#urls.join(', ')
   }
 
-  /** From here on the next one is asked, unless another request that failed at the same one was quicker. */
-  moveOn(from: string): void {
+  /** Switches to the next central, unless a concurrent request that failed at `from` already did. */
+  failOver(from: string): void {
     if (from === this.url) this.#at = (this.#at + 1) % this.#urls.length
   }
 
-  /** Keys go to centrals that were named, too: never from TLS to none, nor from this machine to others. */
+  /**
+   * Adds discovered centrals. They will receive API keys, so the protocol must match, and a loopback client accepts
+   * only loopback addresses.
+   */
   learn(urls: readonly string[]): void {
     const { protocol, hostname } = new URL(this.url)
     for (const url of urls) {

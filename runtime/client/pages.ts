@@ -1,4 +1,4 @@
-/** The items of a list, a page at a time; the next page is asked for when the one before was taken. */
+/** Yields a list one page at a time, fetching each page on demand. */
 export async function* pagesOf<Item>(
   read: (
     cursor: string | undefined,

@@ -2,7 +2,7 @@ import { errors } from '../../actors/vocabulary/errors/index.ts'
 import type { ErrorDetail } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Problem } from '../core/contract/problem.ts'
 
-/** A problem document that a central answered. Its code may be one that this program does not know yet. */
+/** A problem document from central. Its code may be newer than this client. */
 export class RemoteError extends Error {
   readonly problem: Problem
 
@@ -28,7 +28,7 @@ export class RemoteError extends Error {
   }
 }
 
-/** What a status says when the code is unknown. */
+/** Exit codes by HTTP status, for unknown error codes. */
 const EXIT_OF_STATUS: Readonly<Record<number, number>> = {
   401: 5,
   403: 5,
@@ -43,7 +43,7 @@ const EXIT_OF_STATUS: Readonly<Record<number, number>> = {
   504: 7,
 }
 
-/** What is read, or undefined where there is no such thing. */
+/** Returns the result of a read, or undefined on 404. */
 export async function unlessMissing<View>(read: Promise<View>): Promise<View | undefined> {
   try {
     return await read

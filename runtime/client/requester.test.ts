@@ -16,21 +16,21 @@ const put = { path: '/a', key: 'k', body: { value: 1 } }
 const fails = { instanceOf: ClientError }
 const badGateway: Step = response => response.writeHead(502).end('<html>')
 
-test('a write is the same in every attempt, whatever broke the one before; the next write is another', async t => {
+test('every attempt of a write is identical after any failure, and the next write has a new key', async t => {
   const steps = [dies, diesAnswering, badGateway, refusal('KONOR_ENGINE_UNDECIDED'), json({ id: 'j1' })]
   const central = await scripted(t, ...steps)
   const { client, timeouts } = hastyClient(central.url)
   t.like(await client.putConfigPathKey(put), { id: 'j1' })
   const different = () =>
-    new Set(central.heard.map(one => `${one.headers['idempotency-key']}${one.url}${one.body}`))
-  t.is(central.heard.length, steps.length)
+    new Set(central.received.map(one => `${one.headers['idempotency-key']}${one.url}${one.body}`))
+  t.is(central.received.length, steps.length)
   t.is(different().size, 1)
   await client.putConfigPathKey(put)
   t.is(different().size, 2)
   t.is(timeouts.size, 0)
 })
 
-test('only what is retryable is retried, so often at most, and not before Retry-After', async t => {
+test('only retryable errors are retried, up to the limit and not before Retry-After', async t => {
   const central = await scripted(
     t,
     refusal('KONOR_API_NOT_FOUND'),
@@ -41,44 +41,44 @@ test('only what is retryable is retried, so often at most, and not before Retry-
     code: 'KONOR_API_NOT_FOUND',
     retryable: false,
   })
-  t.is(central.heard.length, 1)
+  t.is(central.received.length, 1)
   t.like(await t.throwsAsync(client.putConfigPathKey(put), fails), {
     code: 'KONOR_API_RATE_LIMITED',
     retryable: true,
     mayHaveHappened: false,
     problem: { status: 429 },
   })
-  t.is(central.heard.length, 4)
+  t.is(central.received.length, 4)
   t.deepEqual(
     pauses.map(delayMs => delayMs >= 3_000),
     [true, true],
   )
 })
 
-test('a Retry-After beyond the timeout is not waited for', async t => {
+test('a Retry-After beyond the timeout fails immediately', async t => {
   const central = await scripted(t, refusal('KONOR_API_RATE_LIMITED', { 'retry-after': '3600' }))
   await t.throwsAsync(hastyClient(central.url).client.getGroups(), { code: 'KONOR_API_RATE_LIMITED' })
-  t.is(central.heard.length, 1)
+  t.is(central.received.length, 1)
 })
 
-test('a write that is given up says that it may have happened, and under which key', async t => {
+test('an abandoned write reports that it may have been applied, and its idempotency key', async t => {
   const central = await scripted(t, dies)
   const error = await t.throwsAsync(
     hastyClient(central.url, { retries: 0 }).client.putConfigPathKey(put),
     fails,
   )
   t.like(error, { code: 'KONOR_CLI_UNREACHABLE', mayHaveHappened: true })
-  t.is(error.idempotencyKey, central.heard[0]?.headers['idempotency-key'] as string)
+  t.is(error.idempotencyKey, central.received[0]?.headers['idempotency-key'] as string)
 })
 
-test('a write that no key makes one is sent again only when it was not done', async t => {
+test('a non-idempotent write is resent only if it certainly was not applied', async t => {
   const central = await scripted(t, refusal('KONOR_API_RATE_LIMITED'), dies)
   const error = await t.throwsAsync(hastyClient(central.url).client.postAlertsTest(), fails)
   t.like(error, { mayHaveHappened: true, idempotencyKey: undefined })
-  t.is(central.heard.length, 2)
+  t.is(central.received.length, 2)
 })
 
-test('centrals that die, have no leader or stay silent are passed over, and the good one is kept', async t => {
+test('centrals that crash, lack a leader or hang are skipped, and the working one is reused', async t => {
   const dead = await scripted(t, dies)
   const cutOff = await scripted(t, refusal('KONOR_ENGINE_NO_LEADER'))
   const silent = await scripted(t, () => timeOut())
@@ -87,12 +87,12 @@ test('centrals that die, have no leader or stay silent are passed over, and the 
   await client.getGroups()
   await client.getGroups()
   t.deepEqual(
-    [cutOff, silent, good].map(({ heard }) => heard.length),
+    [cutOff, silent, good].map(({ received: heard }) => heard.length),
     [1, 1, 2],
   )
 })
 
-test('a call ends with its timeout, and with the reason of its signal', async t => {
+test('a call fails on timeout, or with the reason of its signal', async t => {
   const stop = new AbortController()
   const reason = new Error('enough')
   const central = await scripted(
@@ -104,10 +104,10 @@ test('a call ends with its timeout, and with the reason of its signal', async t 
   await t.throwsAsync(client.getGroups(), { code: 'KONOR_CLI_TIMED_OUT' })
   await t.throwsAsync(client.getGroups({}, { signal: stop.signal }), { is: reason })
   await t.throwsAsync(client.getGroups({}, { signal: stop.signal }), { is: reason })
-  t.is(central.heard.length, 2)
+  t.is(central.received.length, 2)
 })
 
-test('reads never go backward, and a restored central is read all the same', async t => {
+test('reads are monotonic, and a restored central is still readable', async t => {
   const restored = refusal('KONOR_ENGINE_INVALID', { 'konor-index': '2-4' }, { index: '1-9' })
   const central = await scripted(t, json({}, '1-9'), json({}, '1-7'), restored, json({}, '2-4'))
   const { client } = hastyClient(central.url)
@@ -118,7 +118,7 @@ test('reads never go backward, and a restored central is read all the same', asy
   t.deepEqual(central.queried('index'), [null, null, '1-9', null, '2-4'])
 })
 
-test('the key goes to no redirect, and is in no error, log or printed client', async t => {
+test('the key is not sent to a redirect, and appears in no error, log or inspected client', async t => {
   const target = await scripted(t, json({}))
   const central = await scripted(t, response => response.writeHead(307, { location: target.url }).end(), dies)
   const log: string[] = []
@@ -130,18 +130,18 @@ test('the key goes to no redirect, and is in no error, log or printed client', a
     t.throws(() => createClient({ url: `http://me:${KEY}@central` }), fails),
     t.throws(() => createClient({ url: KEY }), fails),
   ]
-  t.is(central.heard[0]?.headers['x-api-key'], KEY)
-  t.is(target.heard.length, 0)
+  t.is(central.received[0]?.headers['x-api-key'], KEY)
+  t.is(target.received.length, 0)
   t.not(log.length, 0)
   t.false(inspect([errors, log, client], { depth: 9, showHidden: true }).includes(KEY))
 })
 
-test('what an address or JSON would turn into something else is not sent', async t => {
+test('values that URL or JSON encoding would alter are not sent', async t => {
   const central = await scripted(t, json({}))
   const { client } = hastyClient(central.url)
   const invalid = { code: 'KONOR_API_INVALID_REQUEST' }
   for (const key of ['', '.', '..'])
     await t.throwsAsync(client.deleteConfigPathKey({ path: '/a', key }), invalid)
   await t.throwsAsync(client.putConfigPathKey({ ...put, body: { value: Number.NaN } }), invalid)
-  t.is(central.heard.length, 0)
+  t.is(central.received.length, 0)
 })

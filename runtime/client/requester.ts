@@ -1,7 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
-import { causeCode, refusalIn, timedOut, unexpected, unreachable, wasNeverSent } from './failures.ts'
+import { causeCode, errorOfResponse, timedOut, unexpected, unreachable, wasNeverSent } from './failures.ts'
 import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'
 import { backoffMs, pause, retryAfterMs, type RetryRule } from './retry-rules.ts'
@@ -9,61 +9,63 @@ import { backoffMs, pause, retryAfterMs, type RetryRule } from './retry-rules.ts
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>
 
 export interface RequesterOptions {
-  /** One central, or several with commas between: one that does not answer is passed over. */
+  /** One central, or a comma-separated list. A central that does not respond is skipped. */
   readonly url: string
   readonly apiKey: string | undefined
-  /** The token of a sign-in, asked for each request: it may have to be renewed. */
+  /** Returns the sign-in token. Called for each request, because the token may need renewal. */
   readonly bearer?: (() => Promise<string>) | undefined
   /** Sent with every request. */
   readonly headers?: Readonly<Record<string, string>>
-  /** For a request with all its attempts. */
+  /** Timeout of a request, including all its attempts. */
   readonly timeoutMs: number
   readonly retries: RetryRule
   readonly clock: Clock
   readonly random: Random
-  /** Told of each attempt and its status, never of a header or a body. */
+  /** Receives each attempt and its status, but never a header or body. */
   readonly trace: (line: string) => void
-  /** Told once when an answer comes from a central that only looks. */
-  readonly onLooking?: () => void
+  /** Called once when a response comes from a central in recovery mode. */
+  readonly onRecoveryMode?: () => void
 }
 
-export interface Asking {
+export interface RequestSpec {
   readonly method?: string
   readonly path: string
   readonly query?: Query
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: { readonly type: string; readonly text: string } | undefined
-  /** How far a central must be to answer. A history that does not hold this index answers without it. */
+  /**
+   * The journal position that central must reach before it responds. Dropped if central's history does not contain it.
+   */
   readonly index?: string | undefined
-  /** Of a write; left out, a new one. It is the same in every attempt. */
+  /** For a write. Defaults to a new key, which all attempts share. */
   readonly idempotencyKey?: string | undefined
-  /** Why a write is made. */
+  /** The reason for a write. */
   readonly message?: string | undefined
-  /** No idempotency key helps this write: it is sent again only when it surely was not done. */
+  /** The write is not idempotent, so it is resent only if it certainly was not applied. */
   readonly happensAgain?: boolean
-  /** Each central is tried, but there is no retry: the caller has a loop of its own. */
-  readonly isAskedOnce?: boolean
-  /** Statuses beside 2xx whose JSON is an answer. */
+  /** Tries each central once without retries, for callers with their own retry loop. */
+  readonly skipsRetries?: boolean
+  /** Statuses other than 2xx whose JSON body is a valid result. */
   readonly alsoAnswers?: readonly number[] | undefined
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** Told when an attempt failed and central may have acted on it all the same. */
+  /** Called when an attempt failed but central may have acted on it. */
   readonly onDoubt?: () => void
 }
 
-/** Sends requests to a central, and to another one when it is gone. */
+/** Sends requests to a central, and fails over to another one. */
 export interface Requester {
   readonly centrals: KnownCentrals
   readonly clock: Clock
   readonly random: Random
   /**
-   * What `read` makes of the answer, within the timeout and by the rule for retries. Throws `RemoteError` for a
-   * problem, the reason of the signal, or `KONOR_CLI_UNREACHABLE`, `…_TIMED_OUT` or `…_UNEXPECTED_ANSWER`.
+   * Sends a request with timeout and retries, and returns the result of `read`. Throws `RemoteError` for a problem
+   * document, the signal's reason, or `KONOR_CLI_UNREACHABLE`, `KONOR_CLI_TIMED_OUT` or `KONOR_CLI_UNEXPECTED_ANSWER`.
    */
-  ask<Answer>(asking: Asking, read: (response: Response) => Promise<Answer>): Promise<Answer>
-  /** As `ask`, of server-sent events: the timeout ends where the body begins. */
-  open(asking: Asking): Promise<Response>
-  /** The newest index seen: reads pass it on, so that no replica shows what was before. */
+  request<Answer>(request: RequestSpec, read: (response: Response) => Promise<Answer>): Promise<Answer>
+  /** Like `request`, for server-sent events. The timeout does not cover the body. */
+  open(request: RequestSpec): Promise<Response>
+  /** Returns the newest index seen. Reads send it to get monotonic reads across replicas. */
   index(): string | undefined
 }
 
@@ -81,16 +83,16 @@ export function createRequester(options: RequesterOptions): Requester {
     options,
     centrals: new KnownCentrals(options.url),
     index: undefined,
-    onLooking: options.onLooking,
+    onRecoveryMode: options.onRecoveryMode,
   }
-  const ask: Requester['ask'] = (asking, read) => new Exchange(shared, asking, read).run()
+  const ask: Requester['request'] = (request, read) => new Exchange(shared, request, read).run()
   return {
     centrals: shared.centrals,
     clock,
     random,
-    ask,
-    open: asking =>
-      ask({ ...asking, headers: { ...asking.headers, accept: EVENT_STREAM } }, async response => {
+    request: ask,
+    open: request =>
+      ask({ ...request, headers: { ...request.headers, accept: EVENT_STREAM } }, async response => {
         if (response.headers.get('content-type')?.startsWith(EVENT_STREAM) === true) return response
         await response.body?.cancel()
         throw unexpected(`${shared.centrals.url} did not return an event stream`)
@@ -101,17 +103,17 @@ export function createRequester(options: RequesterOptions): Requester {
 
 const EVENT_STREAM = 'text/event-stream'
 
-/** What the requests of one requester have in common. */
+/** State shared by all requests of one requester. */
 interface Shared {
   readonly options: RequesterOptions
   readonly centrals: KnownCentrals
   index: string | undefined
-  onLooking: (() => void) | undefined
+  onRecoveryMode: (() => void) | undefined
 }
 
 interface Failure {
   readonly error: Error
-  /** Nothing answered, or not to the end. */
+  /** There was no response, or it was incomplete. */
   readonly isSilence: boolean
   readonly wasReset?: boolean
   /** Central may have acted on the request. */
@@ -122,21 +124,21 @@ interface Failure {
 /** One request with all its attempts. */
 class Exchange<Answer> {
   readonly #shared: Shared
-  readonly #asking: Asking
+  readonly #request: RequestSpec
   readonly #read: (response: Response) => Promise<Answer>
   readonly #timeoutMs: number
   readonly #endMs: number
   readonly #headers: Headers
   #index: string | undefined
 
-  constructor(shared: Shared, asking: Asking, read: (response: Response) => Promise<Answer>) {
+  constructor(shared: Shared, request: RequestSpec, read: (response: Response) => Promise<Answer>) {
     const { clock, random, headers, timeoutMs } = shared.options
-    const { method = 'GET', idempotencyKey, message, body } = asking
+    const { method = 'GET', idempotencyKey, message, body } = request
     this.#shared = shared
-    this.#asking = asking
+    this.#request = request
     this.#read = read
-    this.#index = asking.index
-    this.#timeoutMs = asking.timeoutMs ?? timeoutMs
+    this.#index = request.index
+    this.#timeoutMs = request.timeoutMs ?? timeoutMs
     this.#endMs = clock.monotonicMs() + this.#timeoutMs
     this.#headers = new Headers()
     const all = {
@@ -145,7 +147,7 @@ class Exchange<Answer> {
       ...(method === 'GET' ? {} : { 'idempotency-key': idempotencyKey ?? newIdempotencyKey(random) }),
       ...(message ? { 'konor-message': encodeURIComponent(message) } : {}),
       ...(body === undefined ? {} : { 'content-type': body.type }),
-      ...asking.headers,
+      ...request.headers,
     }
     for (const [name, value] of Object.entries(all)) setHeader(this.#headers, name, value)
   }
@@ -155,16 +157,19 @@ class Exchange<Answer> {
     for (let failures = 1; ; failures++) {
       const outcome = await this.#round()
       if (!('error' in outcome)) return outcome.answer
-      const mayRetry = this.#asking.isAskedOnce !== true && failures <= retries.retriesMax
+      const mayRetry = this.#request.skipsRetries !== true && failures <= retries.retriesMax
       if (!mayRetry || !retries.helps(outcome.error) || !this.#mayRepeat(outcome)) throw outcome.error
       const delayMs =
         retryAfterMs(outcome.retryAfter, clock.wallMs()) + backoffMs(failures, random.fraction())
       if (delayMs >= this.#leftMs()) throw outcome.error
-      await pause(clock, delayMs, this.#asking.signal)
+      await pause(clock, delayMs, this.#request.signal)
     }
   }
 
-  /** Asks each central until one answers. A kept connection may have been closed just now, so a reset costs no turn. */
+  /**
+   * Tries each central until one responds. One connection reset is retried for free, because a keep-alive connection
+   * may have just closed.
+   */
   async #round(): Promise<{ readonly answer: Answer } | Failure> {
     const { centrals } = this.#shared
     let wasReset = false
@@ -172,7 +177,7 @@ class Exchange<Answer> {
       const asked = centrals.url
       const outcome = await this.#attempt(asked)
       if (!('error' in outcome)) return outcome
-      if (outcome.isInDoubt) this.#asking.onDoubt?.()
+      if (outcome.isInDoubt) this.#request.onDoubt?.()
       if (this.#index !== undefined && refusesIndex(outcome.error, this.#index)) {
         if (this.#shared.index === this.#index) this.#shared.index = undefined
         this.#index = undefined
@@ -183,14 +188,14 @@ class Exchange<Answer> {
         wasReset = true
         continue
       }
-      if (outcome.isSilence || outcome.isInDoubt) centrals.moveOn(asked)
+      if (outcome.isSilence || outcome.isInDoubt) centrals.failOver(asked)
       if (!mayGoOn || others-- === 0) return outcome
     }
   }
 
   async #attempt(base: string): Promise<{ readonly answer: Answer } | Failure> {
     const { options, centrals } = this.#shared
-    const { method = 'GET', path, query, body, signal, alsoAnswers = [] } = this.#asking
+    const { method = 'GET', path, query, body, signal, alsoAnswers = [] } = this.#request
     signal?.throwIfAborted()
     const headers = await withCredential(this.#headers, options)
     const address = addressOf(
@@ -199,7 +204,7 @@ class Exchange<Answer> {
       this.#index === undefined ? query : { ...query, index: this.#index },
     )
     const late = new AbortController()
-    const mayPassOver = centrals.count > 1 && this.#asking.happensAgain !== true
+    const mayPassOver = centrals.count > 1 && this.#request.happensAgain !== true
     const silentMs = mayPassOver ? this.#timeoutMs * options.retries.silentShare : Infinity
     const stopTimer = options.clock.startTimer(Math.min(this.#leftMs(), silentMs), () => late.abort())
     options.trace(`${method} ${address}`)
@@ -208,7 +213,7 @@ class Exchange<Answer> {
         method,
         headers,
         body: body?.text ?? null,
-        // `fetch` would take `X-API-Key` along to wherever a redirect leads.
+        // `fetch` would send `X-API-Key` to the redirect target.
         redirect: 'manual',
         signal: signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]),
       })
@@ -216,7 +221,7 @@ class Exchange<Answer> {
       const isJson = response.headers.get('content-type')?.startsWith('application/json') === true
       if (response.ok || (isJson && alsoAnswers.includes(response.status)))
         return { answer: await this.#read(response) }
-      const error = await refusalIn(response, base)
+      const error = await errorOfResponse(response, base)
       const retryAfter = response.headers.get('retry-after')
       const isInDoubt = response.status >= 500
       return { error, retryAfter, isInDoubt, isSilence: isInDoubt && !(error instanceof RemoteError) }
@@ -234,12 +239,12 @@ class Exchange<Answer> {
     shared.options.trace(`  ${status}${traceparent === null ? '' : `, trace ${traceparent.split('-')[1]}`}`)
     shared.index = newerIndex(shared.index, headers.get('konor-index'))
     if (!ok || headers.get('konor-role') !== 'looking') return
-    shared.onLooking?.()
-    shared.onLooking = undefined
+    shared.onRecoveryMode?.()
+    shared.onRecoveryMode = undefined
   }
 
   #mayRepeat({ isInDoubt }: Failure): boolean {
-    return !isInDoubt || this.#asking.happensAgain !== true
+    return !isInDoubt || this.#request.happensAgain !== true
   }
 
   #leftMs(): number {
@@ -249,7 +254,7 @@ class Exchange<Answer> {
 
 function failureOf(cause: unknown, isLate: boolean, base: string, allNames: string): Failure {
   if (cause instanceof KonorError) return { error: cause, isSilence: false, isInDoubt: true }
-  // The error of the parser is left out: it quotes the answer, which may hold a secret.
+  // Omit the parser's error, because it quotes the response, which may contain a secret.
   if (cause instanceof SyntaxError)
     return {
       error: unexpected(`${base} did not return JSON`),
@@ -257,7 +262,7 @@ function failureOf(cause: unknown, isLate: boolean, base: string, allNames: stri
       isInDoubt: true,
     }
   const code = causeCode(cause)
-  // `fetch` has a timeout of its own, five minutes.
+  // `fetch` has its own five-minute timeout.
   if (isLate || code === 'UND_ERR_HEADERS_TIMEOUT')
     return { error: timedOut(base), isSilence: true, isInDoubt: true }
   return {
@@ -275,14 +280,14 @@ async function withCredential(others: Headers, { apiKey, bearer }: RequesterOpti
   return headers
 }
 
-/** The error of `Headers` quotes the value, which may be a key. */
+/** Validates first, because the error from `Headers` quotes the value, which may be a key. */
 function setHeader(headers: Headers, name: string, value: string): void {
   if (/[^\t\x20-\x7e]/.test(value.trim()))
     throw new KonorError('KONOR_CLI_USAGE', `the value of header ${name} must be a single line of ASCII`)
   headers.set(name, value.trim())
 }
 
-/** `fetch` resolves the segments `.` and `..`: deleting the ConfigSet `/a/b/..` would delete `/a`. */
+/** Rejects `.` and `..` segments, which `fetch` would resolve. Deleting the ConfigSet `/a/b/..` would delete `/a`. */
 function addressOf(base: string, path: string, query: Query = {}): string {
   const dots = path.split('/').find(segment => segment === '.' || segment === '..')
   if (dots !== undefined)
@@ -296,16 +301,16 @@ function addressOf(base: string, path: string, query: Query = {}): string {
   return parameters.size === 0 ? `${base}${path}` : `${base}${path}?${parameters}`
 }
 
-/** Whether central says that its history does not hold this index, as after a restore. */
+/** Whether central reports that its history does not contain this index, as after a restore. */
 function refusesIndex(error: Error, index: string): boolean {
   if (!(error instanceof RemoteError)) return false
   return error.problem.code === 'KONOR_ENGINE_INVALID' && error.problem.details?.['index'] === index
 }
 
-/** Answers overtake each other, and a central may be behind: within a timeline the index only grows. */
-function newerIndex(known: string | undefined, told: string | null): string | undefined {
-  if (told === null || known === undefined) return told ?? known
+/** Returns the higher index within a timeline, because responses can arrive out of order and a central may lag. */
+function newerIndex(known: string | undefined, received: string | null): string | undefined {
+  if (received === null || known === undefined) return received ?? known
   const [timeline, seq] = known.split('-')
-  const [toldTimeline, toldSeq] = told.split('-')
-  return timeline === toldTimeline && Number(seq) > Number(toldSeq) ? known : told
+  const [receivedTimeline, receivedSeq] = received.split('-')
+  return timeline === receivedTimeline && Number(seq) > Number(receivedSeq) ? known : received
 }

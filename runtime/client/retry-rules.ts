@@ -2,51 +2,52 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import { RemoteError } from './remote-error.ts'
 
-/** When a request that failed is sent again. */
+/** Decides when a failed request is retried. */
 export interface RetryRule {
   readonly retriesMax: number
   /** Whether an error is worth another attempt. */
   helps(error: unknown): boolean
-  /** Of several centrals, the part of a request's time after which a silent one is passed over. */
+  /** With several centrals, the share of a request's timeout after which a silent central is skipped. */
   readonly silentShare: number
 }
 
-/** For a person at a terminal, who hears at once that central is gone or the cluster frozen. */
+/** For interactive use. Reports an unreachable central or a frozen cluster immediately. */
 export const WHEN_BUSY: RetryRule = {
   retriesMax: 3,
-  helps: error => error instanceof RemoteError && isAway(error) && [429, 503].includes(error.problem.status),
+  helps: error =>
+    error instanceof RemoteError && isRetryable(error) && [429, 503].includes(error.problem.status),
   silentShare: Infinity,
 }
 
-/** For a program: whatever is `retryable`. */
+/** For programs. Retries every `retryable` error. */
 export function whenRetryable(retriesMax: number): RetryRule {
-  return { retriesMax, helps: isAway, silentShare: 1 / 2 }
+  return { retriesMax, helps: isRetryable, silentShare: 1 / 2 }
 }
 
-/** Whether the same request may succeed later: nobody is there, or central says so. */
-export function isAway(error: unknown): boolean {
+/** Whether the same request may succeed later, because central is unreachable or marks the error as retryable. */
+export function isRetryable(error: unknown): boolean {
   if (error instanceof RemoteError) return error.problem.retryable
   return isKonorError(error, 'KONOR_CLI_UNREACHABLE') || isKonorError(error, 'KONOR_CLI_TIMED_OUT')
 }
 
-/** A central that restarts is back before; one that is lost for good is told then. */
-export const AWAY_MS_MAX = 5 * 60_000
+/** Longer than a restart of central. A longer outage is reported as an error. */
+export const UNREACHABLE_MS_MAX = 5 * 60_000
 const BACKOFF_MS_FIRST = 200
 const BACKOFF_MS_MAX = 5_000
 
-/** The pause after so many failures in a row. `fraction` is random, so that clients do not all come back at once. */
+/** Exponential backoff with jitter. `fraction` is random, so that clients do not all retry at once. */
 export function backoffMs(failures: number, fraction: number): number {
   return Math.min(BACKOFF_MS_FIRST * 2 ** (failures - 1), BACKOFF_MS_MAX) * (0.5 + fraction / 2)
 }
 
-/** `Retry-After` is seconds or a date (RFC 9110, 10.2.3); anything else asks for no pause. */
+/** Parses `Retry-After` as seconds or a date (RFC 9110, 10.2.3). Any other value means no delay. */
 export function retryAfterMs(header: string | null | undefined, wallMs: number): number {
   if (header === null || header === undefined) return 0
   const delayMs = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - wallMs
   return delayMs > 0 ? delayMs : 0
 }
 
-/** Resolves after the time, or as soon as the signal aborts. */
+/** Resolves after the delay, or as soon as the signal aborts. */
 export function pause(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
   if (signal?.aborted === true) return Promise.resolve()
   return new Promise(resolve => {

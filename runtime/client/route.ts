@@ -1,38 +1,41 @@
-/** What a call needs to know of an operation; `api.generated.ts` has one for each. */
+/** Metadata of an API operation. `api.generated.ts` has one for each. */
 export interface Route {
   readonly method: string
-  /** With `{name}` for each of its parameters. */
+  /** Contains `{name}` for each path parameter. */
   readonly path: string
-  /** Its body is manifests: documents, YAML text or named files. */
+  /** The body is manifests: documents, YAML text or named files. */
   readonly takesManifests?: true
-  /** It can be held until a central has come as far as an earlier answer. */
+  /** The operation accepts `?index=`, to wait until central reaches an earlier response's position. */
   readonly takesIndex?: true
-  /** No idempotency key makes two of these writes one. */
+  /** The write ignores idempotency keys. */
   readonly happensAgain?: true
-  /** It answers only text, or only server-sent events; otherwise JSON or nothing. */
+  /** Set if the response is only text or only server-sent events. Otherwise it is JSON or empty. */
   readonly answers?: 'text' | 'stream'
-  /** Statuses beside 2xx whose JSON is an answer. */
+  /** Statuses other than 2xx whose JSON body is a valid result. */
   readonly alsoAnswers?: readonly number[]
 }
 
-/** Of every call. */
+/** Options for every call. */
 export interface CallOptions {
-  /** Ends the call, which then throws the reason of the signal. A write may have been done all the same. */
+  /** Aborts the call, which then throws the signal's reason. A write may still have been applied. */
   readonly signal?: AbortSignal | undefined
-  /** For the call with all its attempts; otherwise that of the client. */
+  /** Timeout of the call, including all its attempts. Defaults to the client's timeout. */
   readonly timeoutMs?: number | undefined
-  /** More headers, such as `traceparent`. */
+  /** Additional headers, such as `traceparent`. */
   readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
 export interface WriteOptions extends CallOptions {
-  /** Give your own to have a write done once even when your program starts again. Central remembers it for 24 hours. */
+  /**
+   * Pass your own key to apply a write only once, even across restarts of your program. Central remembers it for 24
+   * hours.
+   */
   readonly idempotencyKey?: string | undefined
-  /** Why, in one line: for the job, the audit and the log. */
+  /** A one-line reason, shown in the job, the audit log and the server log. */
   readonly message?: string | undefined
 }
 
 export interface VersionedWriteOptions extends WriteOptions {
-  /** Compare-and-set: the `version` that it must still have, or 0 when it must not exist yet. */
+  /** Compare-and-swap: the expected `version`, or 0 if the resource must not exist yet. */
   readonly ifVersion?: number | undefined
 }

@@ -14,26 +14,31 @@ export const KEY = 'konor_the-secret-of-this-test'
 
 export type Step = (response: ServerResponse) => void
 
-interface Heard {
+interface ReceivedRequest {
   readonly url: URL
   readonly headers: IncomingHttpHeaders
   readonly body: string
 }
 
-/** A server that answers by these steps, by the last one for ever. */
+/** Starts a server that responds with these steps in order, and then repeats the last one. */
 export async function scripted(t: ExecutionContext, ...steps: readonly Step[]) {
-  const heard: Heard[] = []
+  const received: ReceivedRequest[] = []
   const server = createServer((request, response) => {
     void text(request).then(body => {
-      heard.push({ url: new URL(request.url ?? '', 'http://central'), headers: request.headers, body })
-      steps[Math.min(heard.length, steps.length) - 1]?.(response)
+      received.push({ url: new URL(request.url ?? '', 'http://central'), headers: request.headers, body })
+      steps[Math.min(received.length, steps.length) - 1]?.(response)
     })
   })
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const close = (): void => server.close().closeAllConnections()
   t.teardown(close)
-  const queried = (name: string) => heard.map(({ url }) => url.searchParams.get(name))
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, heard, queried, close }
+  const queried = (name: string) => received.map(({ url }) => url.searchParams.get(name))
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    received: received,
+    queried,
+    close,
+  }
 }
 
 export const json =
@@ -59,7 +64,7 @@ export const diesAnswering: Step = response =>
 
 const PAUSE_MS_MAX = 10_000
 
-/** A client whose pauses pass at once. Its longer timers, the timeouts, fire only by `timeOut`. */
+/** Creates a client whose pauses elapse immediately. Longer timers, which are timeouts, fire only through `timeOut`. */
 export function hastyClient(url: ClientOptions['url'], options: Partial<ClientOptions> = {}) {
   const pauses: number[] = []
   const timeouts = new Map<() => void, number>()
@@ -78,7 +83,7 @@ export function hastyClient(url: ClientOptions['url'], options: Partial<ClientOp
       return () => clearImmediate(immediate)
     },
   }
-  /** Lets time pass until the next timeout. */
+  /** Advances the clock to the next timeout. */
   const timeOut = (): void => {
     const [next] = [...timeouts].sort((a, b) => a[1] - b[1])
     if (next === undefined) throw new Error('nothing waits')

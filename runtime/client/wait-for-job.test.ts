@@ -5,7 +5,7 @@ import { dies, hastyClient, json, refusal, scripted } from './scripted-central.t
 const job = (state: string, more: object = {}) => json({ id: 'j1', state, createdAt: '2', ...more })
 const fails = { instanceOf: ClientError }
 
-test('waiting outlasts a central that is away, and tells each change once', async t => {
+test('waiting survives an unreachable central and reports each change once', async t => {
   const central = await scripted(
     t,
     job('queued'),
@@ -16,16 +16,16 @@ test('waiting outlasts a central that is away, and tells each change once', asyn
     job('running'),
     job('succeeded'),
   )
-  const told: string[] = []
+  const reported: string[] = []
   const { client, timeouts } = hastyClient(central.url, { retries: 0 })
-  t.like(await client.waitForJob('j1', { onProgress: ({ state }) => void told.push(state) }), {
+  t.like(await client.waitForJob('j1', { onProgress: ({ state }) => void reported.push(state) }), {
     state: 'succeeded',
   })
-  t.deepEqual(told, ['queued', 'running', 'succeeded'])
+  t.deepEqual(reported, ['queued', 'running', 'succeeded'])
   t.is(timeouts.size, 0)
 })
 
-test('a job that failed, was cancelled or is not known is no success', async t => {
+test('a failed, cancelled or unknown job throws', async t => {
   const central = await scripted(
     t,
     job('failed', { reason: 'n1 refused' }),
@@ -44,7 +44,7 @@ test('a job that failed, was cancelled or is not known is no success', async t =
   await t.throwsAsync(client.waitForJob('j1'), { code: 'KONOR_API_NOT_FOUND' })
 })
 
-test('time that is up is no outcome: the error says how the job stood', async t => {
+test("a timeout error includes the job's last state", async t => {
   const central = await scripted(t, job('paused', { reason: 'waits for a publisher' }))
   const { client, timeOut } = hastyClient(central.url)
   const error = await t.throwsAsync(client.waitForJob('j1', { onProgress: timeOut }), {
@@ -60,7 +60,7 @@ test('time that is up is no outcome: the error says how the job stood', async t 
   )
 })
 
-test('outputs that did not roll out fail the order that made them, and no later one', async t => {
+test('a failed output rollout fails the job that caused it, but not a later job', async t => {
   const order = job('succeeded', { deployments: [{ path: '/shop/db', outcome: 'succeeded', rollout: 'j2' }] })
   const outputs = (state: string, createdAt: string) => job(state, { id: 'j2', createdAt })
   const central = await scripted(

@@ -6,11 +6,11 @@ import { ClientError, isClientError } from './client-error.ts'
 import { pause } from './retry-rules.ts'
 
 export interface WaitOptions {
-  /** Ends the waiting, not the job. */
+  /** Stops the wait, but not the job. */
   readonly signal?: AbortSignal | undefined
-  /** Ten minutes unless said; `Infinity` waits for as long as it takes. */
+  /** Defaults to ten minutes. `Infinity` waits without a limit. */
   readonly timeoutMs?: number | undefined
-  /** Told of the job whenever it has changed; `needsPerson` and `reason` say why it stands still. */
+  /** Called whenever the job changes. `needsPerson` and `reason` explain why it is stalled. */
   readonly onProgress?: ((job: Job) => void) | undefined
 }
 
@@ -21,13 +21,13 @@ const POLL_MS_MAX = 1_000
 interface Waiting extends WaitOptions {
   readonly api: Pick<Operations, 'getJobsId'>
   readonly clock: Clock
-  /** Aborts with the signal of the caller, and when the time is up. */
+  /** Aborts on the caller's signal or on timeout. */
   readonly stop: AbortSignal
 }
 
 /**
- * The job when it has succeeded. It also waits for the jobs that roll out the outputs of its deployments, as far as the
- * caller may see them: of a hidden one nothing is known.
+ * Returns the job after it succeeds. Also waits for the jobs that roll out its deployments' outputs, except those
+ * hidden from the caller.
  */
 export async function waitForJob(
   api: Waiting['api'],
@@ -54,13 +54,13 @@ export async function waitForJob(
   }
 }
 
-/** The job goes on while central restarts, so the waiting does too. */
+/** Keeps polling while central restarts, because the job survives the restart. */
 async function untilEnded({ api, clock, stop, signal, onProgress }: Waiting, id: string): Promise<Job> {
   let job: Job | undefined
-  let away: ClientError | undefined
+  let lastError: ClientError | undefined
   for (let delayMs = POLL_MS_FIRST; !stop.aborted; delayMs = Math.min(delayMs * 1.5, POLL_MS_MAX)) {
     const found = await api.getJobsId({ id }, { signal: stop }).catch((error: unknown) => {
-      if (isClientError(error) && error.retryable) away = error
+      if (isClientError(error) && error.retryable) lastError = error
       else if (!stop.aborted) throw error
       return undefined
     })
@@ -68,7 +68,7 @@ async function untilEnded({ api, clock, stop, signal, onProgress }: Waiting, id:
       if (JSON.stringify(found) !== JSON.stringify(job)) onProgress?.(found)
       if (hasEnded(found.state)) return found
       job = found
-      away = undefined
+      lastError = undefined
     }
     await pause(clock, delayMs, stop)
   }
@@ -76,11 +76,11 @@ async function untilEnded({ api, clock, stop, signal, onProgress }: Waiting, id:
   const reason = job?.reason === undefined ? '' : ` (${job.reason})`
   const seen =
     job === undefined ? 'central never reported its state' : `its last state was ${job.state}${reason}`
-  const message = `timed out waiting for job ${id}: ${seen}${away === undefined ? '' : `; ${away.message}`}`
+  const message = `timed out waiting for job ${id}: ${seen}${lastError === undefined ? '' : `; ${lastError.message}`}`
   throw new ClientError(new KonorError('KONOR_CLI_TIMED_OUT', message), { job })
 }
 
-/** The outputs may go to groups of other people. */
+/** The outputs may go to groups of other teams. */
 function unlessHidden(error: unknown): undefined {
   if (isClientError(error) && [403, 404].includes(error.problem?.status ?? 0)) return undefined
   throw error

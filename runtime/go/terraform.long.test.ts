@@ -46,7 +46,7 @@ const database = (world: string, size = 'small') =>
 }`
 
 withTerraform('all four are made, rest, change, are imported and destroyed', async t => {
-  const { folder, world, program, steer, ask, ended } = await startTerraform(t)
+  const { folder, world, program, rolloutAction: steer, ask, ended } = await startTerraform(t)
   const tf = folder('own')
   tf.write(everything(world.folder))
   t.regex(await tf.apply(), /4 added.*host = "small.db.example"/)
@@ -200,7 +200,7 @@ withTerraform('what a program refuses fails the apply, and the plan shows it unt
 })
 
 withTerraform('a timeout and the gate are said as that, and taint nothing', async t => {
-  const { folder, world, steer, deployment, ended } = await startTerraform(t)
+  const { folder, world, rolloutAction: steer, deployment, ended } = await startTerraform(t)
   const tf = folder('own')
   tf.write(database(world.folder))
   world.set('hold')
@@ -220,7 +220,7 @@ withTerraform('a timeout and the gate are said as that, and taint nothing', asyn
   await tf.isAtRest()
   t.like(tf.stateOf('deployment')?.attributes, { outputs: { value: { host: 'large.db.example' } } })
 
-  // A deletion that waits at the gate is called off by an apply that wants the database.
+  // An apply that declares the database cancels a deletion that awaits approval.
   await tf.run('destroy -auto-approve', 1)
   await tf.apply()
   t.like(await deployment(), { state: 'ready' })
@@ -230,7 +230,7 @@ withTerraform('a timeout and the gate are said as that, and taint nothing', asyn
 withTerraform(
   'a database that was mended after its creation failed is not destroyed for its taint',
   async t => {
-    const { folder, world, steer, ended, deployment } = await startTerraform(t)
+    const { folder, world, rolloutAction: steer, ended, deployment } = await startTerraform(t)
     const tf = folder('own')
     tf.write(database(world.folder))
     world.set('fail')

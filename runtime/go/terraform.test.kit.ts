@@ -23,7 +23,10 @@ interface State {
   readonly resources: readonly { readonly type: string; readonly instances: readonly Instance[] }[]
 }
 
-/** A real central with the offer `postgres` and a runner, and `terraform` with the provider as it is built now. */
+/**
+ * Starts a real central with the `postgres` offer and a runner, and configures `terraform` with a fresh build of the
+ * provider.
+ */
 export async function startTerraform(t: ExecutionContext) {
   const built = await buildProgram(t, 'terraform-provider')
   const platform = await startPlatform(t, 'script')
@@ -37,7 +40,7 @@ export async function startTerraform(t: ExecutionContext) {
     CHECKPOINT_DISABLE: '1',
     ...variablesFor(platform),
   }
-  /** A program of a group that refuses a `limit` below 1, and the host of a large database. */
+  /** Connects a process that rejects a `limit` below 1 and the host of a large database. */
   const program = async (group: string) => {
     await platform.agent('n1', await platform.tokenOf(group))
     const konor = await connect({ group, process: 'web', socket: join(home, 'n1.sock') })
@@ -52,18 +55,18 @@ export async function startTerraform(t: ExecutionContext) {
   return { ...platform, program, folder: (name: string) => folderOf(t, join(home, name), env) }
 }
 
-/** One configuration with its state. */
+/** One Terraform working directory with its state. */
 function folderOf(t: ExecutionContext, cwd: string, env: Variables) {
   mkdirSync(cwd)
   writeFileSync(join(cwd, 'required.tf'), REQUIRED)
   const start = (args: string, more: Variables = {}) =>
     new ChildProgram(t, 'terraform', args.split(' '), { cwd, env: { ...env, ...more } })
-  /** Throws unless it ends with the code. Answers what it said, without the line breaks that it puts into sentences. */
+  /** Throws unless Terraform exits with `code`. Returns its output with line wrapping removed. */
   const ended = async (program: ChildProgram, code: number): Promise<string> => {
     const exit = await program.exited
-    const said = `${program.stdout}${program.stderr}`
-    if (exit.code !== code) throw new Error(`terraform ended with ${exit.code}, not ${code}:\n${said}`)
-    return said.replaceAll(/\s+/g, ' ')
+    const output = `${program.stdout}${program.stderr}`
+    if (exit.code !== code) throw new Error(`terraform ended with ${exit.code}, not ${code}:\n${output}`)
+    return output.replaceAll(/\s+/g, ' ')
   }
   const run = (args: string, code = 0, more?: Variables) => ended(start(args, more), code)
   const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
@@ -74,7 +77,7 @@ function folderOf(t: ExecutionContext, cwd: string, env: Variables) {
     read,
     write: (text: string, name = 'main.tf'): void => writeFileSync(join(cwd, name), text),
     apply: (code = 0, more?: Variables) => run('apply -auto-approve', code, more),
-    /** What the next apply would do; throws when that is nothing. */
+    /** Returns the plan. Throws if it has no changes. */
     changes: () => run('plan -detailed-exitcode', 2),
     isAtRest: async (): Promise<void> => void t.regex(await run('plan -detailed-exitcode'), /No changes/),
     stateOf: (kind: string): Instance | undefined =>

@@ -22,11 +22,11 @@ async function openIn(t: ExecutionContext, dataDir: string): Promise<SqliteJourn
 }
 
 const blob = sampleBlob(1, 50_000)
-/** A clock that stands still: nothing but chance tells two restores apart. */
+/** The clock is frozen, so only randomness distinguishes two restores. */
 const ports = { clock: new VirtualClock(), random: nodeRandom }
 
-/** A journal with archived segments, a blob and a checkpoint. */
-async function furnished(t: ExecutionContext, dataDir: string): Promise<SqliteJournal> {
+/** Creates a journal with archived segments, a blob and a checkpoint. */
+async function populatedJournal(t: ExecutionContext, dataDir: string): Promise<SqliteJournal> {
   const journal = await openIn(t, dataDir)
   await fillJournal(journal, 400 + LIVE_RECORDS_MIN, 512)
   const { seq } = await journal.head()
@@ -40,9 +40,9 @@ async function furnished(t: ExecutionContext, dataDir: string): Promise<SqliteJo
   return journal
 }
 
-test('a backup restores into a new timeline with everything in it', async t => {
+test('a backup restores all of its content into a new timeline', async t => {
   const [dataDir, elsewhere] = [await temporaryDirectory(t), await temporaryDirectory(t)]
-  const journal = await furnished(t, dataDir)
+  const journal = await populatedJournal(t, dataDir)
   const [before, head] = [await readAll(journal), await journal.head()]
   const file = join(elsewhere, 'journal.backup')
   const report = await backupJournal(journal, file)
@@ -77,13 +77,13 @@ test('a backup restores into a new timeline with everything in it', async t => {
   t.true((await restoreJournal(second, join(elsewhere, 'again'), ports)).timeline > timeline)
 })
 
-test('two restores of one backup begin two timelines', async t => {
+test('two restores of one backup start different timelines', async t => {
   const dataDir = await temporaryDirectory(t)
   const journal = await openIn(t, dataDir)
   await fillJournal(journal, 3)
   const file = join(dataDir, 'journal.backup')
   await backupJournal(journal, file)
-  // A day later, or by a clock that is a day behind: never the same.
+  // The timelines also differ when the clock is a day ahead or behind.
   const clocks = [0, 86_400_000, -86_400_000].map(ms => {
     const clock = new VirtualClock()
     clock.jumpWallBy(ms)
@@ -99,9 +99,9 @@ test('two restores of one backup begin two timelines', async t => {
   for (const { timeline } of heads) t.true(timeline > 1)
 })
 
-test('appends go on while a backup is made, and it holds a whole prefix of them', async t => {
+test('appends continue during a backup, which contains a complete prefix of them', async t => {
   const dataDir = await temporaryDirectory(t)
-  const journal = await furnished(t, dataDir)
+  const journal = await populatedJournal(t, dataDir)
   const { seq: seqBefore } = await journal.head()
   const file = join(dataDir, 'journal.backup')
   let done = false
@@ -119,7 +119,7 @@ test('appends go on while a backup is made, and it holds a whole prefix of them'
   t.is(original?.hash, restored.hash)
 })
 
-test('a backup never overwrites a file, nor a restore a directory', async t => {
+test('a backup never overwrites a file, and a restore never overwrites a directory', async t => {
   const dataDir = await temporaryDirectory(t)
   const journal = await openIn(t, dataDir)
   await fillJournal(journal, 3)
@@ -141,7 +141,7 @@ test('a backup never overwrites a file, nor a restore a directory', async t => {
   await throwsCode(t, 'KONOR_JOURNAL_LOCKED', backupDataDirectory(dataDir, join(dataDir, 'other.backup')))
 })
 
-test('a restore that a crash cut short is begun anew', async t => {
+test('a restore that was interrupted by a crash starts over', async t => {
   const dataDir = await temporaryDirectory(t)
   const journal = await openIn(t, dataDir)
   await fillJournal(journal, 3)
@@ -154,9 +154,9 @@ test('a restore that a crash cut short is begun anew', async t => {
   t.deepEqual(await readdir(target), ['journal'])
 })
 
-test('a damaged, cut or foreign backup restores nothing', async t => {
+test('a damaged, truncated or foreign backup restores nothing', async t => {
   const dataDir = await temporaryDirectory(t)
-  const journal = await furnished(t, dataDir)
+  const journal = await populatedJournal(t, dataDir)
   const file = join(dataDir, 'journal.backup')
   await backupJournal(journal, file)
   const bytes = await readFile(file)
@@ -179,9 +179,9 @@ test('a damaged, cut or foreign backup restores nothing', async t => {
   }
 })
 
-test('a damaged journal gives no backup', async t => {
+test('a backup of a damaged journal fails and leaves no file', async t => {
   const dataDir = await temporaryDirectory(t)
-  const journal = await furnished(t, dataDir)
+  const journal = await populatedJournal(t, dataDir)
   await journal.store.connection.run("UPDATE record SET payload = x'00' WHERE seq = 900")
   const file = join(dataDir, 'journal.backup')
   const error = await t.throwsAsync(backupJournal(journal, file))
@@ -189,9 +189,9 @@ test('a damaged journal gives no backup', async t => {
   t.deepEqual(await readdir(dataDir), ['journal'])
 })
 
-test('a backup is verified without a data directory', async t => {
+test('verifies a backup without a data directory', async t => {
   const dataDir = await temporaryDirectory(t)
-  const journal = await furnished(t, dataDir)
+  const journal = await populatedJournal(t, dataDir)
   const file = join(dataDir, 'journal.backup')
   await backupJournal(journal, file)
   const { seq, hash } = await journal.head()

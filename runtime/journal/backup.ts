@@ -1,38 +1,37 @@
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { lookInto } from './look-into.ts'
+import { inspectJournal } from './inspect-journal.ts'
 import { decodeSegment, readSegmentFile } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { hasCopyMark } from './sqlite/copy-mark.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
-import { isThere, openDatabase } from './sqlite/open-database.ts'
+import { pathExists, openDatabase } from './sqlite/open-database.ts'
 import { readSegments } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 import { syncDirectory } from './sync-directory.ts'
 import { type JournalReport, verifyBackup } from './verify-journal.ts'
 
-/** Pages copied in one turn: a quarter of a millisecond or so, and then appends may go on. */
+/** Pages copied per step. A step blocks appends for about 0.25 ms. */
 const PAGES_PER_STEP = 64
 
 /**
- * Copies an open journal into one new file, archived segments and blobs included, while it is in use: appends
- * go on between the steps, and the backup holds those made before it ended. The file appears under its name
- * only when it is complete, verified and synced. Throws `KONOR_JOURNAL_TARGET_EXISTS`, `…_CORRUPT` (of the
- * journal), `…_FULL`, `…_IO`.
+ * Makes an online backup of a journal in one new file, including archived segments and blobs. Appends continue between
+ * steps, and the backup contains those that precede its end. The file gets its final name only after it is complete,
+ * verified and synced. Throws `KONOR_JOURNAL_TARGET_EXISTS`, `…_CORRUPT` (for the journal), `…_FULL` or `…_IO`.
  */
 export function backupJournal(journal: SqliteJournal, targetFile: string): Promise<JournalReport> {
   return withCodedErrors(`write the backup ${targetFile}`, () => makeBackup(journal, targetFile))
 }
 
 async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<JournalReport> {
-  if (await isThere(targetFile)) {
+  if (await pathExists(targetFile)) {
     throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} already exists: specify a new file`)
   }
   const partial = `${targetFile}.partial`
   await rm(partial, { force: true })
   try {
-    // Values stand in it as they are: nobody else may read it, not even while it is written.
+    // The backup contains plaintext values, so only the owner may read it, even while it is being written.
     await (await open(partial, 'wx', 0o600)).close()
     await copyDatabase(journal.store, partial)
     await addSegments(journal.store, partial)
@@ -57,7 +56,7 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
   }
 }
 
-/** Backs up the journal of a data directory, also while a central runs on it; throws as `lookInto`. */
+/** Backs up the journal of a data directory, even while central runs on it. Throws like `inspectJournal`. */
 export async function backupDataDirectory(dataDir: string, targetFile: string): Promise<JournalReport> {
   let isMade = false
   const copy = async (journal: SqliteJournal): Promise<JournalReport> => {
@@ -66,21 +65,23 @@ export async function backupDataDirectory(dataDir: string, targetFile: string): 
     return report
   }
   try {
-    return await lookInto(dataDir, copy, () => SqliteJournal.openToRead(dataDir, { mayBeUnfinished: true }))
+    return await inspectJournal(dataDir, copy, () =>
+      SqliteJournal.openToRead(dataDir, { mayBeUnfinished: true }),
+    )
   } catch (error) {
-    // The central went on with what was copied.
+    // Central resumed writing to the files during the copy.
     if (isMade) await rm(targetFile, { force: true })
     throw error
   }
 }
 
-/** The journal's own connection copies: what it writes between two steps is carried over by SQLite. */
+/** Copies through the journal's own connection, so that SQLite carries over writes made between steps. */
 async function copyDatabase({ connection, turns }: SqliteStore, file: string): Promise<void> {
-  const copy = await turns.take(() => connection.startCopy(file))
+  const copy = await turns.run(() => connection.startCopy(file))
   try {
-    while (!(await turns.take(() => copy.step(PAGES_PER_STEP)))) continue
+    while (!(await turns.run(() => copy.step(PAGES_PER_STEP)))) continue
   } finally {
-    await turns.take(() => copy.finish())
+    await turns.run(() => copy.finish())
   }
 }
 

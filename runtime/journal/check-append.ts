@@ -15,9 +15,9 @@ import {
 } from './journal.ts'
 
 /**
- * Refuses what no adapter may write: beyond a bound (`KONOR_JOURNAL_TOO_LARGE`), malformed
- * (`KONOR_JOURNAL_INVALID`), or not following from `head` (`KONOR_JOURNAL_CONFLICT`). That a record id is new
- * is left to the adapter's index.
+ * Validates an append for every adapter. Throws `KONOR_JOURNAL_TOO_LARGE` if it exceeds a limit,
+ * `KONOR_JOURNAL_INVALID` if it is malformed, and `KONOR_JOURNAL_CONFLICT` if it does not follow `head`. The adapter's
+ * index checks that record IDs are new.
  */
 export function checkAppend(head: JournalHead, request: AppendRequest): void {
   checkSizes(request)
@@ -39,7 +39,7 @@ export function checkAppend(head: JournalHead, request: AppendRequest): void {
   }
 }
 
-/** The refusal of an append that does not follow from the head; its details say where the head is. */
+/** Creates the error for an append that does not follow the head. The details contain the current head. */
 export function conflict(what: string, head: JournalHead, cause?: unknown): KonorError {
   return new KonorError('KONOR_JOURNAL_CONFLICT', `${what}; catch up to the head and retry`, {
     ...(cause === undefined ? {} : { cause }),
@@ -84,13 +84,13 @@ function checkShape({ id, timeline, epoch, timeMs, wallMs }: RecordDraft): void 
   if (!isTime(timeMs) || !isTime(wallMs)) throw invalid(`record ${id} has an invalid time`)
 }
 
-/** Beyond 2^53 a time has no exact form; -0 has no canonical one. */
+/** Times above 2^53 have no exact representation, and -0 has no canonical one. */
 function isTime(timeMs: number): boolean {
   return timeMs >= 0 && timeMs <= Number.MAX_SAFE_INTEGER && !Object.is(timeMs, -0)
 }
 
 function checkBlob({ digest, bytes }: Blob): void {
-  // A blob that is not what its name says would be found out by its reader only, long after its writer is gone.
+  // Otherwise a digest mismatch would surface only on a read, long after the writer has exited.
   if (digestOfBytes(bytes) !== digest)
     throw invalid(`a blob of ${bytes.length} bytes does not match its digest ${digest}`)
 }
@@ -99,12 +99,12 @@ function tooLarge(what: string): KonorError {
   return new KonorError('KONOR_JOURNAL_TOO_LARGE', what)
 }
 
-/** A request that no state of the journal could make right. */
+/** Creates the error for a request that is invalid in any journal state. */
 export function invalid(what: string): KonorError {
   return new KonorError('KONOR_JOURNAL_INVALID', what)
 }
 
-/** Refuses a checkpoint of a sequence that was never written, without a digest, or beyond its bound. */
+/** Rejects a checkpoint that is too large, has no digest, or is for a sequence number that was never written. */
 export function checkCheckpoint(head: JournalHead, checkpoint: Checkpoint): void {
   const { seq, stateHash, state } = checkpoint
   if (!Number.isSafeInteger(seq) || seq < 1 || seq > head.seq) {

@@ -35,7 +35,7 @@ function dataDirOf(journal: SqliteJournal): string {
   return join(journal.store.paths.database, '..', '..')
 }
 
-test('whole segments below a checkpoint are archived, and reads go on seamlessly', async t => {
+test('archives full segments below a checkpoint, transparently to readers', async t => {
   const journal = await compactable(t)
   const before = await readAll(journal)
   const report = await compactJournal(journal, { segmentRecords: 120 })
@@ -67,7 +67,7 @@ test('whole segments below a checkpoint are archived, and reads go on seamlessly
   t.is((await compactJournal(again, { segmentRecords: 120 })).archivedSegments, 0, 'nothing is left to do')
 })
 
-test('a read that began before a compaction goes on through it', async t => {
+test('a read that started before a compaction continues through it', async t => {
   const journal = await compactable(t)
   const seen: number[] = []
   for await (const { seq } of journal.read(1)) {
@@ -80,13 +80,13 @@ test('a read that began before a compaction goes on through it', async t => {
   )
 })
 
-test('without a checkpoint low enough nothing is archived, and nothing is dropped', async t => {
+test('archives and drops nothing without an old enough checkpoint', async t => {
   const journal = await compactable(t)
   const report = await compactJournal(journal, { belowSeq: 299, segmentRecords: 10, retainFromSeq: 300 })
   t.deepEqual(report, { archivedSegments: 0, archivedRecords: 0, anchorSeq: 0 })
 })
 
-test('with an explicit retain the checkpoint below it is the new anchor', async t => {
+test('with retainFromSeq, the checkpoint below it becomes the new anchor', async t => {
   const journal = await compactable(t)
   await compactJournal(journal, { segmentRecords: 120 })
   const before = await readAll(journal)
@@ -109,7 +109,7 @@ test('with an explicit retain the checkpoint below it is the new anchor', async 
   await check(await compactable(t, dataDirOf(journal)))
 })
 
-test('history that was never archived is dropped as well', async t => {
+test('also drops history that was never archived', async t => {
   const journal = await compactable(t)
   const report = await compactJournal(journal, { retainFromSeq: CHECKPOINT_SEQ + 1, belowSeq: 1 })
   t.is(report.anchorSeq, CHECKPOINT_SEQ)
@@ -121,19 +121,18 @@ test('history that was never archived is dropped as well', async t => {
   t.is(seq, HEAD_SEQ + 5)
 })
 
-test('what a crash left of a compaction is harmless, and the next one finishes it', async t => {
+test('an interrupted compaction is harmless, and the next one completes it', async t => {
   const journal = await compactable(t)
   const before = await readAll(journal)
   const { segments: directory } = journal.store.paths
-  // As after a crash between the rename of the archive file and the commit that deletes its rows, and in
-  // mid-write.
+  // Simulates a crash between renaming the archive file and deleting its rows, and a crash in mid-write.
   await writeSegment(directory, before.slice(0, 77))
   await writeFile(join(directory, '78-150.cbor.gz.partial'), 'half')
   t.true(isDeepStrictEqual(await readAll(journal), before))
   await compactJournal(journal, { segmentRecords: 250 })
   t.deepEqual((await readdir(directory)).sort(), ['1-250.cbor.gz', '251-500.cbor.gz'])
   t.true(isDeepStrictEqual(await readAll(journal), before))
-  // As after a crash between the commit that moves the anchor and the deletion of what lies below it.
+  // Simulates a crash between moving the anchor and deleting the history below it.
   await compactJournal(journal, { retainFromSeq: 501 })
   const stale = before.slice(398, 400).map(record => ({ ...record, seq: record.seq }))
   await writeSegment(directory, stale)
@@ -146,7 +145,7 @@ test('what a crash left of a compaction is harmless, and the next one finishes i
   t.is(await journal.find('stale'), undefined)
 })
 
-test('an archive file that is damaged, cut or gone is reported with its sequences, and never used', async t => {
+test('a damaged, truncated or missing archive file is reported with its range and never used', async t => {
   const journal = await compactable(t)
   await compactJournal(journal, { segmentRecords: 120 })
   const file = join(journal.store.paths.segments, '121-240.cbor.gz')
@@ -166,7 +165,7 @@ test('an archive file that is damaged, cut or gone is reported with its sequence
   }
 })
 
-test('blobs that are neither live nor named since the mark are collected', async t => {
+test('collects blobs that are neither live nor referenced since the mark', async t => {
   const journal = await SqliteJournal.open(await temporaryDirectory(t))
   t.teardown(() => journal.close())
   const random = new SeededRandom('blobs')

@@ -17,35 +17,34 @@ import { insertSegment } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 import { syncDirectory } from './sync-directory.ts'
 
-/** Rows deleted in one turn, so that appends need not wait for all of them. */
+/** Rows deleted per batch, so that appends can run between batches. */
 const DELETED_ROWS_MAX = 4_096
 
 export interface CompactOptions {
-  /** Archive nothing above the newest checkpoint at or below this sequence. Default: the newest checkpoint. */
+  /** Archives only up to the newest checkpoint at or below this sequence number. Default: the newest checkpoint. */
   readonly belowSeq?: number
   /**
-   * Drop history: everything up to the newest checkpoint below this sequence, which becomes the new anchor.
-   * There is no way back but a backup. Default: nothing is ever dropped.
+   * Drops all history up to the newest checkpoint below this sequence number, which becomes the new anchor. Only a
+   * backup can recover it. Default: nothing is dropped.
    */
   readonly retainFromSeq?: number
-  /** Records in a segment; at most, and by default, `SEGMENT_RECORDS_MAX`. Only whole segments are archived. */
+  /** Records per segment. The maximum and default is `SEGMENT_RECORDS_MAX`. Only full segments are archived. */
   readonly segmentRecords?: number
-  /** Waited for after each piece of work. It may throw to end the compaction there: another one goes on. */
+  /** Awaited after each unit of work. It may throw to abort the compaction, which a later run resumes. */
   between?(): Promise<void>
 }
 
 export interface CompactReport {
   readonly archivedSegments: number
   readonly archivedRecords: number
-  /** The anchor after it: sequences at or below it are no longer there. 0 when none were ever dropped. */
+  /** The anchor after compaction. Records at or below it have been dropped. 0 if none ever were. */
   readonly anchorSeq: number
 }
 
 /**
- * Moves records below a checkpoint out of the database into compressed archive files, verified, without
- * breaking the chain; on request drops the oldest history. Each step is durable before the next relies on it
- * and may be repeated: after a crash anywhere the journal is whole, and another run goes on. Appends and
- * reads go on meanwhile.
+ * Moves records below a checkpoint from the database into verified, compressed archive files, preserving the hash
+ * chain. Optionally drops the oldest history. Each step is idempotent and durable before the next starts, so the
+ * journal is intact after a crash and the next run resumes. Appends and reads continue meanwhile.
  */
 export async function compactJournal(
   journal: SqliteJournal,
@@ -58,7 +57,7 @@ export async function compactJournal(
   await withCodedErrors('remove archive files', () => removeStrayFiles(store))
   const lastSeq = await checkpointSeqAt(journal, options.belowSeq ?? Number.MAX_SAFE_INTEGER)
   let [archivedSegments, archivedRecords] = [0, 0]
-  for await (const records of wholeSegments(store, lastSeq, options.segmentRecords ?? SEGMENT_RECORDS_MAX)) {
+  for await (const records of fullSegments(store, lastSeq, options.segmentRecords ?? SEGMENT_RECORDS_MAX)) {
     const write = () => writeSegment(store.paths.segments, records)
     await archive(store, await withCodedErrors('archive records', write))
     archivedSegments++
@@ -69,8 +68,8 @@ export async function compactJournal(
 }
 
 /**
- * The sequence of the newest checkpoint at or below `seq` that leaves enough rows; the anchor's when there is
- * none.
+ * Returns the sequence number of the newest checkpoint at or below `seq` that leaves enough rows, or else the
+ * anchor's.
  */
 async function checkpointSeqAt(journal: SqliteJournal, seq: number): Promise<number> {
   const { seq: headSeq } = await journal.head()
@@ -81,7 +80,7 @@ async function checkpointSeqAt(journal: SqliteJournal, seq: number): Promise<num
   return checkpoint?.seq ?? anchorSeq
 }
 
-async function* wholeSegments(
+async function* fullSegments(
   store: SqliteStore,
   lastSeq: number,
   segmentRecords: number,
@@ -99,10 +98,10 @@ async function* wholeSegments(
   }
 }
 
-/** Puts a written segment in the place of its rows, in one commit. */
+/** Replaces the rows of a written segment with the segment, in one transaction. */
 async function archive(store: SqliteStore, segment: Segment): Promise<void> {
   const { connection } = store
-  await store.turns.take(async () => {
+  await store.turns.run(async () => {
     await connection.transaction(async () => {
       await insertSegment(connection, segment)
       await connection.run('DELETE FROM record WHERE seq BETWEEN ? AND ?', [segment.fromSeq, segment.toSeq])
@@ -120,16 +119,15 @@ async function dropBelow(
   const anchorSeq = await checkpointSeqAt(journal, retainFromSeq - 1)
   if (anchorSeq <= store.meta.anchor.seq) return
   let hash = store.meta.anchor.hash
-  // Reading verifies: damaged history is reported here, while there still is something to compare a backup with.
+  // Reading verifies the chain, so damage is reported while the history can still be compared with a backup.
   for await (const record of readChain(store, store.meta.anchor.seq + 1, anchorSeq)) {
     hash = record.hash
     if (record.seq % SEGMENT_RECORDS_MAX === 0) await between()
   }
   const meta = { ...store.meta, anchor: { seq: anchorSeq, hash } }
-  await store.turns.take(async () => {
-    // Another process reads the database file now, and needs the archives that it names: they are dropped the next
-    // time.
-    if (store.still !== undefined) return
+  await store.turns.run(async () => {
+    // Another process is reading the database file and needs the archives that it references. The next run drops them.
+    if (store.snapshot !== undefined) return
     await store.connection.transaction(async () => {
       await writeMeta(store.connection, meta)
       await store.connection.run('DELETE FROM segment WHERE to_seq <= ?', [anchorSeq])
@@ -140,19 +138,19 @@ async function dropBelow(
   })
 }
 
-/** Deletes rows at or below the anchor, of this compaction or of one that a crash cut short. */
+/** Deletes rows at or below the anchor, including those left by an interrupted compaction. */
 async function deleteDroppedRows(store: SqliteStore): Promise<void> {
   const { connection, meta } = store
   for (;;) {
-    const oldest = await store.turns.take(() => connection.get('SELECT min(seq) AS seq FROM record'))
+    const oldest = await store.turns.run(() => connection.get('SELECT min(seq) AS seq FROM record'))
     const seq = oldest?.['seq']
     if (typeof seq !== 'number' || seq > meta.anchor.seq) return
     const lastSeq = Math.min(seq + DELETED_ROWS_MAX - 1, meta.anchor.seq)
-    await store.turns.take(() => connection.run('DELETE FROM record WHERE seq <= ?', [lastSeq]))
+    await store.turns.run(() => connection.run('DELETE FROM record WHERE seq <= ?', [lastSeq]))
   }
 }
 
-/** Removes files that no segment in use names: of dropped history, or of a compaction that a crash cut short. */
+/** Removes unreferenced archive files, left by dropped history or by an interrupted compaction. */
 async function removeStrayFiles(store: SqliteStore): Promise<void> {
   const inUse = new Set(store.segments.map(segmentFileName))
   const { segments: directory } = store.paths

@@ -6,7 +6,7 @@ import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.
 import { throwsCode } from './throws-code.test.kit.ts'
 
 export function readConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
-  test('a read is bounded by both its ends, and by the head', async t => {
+  test('a read is bounded by its range and by the head', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 700)
     const seqs = async (fromSeq: number, toSeq?: number): Promise<number[]> =>
@@ -22,7 +22,7 @@ export function readConformance(test: SerialFn | TestFn, makeJournal: MakeJourna
     t.deepEqual(await seqs(5, 4), [])
   })
 
-  test('a read ends at the head as it was when the read began, while appends go on', async t => {
+  test('a read stops at the head from when it started, despite concurrent appends', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 600)
     const seen: number[] = []
@@ -37,7 +37,7 @@ export function readConformance(test: SerialFn | TestFn, makeJournal: MakeJourna
     t.is((await journal.head()).seq, 660)
   })
 
-  test('a reader that changes what it was given changes nothing in the journal', async t => {
+  test('mutating an appended or returned record does not change the journal', async t => {
     const { journal } = await makeJournal(t)
     for (const [index, payload] of [Uint8Array.of(1, 2, 3), Buffer.of(1, 2, 3)].entries()) {
       await journal.append({ expectedSeq: index, records: [sampleDraft(index + 1, { payload })], blobs: [] })
@@ -48,8 +48,8 @@ export function readConformance(test: SerialFn | TestFn, makeJournal: MakeJourna
   })
 }
 
-export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
-  test('a record is found by its id', async t => {
+export function auxiliaryDataConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
+  test('finds a record by its id', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 300)
     t.is(await journal.find('record-1'), 1)
@@ -58,7 +58,7 @@ export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: 
     t.is(await journal.find(''), undefined)
   })
 
-  test('blobs are kept by digest, once', async t => {
+  test('stores blobs by digest, without duplicates', async t => {
     const { journal } = await makeJournal(t)
     const blobs = Array.from({ length: 70 }, (_, n) => sampleBlob(n))
     const empty = { digest: digestOfBytes(new Uint8Array()), bytes: new Uint8Array() }
@@ -68,7 +68,7 @@ export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: 
     t.is(await journal.getBlob('f'.repeat(64) as Digest), undefined)
   })
 
-  test('the newest checkpoint at or below a sequence is given', async t => {
+  test('returns the newest checkpoint at or below a sequence', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 40)
     t.is(await journal.getCheckpoint(), undefined)
@@ -82,7 +82,7 @@ export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: 
     t.deepEqual(await journal.getCheckpoint(25), at(20, Uint8Array.of(9, 9)))
   })
 
-  test('a checkpoint beyond the head, or without a digest, is refused', async t => {
+  test('rejects a checkpoint beyond the head or without a digest', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 2)
     const stateHash = digestOfBytes(new Uint8Array())
@@ -98,7 +98,7 @@ export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: 
     t.is(await journal.getCheckpoint(), undefined)
   })
 
-  test('old checkpoints are let go beyond their bound', async t => {
+  test('evicts the oldest checkpoints beyond the retention limit', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, CHECKPOINTS_KEPT_MAX + 2)
     for (let seq = 1; seq <= CHECKPOINTS_KEPT_MAX + 2; seq++) {
@@ -113,8 +113,8 @@ export function besideTheChainConformance(test: SerialFn | TestFn, makeJournal: 
   })
 }
 
-export function lifeConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
-  test('a closed journal answers nothing, and closing it again is harmless', async t => {
+export function lifecycleConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
+  test('a closed journal rejects every call, and close is idempotent', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 300)
     const reading = journal.read(1)[Symbol.asyncIterator]()
@@ -139,7 +139,7 @@ export function lifeConformance(test: SerialFn | TestFn, makeJournal: MakeJourna
     await throwsCode(t, closed, rest())
   })
 
-  test('what was acknowledged is there after reopening, and the chain goes on', async t => {
+  test('acknowledged writes survive reopening, and the chain continues', async t => {
     const { journal, reopen } = await makeJournal(t)
     await fillJournal(journal, 100)
     const blob = sampleBlob(1)

@@ -11,8 +11,8 @@ import {
   RECORD_ID_CHARS_MAX,
 } from './journal.ts'
 import {
-  besideTheChainConformance,
-  lifeConformance,
+  auxiliaryDataConformance,
+  lifecycleConformance,
   readConformance,
 } from './conformance-reading.test.kit.ts'
 import type { MakeJournal } from './journal-harness.test.kit.ts'
@@ -21,25 +21,25 @@ import { throwsCode } from './throws-code.test.kit.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft, sampleDrafts } from './sample-records.test.kit.ts'
 
 /**
- * What every adapter of the journal port must do, as tests. `makeJournal` gives an empty journal and is told
- * the test, to clean up with its `teardown`. Run it from the adapter's own test file.
+ * Conformance suite for adapters of the journal port. Call it from the adapter's test file. `makeJournal` returns an
+ * empty journal, and receives the test context so that it can register a `teardown`.
  */
 export function journalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
   appendConformance(test, makeJournal)
-  refusalConformance(test, makeJournal)
+  rejectionConformance(test, makeJournal)
   readConformance(test, makeJournal)
-  besideTheChainConformance(test, makeJournal)
-  lifeConformance(test, makeJournal)
+  auxiliaryDataConformance(test, makeJournal)
+  lifecycleConformance(test, makeJournal)
 }
 
 function appendConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
-  test('an empty journal begins at sequence 0, timeline 1', async t => {
+  test('an empty journal starts at sequence 0, timeline 1', async t => {
     const { journal } = await makeJournal(t)
     t.deepEqual(await journal.head(), { seq: 0, hash: GENESIS_HASH, timeline: 1, epoch: 0, timeMs: 0 })
     t.deepEqual(await readAll(journal), [])
   })
 
-  test('records come back as they were appended, in order, chained by their hashes', async t => {
+  test('reads return records unchanged, in order and hash-chained', async t => {
     const { journal } = await makeJournal(t)
     const drafts = [
       sampleDraft(1),
@@ -63,7 +63,7 @@ function appendConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): v
     t.deepEqual(await journal.head(), head)
   })
 
-  test('an append of any number of records is kept whole', async t => {
+  test('an append of any number of records is stored in full', async t => {
     const { journal } = await makeJournal(t)
     let seq = 0
     for (const count of [1, 2, 3, 5, 17, 64, 65, APPEND_RECORDS_MAX]) {
@@ -82,7 +82,7 @@ function appendConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): v
     )
   })
 
-  test('an append without records keeps its blobs and does not move the head', async t => {
+  test('an append without records stores its blobs and does not move the head', async t => {
     const { journal } = await makeJournal(t)
     const blob = sampleBlob(1)
     t.is((await journal.append({ expectedSeq: 0, records: [], blobs: [blob] })).seq, 0)
@@ -90,7 +90,7 @@ function appendConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): v
     t.is((await journal.append({ expectedSeq: 0, records: [], blobs: [] })).seq, 0)
   })
 
-  test('of appends at one time with one expected sequence, exactly one wins', async t => {
+  test('exactly one of several concurrent appends with the same expected sequence wins', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 3)
     const contenders = Array.from({ length: 16 }, (_, n) => sampleDraft(100 + n))
@@ -112,12 +112,12 @@ function appendConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): v
   })
 }
 
-function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
-  test('another expected sequence refuses the whole append', async t => {
+function rejectionConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): void {
+  test('a wrong expected sequence rejects the whole append', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 5)
     for (const expectedSeq of [0, 4, 6]) {
-      await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', {
+      await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', {
         expectedSeq,
         records: sampleDrafts(6, 2),
         blobs: [sampleBlob(1)],
@@ -125,16 +125,16 @@ function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): 
     }
   })
 
-  test('an epoch below the head’s is fenced, also within one append; an equal or higher one is not', async t => {
+  test('fences an epoch below the head’s, even within one append, and accepts an equal or higher one', async t => {
     const { journal } = await makeJournal(t)
     await journal.append({ expectedSeq: 0, records: [sampleDraft(1, { epoch: 5 })], blobs: [] })
     const fenced = [sampleDraft(2, { epoch: 5 }), sampleDraft(3, { epoch: 4 })]
-    await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', {
+    await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', {
       expectedSeq: 1,
       records: fenced,
       blobs: [sampleBlob(1)],
     })
-    await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', {
+    await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', {
       expectedSeq: 1,
       records: fenced.slice(1),
       blobs: [],
@@ -143,10 +143,10 @@ function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): 
     t.is((await journal.append({ expectedSeq: 1, records, blobs: [] })).epoch, 6)
   })
 
-  test('a timeline that has ended is refused; a later one is not', async t => {
+  test('rejects a superseded timeline and accepts a later one', async t => {
     const { journal } = await makeJournal(t)
     await journal.append({ expectedSeq: 0, records: [sampleDraft(1, { timeline: 2 })], blobs: [] })
-    await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', {
+    await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', {
       expectedSeq: 1,
       records: [sampleDraft(2)],
       blobs: [],
@@ -155,21 +155,21 @@ function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): 
     t.is((await journal.append({ expectedSeq: 1, records, blobs: [] })).timeline, 3)
   })
 
-  test('a record id is taken once', async t => {
+  test('rejects a duplicate record id', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 5)
     const again = [sampleDraft(6), sampleDraft(7, { id: 'record-2' })]
-    await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', { expectedSeq: 5, records: again, blobs: [] })
-    await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', {
+    await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', { expectedSeq: 5, records: again, blobs: [] })
+    await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', {
       expectedSeq: 5,
       records: again.slice(1),
       blobs: [sampleBlob(1)],
     })
     const twice = [sampleDraft(6), sampleDraft(7, { id: 'record-6' })]
-    await refused(t, journal, 'KONOR_JOURNAL_CONFLICT', { expectedSeq: 5, records: twice, blobs: [] })
+    await assertRejected(t, journal, 'KONOR_JOURNAL_CONFLICT', { expectedSeq: 5, records: twice, blobs: [] })
   })
 
-  test('what is malformed is refused whole', async t => {
+  test('a malformed record or blob rejects the whole append', async t => {
     const { journal } = await makeJournal(t)
     await fillJournal(journal, 1)
     const malformed = [
@@ -187,33 +187,45 @@ function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): 
     ]
     for (const differences of malformed) {
       const records = [sampleDraft(2), sampleDraft(3, differences)]
-      await refused(t, journal, 'KONOR_JOURNAL_INVALID', { expectedSeq: 1, records, blobs: [sampleBlob(1)] })
+      await assertRejected(t, journal, 'KONOR_JOURNAL_INVALID', {
+        expectedSeq: 1,
+        records,
+        blobs: [sampleBlob(1)],
+      })
     }
     const misnamed = { digest: digestOfBytes(new Uint8Array(1)), bytes: new Uint8Array(2) }
-    await refused(t, journal, 'KONOR_JOURNAL_INVALID', {
+    await assertRejected(t, journal, 'KONOR_JOURNAL_INVALID', {
       expectedSeq: 1,
       records: [sampleDraft(2)],
       blobs: [misnamed],
     })
   })
 
-  test('what is beyond a bound is refused whole; what just fits is kept', async t => {
+  test('rejects a whole append that exceeds a limit, and accepts one at the limit', async t => {
     const { journal } = await makeJournal(t)
     const tooMany = sampleDrafts(1, APPEND_RECORDS_MAX + 1)
-    await refused(t, journal, 'KONOR_JOURNAL_TOO_LARGE', { expectedSeq: 0, records: tooMany, blobs: [] })
+    await assertRejected(t, journal, 'KONOR_JOURNAL_TOO_LARGE', {
+      expectedSeq: 0,
+      records: tooMany,
+      blobs: [],
+    })
     for (const field of ['payload', 'outputs'] as const) {
       const records = [sampleDraft(1), sampleDraft(2, { [field]: new Uint8Array(RECORD_BYTES_MAX + 1) })]
-      await refused(t, journal, 'KONOR_JOURNAL_TOO_LARGE', {
+      await assertRejected(t, journal, 'KONOR_JOURNAL_TOO_LARGE', {
         expectedSeq: 0,
         records,
         blobs: [sampleBlob(1)],
       })
     }
     const blobs = [sampleBlob(1), sampleBlob(2, BLOB_BYTES_MAX + 1)]
-    await refused(t, journal, 'KONOR_JOURNAL_TOO_LARGE', { expectedSeq: 0, records: [sampleDraft(1)], blobs })
+    await assertRejected(t, journal, 'KONOR_JOURNAL_TOO_LARGE', {
+      expectedSeq: 0,
+      records: [sampleDraft(1)],
+      blobs,
+    })
     const blob = sampleBlob(3, BLOB_BYTES_MAX)
     const heap = Array.from({ length: Math.ceil(APPEND_BYTES_MAX / BLOB_BYTES_MAX) }, () => blob)
-    await refused(t, journal, 'KONOR_JOURNAL_TOO_LARGE', { expectedSeq: 0, records: [], blobs: heap })
+    await assertRejected(t, journal, 'KONOR_JOURNAL_TOO_LARGE', { expectedSeq: 0, records: [], blobs: heap })
 
     const largest = sampleDraft(1, {
       payload: new Uint8Array(RECORD_BYTES_MAX),
@@ -226,8 +238,8 @@ function refusalConformance(test: SerialFn | TestFn, makeJournal: MakeJournal): 
   })
 }
 
-/** The append throws `code`, and neither head, records nor blobs have changed. */
-async function refused(
+/** Asserts that the append throws `code` and leaves the head, records and blobs unchanged. */
+async function assertRejected(
   t: ExecutionContext,
   journal: Journal,
   code: ErrorCode,

@@ -1,13 +1,13 @@
 import test, { type ExecutionContext } from 'ava'
 import { digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { collectBlobs, sqliteHistory } from './sqlite-history.ts'
-import { type CopiedJournal, copyJournal, type CopySource } from './copy-journal.ts'
-import { appendNaming, checkpointNaming, dropHistory } from './history-conformance.test.kit.ts'
+import { type CopyableJournal, copyJournal, type CopySource } from './copy-journal.ts'
+import { appendWithBlobs, checkpointWithBlobs, dropHistory } from './history-conformance.test.kit.ts'
 import { LIVE_RECORDS_MIN } from './retention.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
 import { openSqliteToCopy } from './sqlite-to-copy.ts'
 import { MemoryLogService } from './stream/memory-log-service.ts'
-import { openStreamJournal } from './stream/troubled-log-service.test.kit.ts'
+import { openStreamJournal } from './stream/faulty-log-service.test.kit.ts'
 import { temporaryDirectory } from './temporary-directory.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 import { verifyJournal } from './verify-journal.ts'
@@ -15,7 +15,7 @@ import { SqliteJournal } from './sqlite-journal.ts'
 
 const RECORDS = 300
 
-test('a journal goes to a log and back, hash for hash, with its blobs and checkpoint', async t => {
+test('a copy to a log and back preserves hashes, blobs and the checkpoint', async t => {
   const source = await openSqliteToCopy(await temporaryDirectory(t), true)
   const blobs = [sampleBlob(1), sampleBlob(2, 2_000_000)]
   const state = Uint8Array.of(1, 2, 3)
@@ -41,7 +41,7 @@ test('a journal goes to a log and back, hash for hash, with its blobs and checkp
   for (const journal of [source.journal, stream, back]) await journal.close()
 })
 
-test('a journal that is written to meanwhile is copied up to where it was, and the rest by the next copy', async t => {
+test('a copy of a live journal stops at the initial head, and the next copy adds the rest', async t => {
   const service = new MemoryLogService()
   const [leader, source] = [openStreamJournal(service, 'leader'), openStreamJournal(service)]
   const [early, late] = [sampleBlob(1), sampleBlob(2)]
@@ -68,7 +68,7 @@ test('a journal that is written to meanwhile is copied up to where it was, and t
   for (const journal of [leader, source, copy]) await journal.close()
 })
 
-test('a copy of what was restored goes on in the timeline that the restore has begun', async t => {
+test("a copy of a restored journal continues in the restore's timeline", async t => {
   const source = await openSqliteToCopy(await temporaryDirectory(t), true)
   await source.journal.append({ expectedSeq: 0, records: [sampleDraft(1)], blobs: [] })
   await source.journal.beginTimeline(7)
@@ -86,7 +86,7 @@ test('a copy of what was restored goes on in the timeline that the restore has b
   for (const journal of [source.journal, stream, again, back]) await journal.close()
 })
 
-test('a copy goes on where it was interrupted, and never into another history', async t => {
+test('an interrupted copy resumes, and a target with another history is rejected', async t => {
   const source = await openSqliteToCopy(await temporaryDirectory(t), true)
   const records = Array.from({ length: 5 }, (_, index) => sampleDraft(index + 1))
   await source.journal.append({ expectedSeq: 0, records, blobs: [] })
@@ -99,14 +99,14 @@ test('a copy goes on where it was interrupted, and never into another history', 
   for (const journal of [source.journal, half, other]) await journal.close()
 })
 
-/** A place for a journal, opened anew each time as by another process. */
-interface Place {
+/** A journal location that is reopened for each use, as another process would. */
+interface JournalLocation {
   toFill(): Promise<CopySource>
   /** Appends a record as a central would. */
   lead(): Promise<unknown>
 }
 
-async function inDirectory(t: ExecutionContext): Promise<Place> {
+async function inDirectory(t: ExecutionContext): Promise<JournalLocation> {
   const directory = await temporaryDirectory(t)
   return {
     toFill: () => openSqliteToCopy(directory, true),
@@ -118,7 +118,7 @@ async function inDirectory(t: ExecutionContext): Promise<Place> {
   }
 }
 
-async function onLog(): Promise<Place> {
+async function onLog(): Promise<JournalLocation> {
   const service = new MemoryLogService()
   const blobDigests = () =>
     [...service.log.values.keys()].map(key => key.replace('blob.', '')).filter(isDigest)
@@ -128,15 +128,15 @@ async function onLog(): Promise<Place> {
     toFill: async () => ({ journal: open(), blobDigests }),
     async lead() {
       const journal = open()
-      // A central asks the log first, which takes a place in it: the mark of a copy must outlast that.
+      // A central first queries the log, which appends an entry to it. The copy mark must survive that.
       await journal.find('nobody-leads')
       await fillJournal(journal, 1)
     },
   }
 }
 
-/** The journal, which dies after its first step of writing that `steps` does not cover. */
-function dyingAfter(steps: number, journal: CopiedJournal): CopiedJournal {
+/** Wraps the journal so that it throws after completing write number `steps` + 1. */
+function failingAfter(steps: number, journal: CopyableJournal): CopyableJournal {
   const writes = new Set<unknown>(['beginCopy', 'append', 'beginAtAnchor', 'putCheckpoint'])
   let left = steps
   return new Proxy(journal, {
@@ -153,31 +153,31 @@ function dyingAfter(steps: number, journal: CopiedJournal): CopiedJournal {
   })
 }
 
-/** A journal whose old history was dropped, with one blob that its anchor names and one that a later record does. */
-async function cutSource(t: ExecutionContext) {
+/** Creates a journal with dropped history, one blob referenced by its anchor and one by a later record. */
+async function truncatedSource(t: ExecutionContext) {
   const source = await openSqliteToCopy(await temporaryDirectory(t), true)
   t.teardown(() => source.journal.close())
   const journal = source.journal as SqliteJournal
   const blobs = [sampleBlob(1), sampleBlob(2)] as const
-  await appendNaming(journal, blobs[0], sampleBlob(3))
-  await checkpointNaming(journal, blobs[0])
-  await appendNaming(journal, blobs[1])
+  await appendWithBlobs(journal, blobs[0], sampleBlob(3))
+  await checkpointWithBlobs(journal, blobs[0])
+  await appendWithBlobs(journal, blobs[1])
   await fillJournal(journal, LIVE_RECORDS_MIN, 512)
   return { source, blobs, anchorSeq: await dropHistory(sqliteHistory(journal)) }
 }
 
-for (const [kind, makePlace] of [
+for (const [kind, makeLocation] of [
   ['a directory', inDirectory],
   ['a log', onLog],
 ] as const)
-  test(`a copy into ${kind} from an anchor on: killed after each step it is refused to centrals, and goes on`, async t => {
-    const { source, blobs, anchorSeq } = await cutSource(t)
-    const place = await makePlace(t)
+  test(`an anchored copy into ${kind}, killed after each step, rejects centrals and resumes`, async t => {
+    const { source, blobs, anchorSeq } = await truncatedSource(t)
+    const place = await makeLocation(t)
     let kills = 0
-    // Each life gets one step further than the mark and the blobs, which a log is sent anew each time.
+    // Each run gets one step past the mark and the blobs, which a log receives again every time.
     for (const steps of [0, 1, 2, 2, 2, 2]) {
       const { journal } = await place.toFill()
-      const isKilled = await copyJournal(source, dyingAfter(steps, journal)).then(
+      const isKilled = await copyJournal(source, failingAfter(steps, journal)).then(
         () => false,
         ({ message }: Error) => t.is(message, 'killed'),
       )
@@ -199,8 +199,8 @@ for (const [kind, makePlace] of [
     await place.lead()
   })
 
-test('a copy that the cut has overtaken is told so, and left as it is', async t => {
-  const { source } = await cutSource(t)
+test("a copy that has fallen behind the source's anchor fails and leaves the target unchanged", async t => {
+  const { source } = await truncatedSource(t)
   const place = await inDirectory(t)
   await place.lead()
   const { journal } = await place.toFill()
@@ -211,7 +211,7 @@ test('a copy that the cut has overtaken is told so, and left as it is', async t 
   await place.lead()
 })
 
-test('a central that writes just before a copy begins keeps its journal', async t => {
+test('a central that writes just before a copy starts keeps its journal', async t => {
   const place = await onLog()
   const { journal } = await place.toFill()
   await journal.head()

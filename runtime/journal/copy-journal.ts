@@ -1,91 +1,91 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Blob, Checkpoint, Journal, JournalHead, JournalRecord, RecordDraft } from './journal.ts'
-import { anchorGone, compacted } from './retention.ts'
+import { anchorMissing, compacted } from './retention.ts'
 
-/** Records, and bytes of blobs, that are written at once. */
-const RECORDS_AT_ONCE = 256
-const BYTES_AT_ONCE = 16 * 1024 * 1024
-/** Blobs whose names are compared at once. */
-const BLOBS_AT_ONCE = 1_024
+/** Batch limits, in records and in bytes. */
+const BATCH_RECORDS_MAX = 256
+const BATCH_BYTES_MAX = 16 * 1024 * 1024
+/** Number of blob digests compared per batch. */
+const BATCH_DIGESTS_MAX = 1_024
 
-/** A journal that can take all that another one holds. */
-export interface CopiedJournal extends Journal {
+/** A journal that can be the target of a copy. */
+export interface CopyableJournal extends Journal {
   /**
-   * Marks the journal, which ends at `expectedSeq`, as an unfinished copy. The mark outlives a crash: until `endCopy`
-   * centrals get `KONOR_JOURNAL_UNFINISHED_COPY`.
+   * Marks the journal, which must end at `expectedSeq`, as an unfinished copy. The mark survives a crash. Centrals get
+   * `KONOR_JOURNAL_UNFINISHED_COPY` until `endCopy`.
    */
   beginCopy(expectedSeq: number): Promise<void>
   endCopy(): Promise<void>
-  /** The last record that was dropped; 0 when all history is there. */
+  /** Returns the sequence number of the last dropped record, or 0 if the history is complete. */
   anchorSeq(): Promise<number>
-  /** Begins an empty journal in the middle of a history: with a checkpoint as its anchor, and the record after it. */
+  /** Initializes an empty journal in mid-history, from an anchor checkpoint and the record after it. */
   beginAtAnchor(checkpoint: Checkpoint, first: JournalRecord): Promise<void>
-  /** What is appended from now on is of this timeline, which is later than the head's. */
+  /** Starts a timeline for all further appends. It must be later than the head's. */
   beginTimeline(timeline: number): Promise<void>
   /**
-   * Spares those of the blobs that are there as if record `namedSeq` had named them, and answers the others. Left out:
-   * all of them are written again.
+   * Protects existing blobs from collection as if record `namedSeq` referenced them, and returns the missing digests.
+   * Without this method, all blobs are rewritten.
    */
   keepBlobs?(digests: readonly Digest[], namedSeq: number): Promise<readonly Digest[]>
 }
 
-/** A journal that can say which blobs it holds. */
+/** A journal that can list its blobs. */
 export interface CopySource {
-  readonly journal: CopiedJournal
+  readonly journal: CopyableJournal
   blobDigests(): AsyncIterable<Digest> | Iterable<Digest>
-  /** Whether a central goes on writing to it. Left out: nobody can. */
-  isLed?(): Promise<boolean>
+  /** Whether a leader is still writing to the journal. Omitted if none can. */
+  hasLeader?(): Promise<boolean>
 }
 
 export interface CopyReport {
-  /** Records that were written now; those that were there before are not written again. */
+  /** Records written by this run, excluding those already in the target. */
   readonly records: number
   readonly blobs: number
   readonly head: JournalHead
 }
 
 /**
- * Writes all of one journal into another, of any kind: the same records in the same order give the same hashes, so the
- * copy is whole when both ends are equal, and that is looked at. What is written to the first one meanwhile is left to
- * the next copy; nobody else may write to the other one. A copy that was interrupted goes on where it ended, and no
- * central leads on it until then. A journal that holds anything else is `KONOR_JOURNAL_TARGET_EXISTS`, and not touched.
+ * Copies one journal into another of any kind. The same records in the same order produce the same hashes, so equal
+ * heads verify the copy. Records appended to the source meanwhile are left for the next copy. The target must have no
+ * other writer. An interrupted copy resumes where it stopped, and no central can lead on the target until it
+ * completes. Throws `KONOR_JOURNAL_TARGET_EXISTS`, without changing the target, if the target holds another history.
  */
-export async function copyJournal(from: CopySource, to: CopiedJournal): Promise<CopyReport> {
+export async function copyJournal(from: CopySource, to: CopyableJournal): Promise<CopyReport> {
   const anchorSeq = await from.journal.anchorSeq()
   const wanted = await from.journal.head()
   const there = await to.head()
-  await checkBeginning(from.journal, { anchorSeq, wanted, there })
+  await checkTargetIsPrefix(from.journal, { anchorSeq, wanted, there })
   await to.beginCopy(there.seq)
   const copied = await copyContent(from, to, { anchorSeq, wanted, there }).catch((thrown: unknown) => {
-    throw isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED') ? overtaken(thrown) : thrown
+    throw isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED') ? compactedDuringCopy(thrown) : thrown
   })
   const head = await to.head()
   if (head.hash !== wanted.hash || head.timeline !== wanted.timeline) {
     const what = `the copy ends at ${head.timeline}-${head.seq} with hash ${head.hash}, which differs from the source journal`
     throw new KonorError('KONOR_JOURNAL_CORRUPT', what, { details: { seq: head.seq } })
   }
-  // The copy is whole: from here on a central may start on it.
+  // The copy is complete, so a central may now start on it.
   await to.endCopy()
   return { ...copied, head }
 }
 
-/** What a central, or another copy, is told about the journal at `place`. */
+/** Creates the error that a central or another copy gets for the unfinished copy at `place`. */
 export function unfinishedCopy(place: string): KonorError {
   const message = `the journal ${place} is an unfinished copy: \`konor journal copy\` is still running or was interrupted`
   return new KonorError('KONOR_JOURNAL_UNFINISHED_COPY', message)
 }
 
-/** Both journals as they were when the copy began. */
-interface Ends {
-  /** Of the source. */
+/** The state of both journals at the start of the copy. */
+interface CopyBounds {
+  /** The source's anchor. */
   readonly anchorSeq: number
   readonly wanted: JournalHead
   readonly there: JournalHead
 }
 
-/** What is in the target must be the beginning of what is copied. */
-async function checkBeginning(from: Journal, { anchorSeq, wanted, there }: Ends): Promise<void> {
+/** Checks that the target is a prefix of the source. */
+async function checkTargetIsPrefix(from: Journal, { anchorSeq, wanted, there }: CopyBounds): Promise<void> {
   if (there.seq === 0 || there.hash === wanted.hash) return
   if (there.seq < anchorSeq)
     throw new KonorError(
@@ -100,11 +100,11 @@ async function checkBeginning(from: Journal, { anchorSeq, wanted, there }: Ends)
   )
 }
 
-/** Blobs come first: wherever it is interrupted, the records that are there have all that they name. */
+/** Copies blobs first, so that after an interruption every copied record has the blobs that it references. */
 async function copyContent(
   from: CopySource,
-  to: CopiedJournal,
-  ends: Ends,
+  to: CopyableJournal,
+  ends: CopyBounds,
 ): Promise<Omit<CopyReport, 'head'>> {
   const { anchorSeq, wanted, there } = ends
   const blobs = await copyBlobs(from, to, ends)
@@ -113,72 +113,72 @@ async function copyContent(
   await copyRecords(from.journal, to, isAnchored ? anchorSeq + 1 : there.seq, wanted.seq)
   const checkpoint = await from.journal.getCheckpoint(wanted.seq)
   if (checkpoint !== undefined) await to.putCheckpoint(checkpoint)
-  // One that a restore has begun has no record yet.
+  // A timeline that a restore has just started has no record yet.
   if ((await to.head()).timeline < wanted.timeline) await to.beginTimeline(wanted.timeline)
   return { records: wanted.seq - Math.max(there.seq, anchorSeq), blobs }
 }
 
-async function copyAnchor(from: Journal, to: CopiedJournal, anchorSeq: number): Promise<void> {
+async function copyAnchor(from: Journal, to: CopyableJournal, anchorSeq: number): Promise<void> {
   const checkpoint = await from.getCheckpoint(anchorSeq)
-  if (checkpoint?.seq !== anchorSeq) throw anchorGone(anchorSeq)
+  if (checkpoint?.seq !== anchorSeq) throw anchorMissing(anchorSeq)
   for await (const first of from.read(anchorSeq + 1, anchorSeq + 1)) await to.beginAtAnchor(checkpoint, first)
 }
 
-function overtaken(cause: KonorError): KonorError {
+function compactedDuringCopy(cause: KonorError): KonorError {
   const message = 'central dropped old history during the copy, so the copy is incomplete'
   return new KonorError('KONOR_JOURNAL_COMPACTED', message, { cause, help: 'Run the same command again.' })
 }
 
 async function copyRecords(from: Journal, to: Journal, afterSeq: number, toSeq: number): Promise<void> {
   let expectedSeq = afterSeq
-  let some: RecordDraft[] = []
+  let batch: RecordDraft[] = []
   let sizeBytes = 0
   const write = async (): Promise<void> => {
-    if (some.length === 0) return
-    expectedSeq = (await to.append({ expectedSeq, records: some, blobs: [] })).seq
-    some = []
+    if (batch.length === 0) return
+    expectedSeq = (await to.append({ expectedSeq, records: batch, blobs: [] })).seq
+    batch = []
     sizeBytes = 0
   }
   for await (const record of from.read(afterSeq + 1, toSeq)) {
-    some.push(draftOf(record))
+    batch.push(draftOf(record))
     sizeBytes += record.payload.length + record.outputs.length
-    if (some.length === RECORDS_AT_ONCE || sizeBytes > BYTES_AT_ONCE) await write()
+    if (batch.length === BATCH_RECORDS_MAX || sizeBytes > BATCH_BYTES_MAX) await write()
   }
   await write()
 }
 
-/** Which record names which blob is not known here: all are spared until the whole copied history is dropped. */
+/** Record-to-blob references are unknown here, so all blobs are retained until the whole copied history is dropped. */
 async function copyBlobs(
   { journal, blobDigests }: CopySource,
-  to: CopiedJournal,
-  { wanted, there }: Ends,
+  to: CopyableJournal,
+  { wanted, there }: CopyBounds,
 ): Promise<number> {
   const keep = async (digests: readonly Digest[]): Promise<readonly Digest[]> =>
     (await to.keepBlobs?.(digests, wanted.seq + 1)) ?? digests
   let count = 0
-  let some: Blob[] = []
+  let batch: Blob[] = []
   let sizeBytes = 0
   const write = async (): Promise<void> => {
-    if (some.length === 0) return
-    await to.append({ expectedSeq: there.seq, records: [], blobs: some })
-    await keep(some.map(({ digest }) => digest))
-    count += some.length
-    some = []
+    if (batch.length === 0) return
+    await to.append({ expectedSeq: there.seq, records: [], blobs: batch })
+    await keep(batch.map(({ digest }) => digest))
+    count += batch.length
+    batch = []
     sizeBytes = 0
   }
   for await (const digest of missingOf(blobDigests(), keep)) {
     const bytes = await journal.getBlob(digest)
-    if (bytes === undefined) throw await whyGone(journal, digest)
-    some.push({ digest, bytes })
+    if (bytes === undefined) throw await missingBlobError(journal, digest)
+    batch.push({ digest, bytes })
     sizeBytes += bytes.length
-    if (sizeBytes > BYTES_AT_ONCE) await write()
+    if (sizeBytes > BATCH_BYTES_MAX) await write()
   }
   await write()
   return count
 }
 
-/** Blobs are removed only from a journal that drops history. */
-async function whyGone(journal: CopiedJournal, digest: Digest): Promise<KonorError> {
+/** Only a journal that drops history removes blobs. Otherwise a missing blob means corruption. */
+async function missingBlobError(journal: CopyableJournal, digest: Digest): Promise<KonorError> {
   const anchorSeq = await journal.anchorSeq()
   if (anchorSeq > 0) return compacted(anchorSeq)
   return new KonorError('KONOR_JOURNAL_CORRUPT', `blob ${digest} is missing`, { details: { digest } })
@@ -188,14 +188,14 @@ async function* missingOf(
   all: ReturnType<CopySource['blobDigests']>,
   keep: (digests: readonly Digest[]) => Promise<readonly Digest[]>,
 ): AsyncGenerator<Digest> {
-  let some: Digest[] = []
+  let batch: Digest[] = []
   for await (const digest of all) {
-    some.push(digest)
-    if (some.length < BLOBS_AT_ONCE) continue
-    yield* await keep(some)
-    some = []
+    batch.push(digest)
+    if (batch.length < BATCH_DIGESTS_MAX) continue
+    yield* await keep(batch)
+    batch = []
   }
-  if (some.length > 0) yield* await keep(some)
+  if (batch.length > 0) yield* await keep(batch)
 }
 
 function draftOf({ id, timeline, epoch, timeMs, wallMs, payload, outputs }: JournalRecord): RecordDraft {

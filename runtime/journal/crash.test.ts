@@ -10,20 +10,20 @@ import { temporaryDirectory } from './temporary-directory.test.kit.ts'
 import { verifyDataDirectory } from './verify-journal.ts'
 import { startWriter, type WriterProcess } from './writer-process.test.kit.ts'
 
-/** Reads what a writer says until `done` holds; gives the last sequence that it had acknowledged. */
+/** Reads a writer's output until `done` returns true. Returns the last acknowledged sequence number. */
 async function follow(writer: WriterProcess, done: (acknowledgements: number) => boolean): Promise<number> {
   let acknowledged = 0
   let count = 0
   for await (const line of writer.lines) {
-    const [word, seq] = line.split(' ')
-    if (word === 'opened' || word === 'acknowledged') acknowledged = Number(seq)
-    if (word === 'acknowledged' && done(++count)) break
+    const [event, seq] = line.split(' ')
+    if (event === 'opened' || event === 'acknowledged') acknowledged = Number(seq)
+    if (event === 'acknowledged' && done(++count)) break
   }
   return acknowledged
 }
 
-/** Opens what a dead writer left; everything acknowledged must be there, and the chain must hold. */
-async function survivors(
+/** Opens the journal of a killed writer, and asserts that it has every acknowledged record and a valid chain. */
+async function assertRecovered(
   t: ExecutionContext,
   dataDir: string,
   acknowledged: number,
@@ -38,7 +38,7 @@ async function survivors(
   return seq
 }
 
-test('kill -9 of a writing process loses nothing that it acknowledged', async t => {
+test('kill -9 of a writer loses no acknowledged record', async t => {
   const dataDir = await temporaryDirectory(t)
   for (const [batch, acknowledgements] of [
     [1, 1],
@@ -50,13 +50,13 @@ test('kill -9 of a writing process loses nothing that it acknowledged', async t 
     const writer = startWriter(t, { dataDir, batch })
     const acknowledged = await follow(writer, count => count === acknowledgements)
     await writer.kill()
-    await survivors(t, dataDir, acknowledged, batch)
+    await assertRecovered(t, dataDir, acknowledged, batch)
   }
   const report = await verifyDataDirectory(dataDir)
   t.is(report.problemCount, 0, JSON.stringify(report.problems))
 })
 
-test('a process killed just before a commit has not written; just after, it has', async t => {
+test('an append is absent after a kill just before commit, and present after a kill just after', async t => {
   for (const [point, written] of [
     ['journal.before-commit', 0],
     ['journal.after-commit', 3],
@@ -66,11 +66,11 @@ test('a process killed just before a commit has not written; just after, it has'
     const acknowledged = await follow(writer, () => false)
     await writer.ended
     t.is(acknowledged, 12)
-    t.is(await survivors(t, dataDir, acknowledged, 3), 12 + written)
+    t.is(await assertRecovered(t, dataDir, acknowledged, 3), 12 + written)
   }
 })
 
-test('a second writer process is refused while the first lives, and only then', async t => {
+test('a second writer process is rejected only while the first is running', async t => {
   const dataDir = await temporaryDirectory(t)
   const journal = await SqliteJournal.open(dataDir)
   await fillJournal(journal, 5)
@@ -85,10 +85,10 @@ test('a second writer process is refused while the first lives, and only then', 
   await throwsCode(t, 'KONOR_JOURNAL_LOCKED', SqliteJournal.open(dataDir))
   await throwsCode(t, 'KONOR_JOURNAL_LOCKED', verifyDataDirectory(dataDir))
   await third.kill()
-  await survivors(t, dataDir, acknowledged, 1)
+  await assertRecovered(t, dataDir, acknowledged, 1)
 })
 
-test('when the disk fails under an append, its outcome is settled before the next', async t => {
+test('after a disk failure, the outcome of an append is resolved before the next one', async t => {
   const dataDir = await temporaryDirectory(t)
   const writer = startWriter(t, {
     dataDir,
@@ -108,11 +108,11 @@ test('when the disk fails under an append, its outcome is settled before the nex
     'settled none',
     `acknowledged ${seqBefore + 1}`,
   ])
-  t.is(await survivors(t, dataDir, seqBefore + 1, 1), seqBefore + 1)
+  t.is(await assertRecovered(t, dataDir, seqBefore + 1, 1), seqBefore + 1)
   t.is((await verifyDataDirectory(dataDir)).problemCount, 0)
 })
 
-testWithSmallDisk('on a full disk nothing is written; when there is space again it goes on', async t => {
+testWithSmallDisk('a full disk rejects appends, which resume when space is available', async t => {
   const disk = await smallDisk(t)
   const journal = await SqliteJournal.open(join(disk, 'data'))
   await fillJournal(journal, 50)
@@ -133,7 +133,7 @@ testWithSmallDisk('on a full disk nothing is written; when there is space again 
   await rm(ballast)
   t.is((await journal.append(large)).seq, head.seq + 1)
   await journal.close()
-  t.is(await survivors(t, join(disk, 'data'), head.seq + 1, 1), head.seq + 1)
+  t.is(await assertRecovered(t, join(disk, 'data'), head.seq + 1, 1), head.seq + 1)
   t.is((await verifyDataDirectory(join(disk, 'data'))).problemCount, 0)
 })
 

@@ -19,10 +19,10 @@ import { FORMAT_VERSION } from './sqlite/open-database.ts'
 import { temporaryDirectory } from './temporary-directory.test.kit.ts'
 import { verifyDataDirectory } from './verify-journal.ts'
 
-/** Positions tried for each kind of file. */
+/** Number of positions tried per kind of file. */
 const FLIPS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 25
 
-/** A data directory on the disk, and all that was acknowledged while it was written. */
+/** A data directory and everything that was acknowledged while writing it. */
 interface Written {
   readonly dataDir: string
   readonly records: readonly JournalRecord[]
@@ -30,7 +30,7 @@ interface Written {
   readonly checkpoints: readonly Checkpoint[]
 }
 
-/** A journal as its writer left it: closed, or, as after `kill -9`, with most of it in the write-ahead log. */
+/** Writes a journal and either closes it or leaves most of it in the write-ahead log, as after `kill -9`. */
 async function written(t: ExecutionContext, ending: 'closed' | 'killed'): Promise<Written> {
   const dataDir = join(await temporaryDirectory(t), 'original')
   const journal = await SqliteJournal.open(dataDir)
@@ -50,7 +50,7 @@ async function written(t: ExecutionContext, ending: 'closed' | 'killed'): Promis
     await journal.close()
     return { dataDir, records, blobs, checkpoints }
   }
-  // Another process copies: were this one to open and close the file itself, its lock would be gone (POSIX).
+  // Copy in another process. Under POSIX, opening and closing the file here would release this process's lock.
   const killed = join(dataDir, '..', 'killed')
   await promisify(execFile)('cp', ['-r', dataDir, killed])
   await journal.close()
@@ -58,8 +58,8 @@ async function written(t: ExecutionContext, ending: 'closed' | 'killed'): Promis
 }
 
 /**
- * Uses a damaged journal as a central would: opens it, reads all, looks everything up, appends, reads again.
- * Whatever it gives must be what was acknowledged; what it does not give it must refuse with a coded error.
+ * Uses a damaged journal as central would: open, read, look up, append and read again. Every call must either return
+ * acknowledged data or throw a coded error.
  */
 async function useDamaged(
   t: ExecutionContext,
@@ -89,7 +89,7 @@ async function useDamaged(
       })
     }
     await attempt(async () => {
-      // A checkpoint is a cache: an older one will do, or none; never another state.
+      // A checkpoint is a cache. An older one or none is acceptable, but never a different state.
       const found = await journal.getCheckpoint()
       if (found === undefined) return
       t.true(
@@ -124,8 +124,8 @@ async function flipBit(file: string, bitAt: number): Promise<void> {
   await handle.close()
 }
 
-/** Runs `damage` on a fresh copy of the journal for many values from 0 to `max`, and counts what it gave. */
-async function damageOften(
+/** Runs `damage` on fresh copies of the journal at many positions from 0 to `max`, and counts the outcomes. */
+async function fuzzDamage(
   t: ExecutionContext,
   original: Written,
   max: number,
@@ -150,7 +150,7 @@ test('a flipped bit anywhere in the database is detected or harmless', async t =
   const original = await written(t, 'closed')
   const { database } = journalPaths(original.dataDir)
   const { size } = await stat(database)
-  const counts = await damageOften(t, original, size * 8, (copy, at) =>
+  const counts = await fuzzDamage(t, original, size * 8, (copy, at) =>
     flipBit(journalPaths(copy).database, at),
   )
   t.true(counts.detected > 0)
@@ -160,7 +160,7 @@ test('a flipped bit anywhere in the write-ahead log is detected or harmless', as
   const original = await written(t, 'killed')
   const usedBytes = await usedLogBytes(journalPaths(original.dataDir).writeAheadLog)
   t.true(usedBytes > 100_000)
-  const counts = await damageOften(t, original, usedBytes * 8, (copy, at) =>
+  const counts = await fuzzDamage(t, original, usedBytes * 8, (copy, at) =>
     flipBit(journalPaths(copy).writeAheadLog, at),
   )
   t.true(counts.detected > 0)
@@ -169,26 +169,26 @@ test('a flipped bit anywhere in the write-ahead log is detected or harmless', as
 test('a flipped bit in the head file is detected or harmless', async t => {
   const original = await written(t, 'closed')
   const { size } = await stat(journalPaths(original.dataDir).witness)
-  await damageOften(t, original, size * 8, (copy, at) => flipBit(journalPaths(copy).witness, at))
+  await fuzzDamage(t, original, size * 8, (copy, at) => flipBit(journalPaths(copy).witness, at))
 })
 
-test('a database cut anywhere is detected', async t => {
+test('a database truncated at any position is detected', async t => {
   const original = await written(t, 'closed')
   const { size } = await stat(journalPaths(original.dataDir).database)
-  const counts = await damageOften(t, original, size, (copy, at) => truncate(journalPaths(copy).database, at))
+  const counts = await fuzzDamage(t, original, size, (copy, at) => truncate(journalPaths(copy).database, at))
   t.is(counts.harmless, 0)
 })
 
-test('a write-ahead log cut anywhere within what was acknowledged is detected', async t => {
+test('a write-ahead log truncated anywhere in its acknowledged part is detected', async t => {
   const original = await written(t, 'killed')
   const usedBytes = await usedLogBytes(journalPaths(original.dataDir).writeAheadLog)
-  const counts = await damageOften(t, original, usedBytes, (copy, at) =>
+  const counts = await fuzzDamage(t, original, usedBytes, (copy, at) =>
     truncate(journalPaths(copy).writeAheadLog, at),
   )
   t.is(counts.harmless, 0)
 })
 
-test('a write-ahead log that is gone is detected, again and again', async t => {
+test('a missing write-ahead log is detected on every open', async t => {
   const { dataDir } = await written(t, 'killed')
   const paths = journalPaths(dataDir)
   await rm(paths.writeAheadLog)
@@ -197,7 +197,7 @@ test('a write-ahead log that is gone is detected, again and again', async t => {
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', SqliteJournal.open(dataDir))
 })
 
-test('a damaged write-ahead log is kept as it was; a sound one leaves no copy', async t => {
+test('a damaged write-ahead log is preserved, and an intact one leaves no copy', async t => {
   const { dataDir } = await written(t, 'killed')
   const sound = join(dataDir, '..', 'sound')
   await cp(dataDir, sound, { recursive: true })
@@ -212,10 +212,10 @@ test('a damaged write-ahead log is kept as it was; a sound one leaves no copy', 
   t.true(damaged.equals(await readFile(`${writeAheadLog}.spare`)))
 })
 
-test('a journal whose acknowledged end is gone is told by its witness; the rest can be restored', async t => {
+test('the witness detects a lost acknowledged tail, and the rest can be restored', async t => {
   const original = await written(t, 'closed')
   const paths = journalPaths(original.dataDir)
-  // As a file system does that forgets: the database of an earlier time, whole, under the head file of now.
+  // Simulates a file system that loses writes: an intact older database with the current head file.
   const earlier = join(original.dataDir, '..', 'earlier')
   await cp(original.dataDir, earlier, { recursive: true })
   const journal = await SqliteJournal.open(original.dataDir)
@@ -232,14 +232,14 @@ test('a journal whose acknowledged end is gone is told by its witness; the rest 
   t.true(head.timeline > 1)
 })
 
-test('the database of a central that was killed is restored with what is in its write-ahead log still', async t => {
+test('restoring the database of a killed central includes its write-ahead log', async t => {
   const { dataDir, records } = await written(t, 'killed')
   const ports = { clock: new VirtualClock(), random: nodeRandom }
   const target = join(dataDir, '..', 'restored')
   t.is((await restoreJournal(journalPaths(dataDir).database, target, ports)).seq, records.length)
 })
 
-test('a database or a head file that is gone or emptied is detected', async t => {
+test('a missing or empty database or head file is detected', async t => {
   const original = await written(t, 'closed')
   const copy = join(original.dataDir, '..', 'copy')
   for (const file of ['database', 'witness'] as const) {
@@ -253,28 +253,28 @@ test('a database or a head file that is gone or emptied is detected', async t =>
   }
 })
 
-test('a file of another program is told apart and left as it is', async t => {
+test("another program's file is recognized and left unchanged", async t => {
   const dataDir = await temporaryDirectory(t)
   await (await SqliteJournal.open(dataDir)).close()
   const { database, witness } = journalPaths(dataDir)
   await rm(witness)
   await writeFile(database, 'Dear diary, this is no database. '.repeat(500))
-  await refusedAndUntouched(t, dataDir, 'KONOR_JOURNAL_FOREIGN')
+  await assertRejectedAndUnchanged(t, dataDir, 'KONOR_JOURNAL_FOREIGN')
   await rm(database)
   await changeDatabase(database, 'CREATE TABLE note (text)')
-  await refusedAndUntouched(t, dataDir, 'KONOR_JOURNAL_FOREIGN')
+  await assertRejectedAndUnchanged(t, dataDir, 'KONOR_JOURNAL_FOREIGN')
   await rm(database)
   await changeDatabase(database, 'PRAGMA application_id = 77; CREATE TABLE note (text)')
-  await refusedAndUntouched(t, dataDir, 'KONOR_JOURNAL_FOREIGN')
+  await assertRejectedAndUnchanged(t, dataDir, 'KONOR_JOURNAL_FOREIGN')
 })
 
-test('a journal of a newer format is not touched', async t => {
+test('a journal in a newer format is left unchanged', async t => {
   const original = await written(t, 'closed')
   await changeDatabase(journalPaths(original.dataDir).database, `PRAGMA user_version = ${FORMAT_VERSION + 1}`)
-  await refusedAndUntouched(t, original.dataDir, 'KONOR_JOURNAL_NEWER_FORMAT')
+  await assertRejectedAndUnchanged(t, original.dataDir, 'KONOR_JOURNAL_NEWER_FORMAT')
 })
 
-test('each kind of damage within the database is named by a verification, all of it at once', async t => {
+test('one verification reports every kind of damage in the database', async t => {
   const original = await written(t, 'closed')
   const [blob, checkpoint] = [original.blobs[0], original.checkpoints[0]]
   await changeDatabase(
@@ -304,7 +304,7 @@ test('each kind of damage within the database is named by a verification, all of
   t.is(report.records, original.records.length - 6, 'a removed record breaks the link to the next as well')
 })
 
-async function refusedAndUntouched(
+async function assertRejectedAndUnchanged(
   t: ExecutionContext,
   dataDir: string,
   code: 'KONOR_JOURNAL_FOREIGN' | 'KONOR_JOURNAL_NEWER_FORMAT',
@@ -315,7 +315,7 @@ async function refusedAndUntouched(
   t.true(before.equals(await readFile(database)))
 }
 
-/** Changes a database file as any other program would. */
+/** Modifies a database file as an external program would. */
 function changeDatabase(file: string, sql: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const database = new sqlite3.Database(file)
@@ -326,7 +326,7 @@ function changeDatabase(file: string, sql: string): Promise<void> {
   })
 }
 
-/** Where the zeros begin that the log was filled with. */
+/** Returns the offset at which the log's zero padding starts. */
 async function usedLogBytes(file: string): Promise<number> {
   const bytes = await readFile(file)
   let end = bytes.length

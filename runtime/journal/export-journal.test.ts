@@ -4,7 +4,7 @@ import { exportJournal } from './export-journal.ts'
 import { MemoryJournal } from './memory-journal.ts'
 import { fillJournal, sampleDraft } from './sample-records.test.kit.ts'
 
-test('records are exported as one JSON line each, decoded', async t => {
+test('exports each record as one decoded JSON line', async t => {
   const journal = new MemoryJournal()
   const payload = encodeCanonical({
     text: 'é',
@@ -41,7 +41,7 @@ test('records are exported as one JSON line each, decoded', async t => {
   })
 })
 
-test('an export begins and ends where it is told', async t => {
+test('an export covers only the requested range', async t => {
   const journal = new MemoryJournal()
   await fillJournal(journal, 10)
   const seqs: unknown[] = []

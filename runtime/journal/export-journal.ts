@@ -4,9 +4,9 @@ import type { Journal, JournalRecord } from './journal.ts'
 import { type Json, jsonOf } from './json-of.ts'
 
 /**
- * The records `fromSeq` to `toSeq` as JSON lines, one object each: the fields of `JournalRecord`, `wallTime` for
- * people, and payload and outputs decoded. Bytes are `{ "$bytes": BASE64 }`; a map that looks like that is
- * `{ "$map": { … } }`. Verifies as it reads and throws as `Journal.read` does.
+ * Exports records `fromSeq` to `toSeq` as JSON lines. Each object has the fields of `JournalRecord`, a human-readable
+ * `wallTime`, and the decoded payload and outputs. Bytes are `{ "$bytes": BASE64 }`, and a map of that shape is
+ * escaped as `{ "$map": { … } }`. Verifies while reading and throws like `Journal.read`.
  */
 export async function* exportJournal(journal: Journal, fromSeq = 1, toSeq?: number): AsyncGenerator<string> {
   for await (const record of journal.read(fromSeq, toSeq)) yield `${JSON.stringify(exported(record))}\n`
@@ -34,7 +34,7 @@ function wallTime(wallMs: number): string | null {
   return Number.isNaN(date.getTime()) ? null : date.toISOString()
 }
 
-/** Bytes that are no CBOR are exported as they stand: an export shows what is there. */
+/** Invalid CBOR is exported as raw bytes, so that the export shows what is stored. */
 function decoded(bytes: Uint8Array): Json {
   try {
     return jsonOf(decodeCbor(bytes))

@@ -6,57 +6,57 @@ import { cutSeqFor, type History, LIVE_RECORDS_MIN, sweepBlobs } from './retenti
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 
-/** Gives one test the history of an empty journal, and of the same one after it was closed. */
+/** Returns the history of an empty journal for one test, and a function that reopens it. */
 export type MakeHistory = (
   t: ExecutionContext,
 ) => Promise<{ readonly history: History; reopen(): Promise<History> }>
 
 type Declare = (title: string, body: (t: ExecutionContext) => Promise<void>) => void
 
-/** Larger than one value of a log service. */
+/** Exceeds the maximum value size of a log service. */
 const LARGE_BYTES = 1_100_000
 
-export const atOnce = async (): Promise<void> => undefined
+export const noPause = async (): Promise<void> => undefined
 
-/** Appends one record that names these blobs. */
-export async function appendNaming(journal: Journal, ...blobs: readonly Blob[]): Promise<void> {
+/** Appends one record that references these blobs. */
+export async function appendWithBlobs(journal: Journal, ...blobs: readonly Blob[]): Promise<void> {
   const { seq } = await journal.head()
   await journal.append({ expectedSeq: seq, records: [sampleDraft(seq + 1)], blobs })
 }
 
-/** Appends a record, and takes a checkpoint there whose state names these blobs. Answers its sequence. */
-export async function checkpointNaming(journal: Journal, ...blobs: readonly Blob[]): Promise<number> {
+/** Appends a record and takes a checkpoint whose state references these blobs. Returns its sequence number. */
+export async function checkpointWithBlobs(journal: Journal, ...blobs: readonly Blob[]): Promise<number> {
   const { seq } = await fillJournal(journal, 1)
   const state = encodeCanonical({ seq, named: blobs.map(({ digest }) => digest) })
   await journal.putCheckpoint({ seq, stateHash: digestOfBytes(state), state })
   return seq
 }
 
-/** What a central does once an hour. The time of a sample record is its sequence. Answers the anchor. */
+/** Runs central's hourly retention pass and returns the anchor. A sample record's time equals its sequence number. */
 export async function dropHistory(history: History, keepMs = 0): Promise<number> {
-  const { anchorSeq } = await history.compact(await cutSeqFor(history, keepMs), atOnce)
-  if (anchorSeq > 0) await sweepBlobs(history, anchorSeq, atOnce)
+  const { anchorSeq } = await history.compact(await cutSeqFor(history, keepMs), noPause)
+  if (anchorSeq > 0) await sweepBlobs(history, anchorSeq, noPause)
   return anchorSeq
 }
 
-/** What every journal that can drop its history must do, as tests. Run it from the adapter's own test file. */
+/** Conformance suite for journals that can drop history. Call it from the adapter's test file. */
 export function historyConformance(test: Declare, makeHistory: MakeHistory): void {
-  cutConformance(test, makeHistory)
+  truncationConformance(test, makeHistory)
   sweepConformance(test, makeHistory)
 }
 
-function cutConformance(test: Declare, makeHistory: MakeHistory): void {
-  test('history is cut at the newest checkpoint that leaves the time and the records that are kept', async t => {
+function truncationConformance(test: Declare, makeHistory: MakeHistory): void {
+  test('truncates history at the newest checkpoint that respects the time and record retention', async t => {
     const { history, reopen } = await makeHistory(t)
     const { journal } = history
     const seqs: number[] = []
     for (const records of [100, 100, LIVE_RECORDS_MIN]) {
       await fillJournal(journal, records)
-      seqs.push(await checkpointNaming(journal))
+      seqs.push(await checkpointWithBlobs(journal))
     }
     const [first = 0, second = 0, headSeq = 0] = seqs
     const all = await readAll(journal)
-    t.is((await history.compact(undefined, atOnce)).anchorSeq, 0, 'nothing goes unless it is asked for')
+    t.is((await history.compact(undefined, noPause)).anchorSeq, 0, 'nothing goes unless it is asked for')
     t.is(await dropHistory(history, headSeq - first + 1), 0)
     t.is(await dropHistory(history, headSeq - first), first)
     t.is(await dropHistory(history), second, 'the newest records always stay')
@@ -73,18 +73,18 @@ function cutConformance(test: Declare, makeHistory: MakeHistory): void {
     t.is((await fillJournal(again, 1)).seq, headSeq + 1)
   })
 
-  test('the checkpoint at the anchor outlives any number of later ones', async t => {
+  test('the anchor checkpoint outlives any number of later checkpoints', async t => {
     const { history } = await makeHistory(t)
-    const anchorSeq = await checkpointNaming(history.journal)
+    const anchorSeq = await checkpointWithBlobs(history.journal)
     await fillJournal(history.journal, LIVE_RECORDS_MIN, 512)
     t.is(await dropHistory(history), anchorSeq)
-    for (let count = 0; count < 24; count++) await checkpointNaming(history.journal)
+    for (let count = 0; count < 24; count++) await checkpointWithBlobs(history.journal)
     t.is((await history.journal.getCheckpoint(anchorSeq))?.seq, anchorSeq)
   })
 }
 
 function sweepConformance(test: Declare, makeHistory: MakeHistory): void {
-  test('blobs go that neither the state at the anchor nor a later record names, also while appends go on', async t => {
+  test('removes blobs that neither the anchor state nor a later record references, even during appends', async t => {
     const { history } = await makeHistory(t)
     const { journal } = history
     const [dead, live, renamed, racing, young] = [
@@ -95,28 +95,28 @@ function sweepConformance(test: Declare, makeHistory: MakeHistory): void {
       sampleBlob(5),
     ]
     const largeLive = sampleBlob(6, LARGE_BYTES)
-    // The two large ones begin alike: where blobs are stored in parts, they share one.
+    // The two large blobs have a common prefix, so they share a part where blobs are stored in parts.
     const bytes = largeLive.bytes.slice(0, -1)
     const largeDead = { bytes, digest: digestOfBytes(bytes) }
-    await appendNaming(journal, dead, live, renamed, racing, largeLive, largeDead)
-    const anchorSeq = await checkpointNaming(journal, live, largeLive)
-    await appendNaming(journal, renamed, young)
+    await appendWithBlobs(journal, dead, live, renamed, racing, largeLive, largeDead)
+    const anchorSeq = await checkpointWithBlobs(journal, live, largeLive)
+    await appendWithBlobs(journal, renamed, young)
     await fillJournal(journal, LIVE_RECORDS_MIN, 512)
-    await history.compact(anchorSeq, atOnce)
+    await history.compact(anchorSeq, noPause)
     const isLive = new (class extends Set<Digest> {
       named: Promise<void> | undefined
-      /** The sweep has seen the blob and is about to remove it: an append names it again just then. */
+      /** An append references the blob again just as the sweep is about to remove it. */
       override has(digest: Digest): boolean {
-        if (digest === racing.digest) this.named ??= appendNaming(journal, racing)
+        if (digest === racing.digest) this.named ??= appendWithBlobs(journal, racing)
         return super.has(digest)
       }
     })([live.digest, largeLive.digest])
-    await history.collectBlobs(isLive, anchorSeq, atOnce)
+    await history.collectBlobs(isLive, anchorSeq, noPause)
     await isLive.named
     for (const blob of [live, renamed, racing, young, largeLive])
       t.is(digestOfBytes((await journal.getBlob(blob.digest)) ?? new Uint8Array()), blob.digest)
     const gone = await Promise.all([dead, largeDead].map(({ digest }) => journal.getBlob(digest)))
     t.deepEqual(gone, [undefined, undefined])
-    t.is((await sweepBlobs(history, anchorSeq, atOnce)).removed, 0, 'a second sweep finds nothing')
+    t.is((await sweepBlobs(history, anchorSeq, noPause)).removed, 0, 'a second sweep finds nothing')
   })
 }

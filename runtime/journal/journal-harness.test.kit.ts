@@ -1,12 +1,11 @@
 import type { ExecutionContext } from 'ava'
 import type { Journal } from './journal.ts'
 
-/** A fresh journal under test. */
 export interface JournalHarness {
   readonly journal: Journal
-  /** Opens what `journal` wrote, after it was closed. */
+  /** Reopens the storage of `journal` after it was closed. */
   reopen(): Promise<Journal>
 }
 
-/** Gives an empty journal to one test, and cleans up by the test's `teardown`. */
+/** Returns an empty journal for one test, and registers its cleanup with `teardown`. */
 export type MakeJournal = (t: ExecutionContext) => Promise<JournalHarness>

@@ -1,11 +1,10 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 
-/** JSON as it is written: what `JSON.stringify` takes. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
 
 /**
- * A value of the journal as JSON. Bytes are `{ "$bytes": BASE64 }`; a map that looks like that is
- * `{ "$map": { … } }`.
+ * Converts a journal value to JSON. Bytes become `{ "$bytes": BASE64 }`, and a map of that shape is escaped as `{
+ * "$map": { … } }`.
  */
 export function jsonOf(value: CborValue): Json {
   if (value === null || typeof value !== 'object') return value

@@ -9,7 +9,7 @@ journalConformance(test, async () => {
   return { journal: new MemoryJournal({ disk }), reopen: async () => new MemoryJournal({ disk }) }
 })
 
-test('two journals over one disk are settled by expected sequence and epoch', async t => {
+test('expected sequence and epoch arbitrate between two journals on one disk', async t => {
   const disk = new MemoryDisk()
   const deposed = new MemoryJournal({ disk })
   const leader = new MemoryJournal({ disk })
@@ -21,7 +21,7 @@ test('two journals over one disk are settled by expected sequence and epoch', as
   t.is((await deposed.head()).epoch, 2)
 })
 
-test('a record that was changed on the disk is not read', async t => {
+test('a read fails at a record that was modified on disk', async t => {
   const disk = new MemoryDisk()
   const journal = new MemoryJournal({ disk })
   await fillJournal(journal, 5)
@@ -30,7 +30,7 @@ test('a record that was changed on the disk is not read', async t => {
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', readAll(journal))
 })
 
-test('a read that begins where a record was lost says so', async t => {
+test('a read that starts at a lost record reports corruption', async t => {
   const disk = new MemoryDisk()
   const journal = new MemoryJournal({ disk })
   await fillJournal(journal, 5)
@@ -39,7 +39,7 @@ test('a read that begins where a record was lost says so', async t => {
     await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', readAll(journal, fromSeq))
 })
 
-test('a new timeline is the head’s before any record carries it', async t => {
+test('the head reports a new timeline before any record has it', async t => {
   const disk = new MemoryDisk()
   const journal = new MemoryJournal({ disk })
   await fillJournal(journal, 2)

@@ -13,19 +13,18 @@ import {
 import { assertLink, chainRecords, type ChainEnd, GENESIS } from './record-hash.ts'
 
 /**
- * What outlives a `MemoryJournal`: hand the same disk to a next one and it goes on, as after a restart.
- * Several journals may share one disk; their appends are settled by expected sequence and epoch, as in a
- * replicated log.
+ * The storage of a `MemoryJournal`. Pass it to a new journal to simulate a restart. Several journals may share one
+ * disk. The expected sequence number and the epoch arbitrate their appends, as in a replicated log.
  */
 export class MemoryDisk {
   readonly records: JournalRecord[] = []
   readonly seqById = new Map<string, number>()
   readonly blobs = new Map<Digest, Uint8Array>()
-  /** In rising order of `seq`. */
+  /** Sorted by ascending `seq`. */
   checkpoints: Checkpoint[] = []
   timeline = GENESIS.timeline
 
-  /** The next record begins a new timeline, as after a restore. */
+  /** Starts a new timeline with the next record, as a restore does. */
   beginTimeline(timeline = this.head().timeline + 1): void {
     this.timeline = timeline
   }
@@ -42,7 +41,7 @@ export interface MemoryJournalOptions {
   readonly faults?: Faults
 }
 
-/** A journal for the simulator and for tests: the semantics of the port, with no disk below it. */
+/** An in-memory journal for the simulator and for tests. */
 export class MemoryJournal implements Journal {
   readonly disk: MemoryDisk
   readonly #faults: Faults
@@ -66,7 +65,7 @@ export class MemoryJournal implements Journal {
     for (const { id } of request.records) {
       if (disk.seqById.has(id)) throw conflict(`record id ${id} already exists in the journal`, head)
     }
-    // Copies: a disk does not change when its writer reuses a buffer. (`Buffer.slice` would not copy.)
+    // Copy the bytes, because the writer may reuse its buffers. `Buffer.slice` would not copy.
     const records = chainRecords(head, request.records).map(record => ({
       ...record,
       payload: Uint8Array.from(record.payload),
@@ -85,10 +84,10 @@ export class MemoryJournal implements Journal {
   async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
     this.#assertOpen()
     const { records } = this.disk
-    // The head is the sequence of the last record, and not the number of records: a lost record must be noticed.
+    // Use the last record's sequence number instead of the record count, so that a lost record is detected.
     const headSeq = records.at(-1)?.seq ?? 0
     const lastSeq = Math.min(toSeq ?? headSeq, headSeq)
-    // Where the reader says that it is, not where the record before is found to be: a lost record moves all after it.
+    // Use the requested position instead of the previous record's `seq`, because a lost record shifts all later ones.
     let end: ChainEnd = { ...(records[fromSeq - 2] ?? GENESIS), seq: Math.max(fromSeq, 1) - 1 }
     for (let seq = Math.max(fromSeq, 1); seq <= lastSeq; seq++) {
       this.#assertOpen()

@@ -1,13 +1,13 @@
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
 
-/** Two that begin above the same one in the same millisecond, or by clocks that are behind, still differ. */
+/** Jitter for timelines created above the same one in the same millisecond, or with lagging clocks. */
 const SPREAD = 1_000
 
 /**
- * Names a timeline that begins now: later than `above`, and one that nobody else begins, though he had the same backup.
- * So a revision, an epoch or an index names one thing in its timeline, however often a backup is restored. The wall
- * clock keeps them apart and mostly in order; that commands are ordered rests on `above` alone.
+ * Returns a new timeline ID that is greater than `above` and differs from that of any other restore of the same
+ * backup. A revision, epoch or index is therefore unambiguous within its timeline. The wall clock keeps IDs distinct
+ * and roughly ordered, but the ordering of commands relies only on `above`.
  */
 export function newTimeline(
   above: number,

@@ -4,7 +4,7 @@ import type { ExecutionContext } from 'ava'
 import { readOnlyView, testWithSmallDisk as test } from '../../simulations/kit/small-disk.test.kit.ts'
 import { backupDataDirectory } from './backup.ts'
 import { journalPaths } from './journal-paths.ts'
-import { lookInto } from './look-into.ts'
+import { inspectJournal } from './inspect-journal.ts'
 import { fillJournal, readAll } from './sample-records.test.kit.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { openSqliteToCopy } from './sqlite-to-copy.ts'
@@ -13,7 +13,7 @@ import { throwsCode } from './throws-code.test.kit.ts'
 import { verifyBackup, verifyDataDirectory } from './verify-journal.ts'
 import { startWriter } from './writer-process.test.kit.ts'
 
-/** A directory, and the same on a read-only mount. */
+/** Returns a directory and a read-only mount of it. */
 async function twoViews(t: ExecutionContext): Promise<readonly [string, string]> {
   const directory = await temporaryDirectory(t)
   return [directory, await readOnlyView(t, directory)]
@@ -25,7 +25,7 @@ async function fill(dataDir: string): Promise<void> {
   await journal.close()
 }
 
-test('a journal and its backup are read on a read-only disk, and nothing is made there', async (t: ExecutionContext) => {
+test('reads a journal and its backup on a read-only disk without creating files', async (t: ExecutionContext) => {
   const [dataDir, readOnly] = await twoViews(t)
   await fill(dataDir)
   t.like(await verifyDataDirectory(readOnly), { toSeq: 5, problemCount: 0 })
@@ -40,14 +40,14 @@ test('a journal and its backup are read on a read-only disk, and nothing is made
   await t.throwsAsync(SqliteJournal.open(readOnly), { message: /read-only/ })
 })
 
-test('on a read-only disk a running central is asked, and what a crash left in the log is read', async (t: ExecutionContext) => {
+test("on a read-only disk, reads a running central's snapshot and the log left by a crash", async (t: ExecutionContext) => {
   const [dataDir, readOnly] = await twoViews(t)
-  const writer = startWriter(t, { dataDir, batch: 1, letsLook: true })
+  const writer = startWriter(t, { dataDir, batch: 1, servesSnapshots: true })
   while (!String((await writer.lines.next()).value).startsWith('acknowledged 20')) continue
   await throwsCode(t, 'KONOR_JOURNAL_LOCKED', SqliteJournal.inspect(journalPaths(readOnly)))
   t.like(await verifyDataDirectory(readOnly), { problemCount: 0 })
   await writer.kill()
-  // One more life, all of whose records are in the log alone.
+  // One more run, whose records are only in the write-ahead log.
   const last = startWriter(t, { dataDir, batch: 1 })
   while (!String((await last.lines.next()).value).startsWith('acknowledged')) continue
   await last.kill()
@@ -60,11 +60,11 @@ test('on a read-only disk a running central is asked, and what a crash left in t
   t.like(backup, { headHash: report.headHash, problemCount: 0 })
 })
 
-test('what was read on a read-only disk does not count when a central wrote meanwhile', async (t: ExecutionContext) => {
+test('a read on a read-only disk is invalid if a central wrote during it', async (t: ExecutionContext) => {
   const [dataDir, readOnly] = await twoViews(t)
   await fill(dataDir)
   const started: SqliteJournal[] = []
   const start = async () => started.push(await SqliteJournal.open(dataDir))
-  await throwsCode(t, 'KONOR_JOURNAL_BUSY', lookInto(readOnly, start))
+  await throwsCode(t, 'KONOR_JOURNAL_BUSY', inspectJournal(readOnly, start))
   for (const journal of started) await journal.close()
 })

@@ -5,8 +5,8 @@ import type { JournalRecord } from './journal.ts'
 import { chainRecords, GENESIS, linkProblem, recordHash } from './record-hash.ts'
 import { sampleDraft, sampleDrafts } from './sample-records.test.kit.ts'
 
-// Golden, and computed once more by another program in another language: a change of any of these makes every
-// journal in the world unreadable. It would be a new format version.
+// Golden values, confirmed by an independent implementation in another language. Changing one makes every existing
+// journal unreadable and requires a new format version.
 const golden = [
   {
     draft: { id: '01J00000000000000000000000', timeline: 1, epoch: 1, timeMs: 0, wallMs: 1_700_000_000_000 },
@@ -28,7 +28,7 @@ const golden = [
   },
 ]
 
-test('the hash chain of the golden records', t => {
+test('the golden records have the expected hash chain', t => {
   const drafts = golden.map(({ draft, payload, outputs }) => ({
     ...draft,
     payload: encodeCanonical(payload),
@@ -41,7 +41,7 @@ test('the hash chain of the golden records', t => {
   )
 })
 
-test('a chained record follows, and any change of it is seen', t => {
+test('a chained record links to its predecessor, and any change to it is detected', t => {
   const [first, second, third] = chainRecords(GENESIS, sampleDrafts(1, 3)) as [
     JournalRecord,
     JournalRecord,
@@ -66,19 +66,19 @@ test('a chained record follows, and any change of it is seen', t => {
   t.regex(linkProblem(first, { ...second, prevHash: second.hash }) ?? '', /does not link/)
 })
 
-test('what goes back is seen even when its hash is right', t => {
+test('detects a decreasing timeline, epoch or time even with a valid hash', t => {
   const before = sampleDraft(1, { timeline: 2, epoch: 2, timeMs: 2 })
-  for (const [field, words] of [
+  for (const [field, pattern] of [
     ['timeline', /earlier timeline/],
     ['epoch', /earlier epoch/],
     ['timeMs', /earlier journal time/],
   ] as const) {
     const [first, second] = chainRecords(GENESIS, [before, { ...before, id: 'b', [field]: 1 }])
-    t.regex((first && second && linkProblem(first, second)) ?? '', words)
+    t.regex((first && second && linkProblem(first, second)) ?? '', pattern)
   }
 })
 
-test('every single bit of payload and outputs is covered by the hash', t => {
+test('the hash covers every bit of the payload and outputs', t => {
   const [record] = chainRecords(GENESIS, [sampleDraft(1)]) as [JournalRecord]
   const field = constantFrom<'payload' | 'outputs'>('payload', 'outputs')
   const everyBit = property(field, nat(), integer({ min: 0, max: 7 }), (field, at, bit) => {

@@ -2,10 +2,10 @@ import { type Digest, digestOf, digestOfBytes } from '../../actors/vocabulary/ca
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { JournalRecord, RecordDraft } from './journal.ts'
 
-/** What the first record names as its predecessor. */
+/** The `prevHash` of the first record. */
 export const GENESIS_HASH = '0'.repeat(64) as Digest
 
-/** The end of a chain so far: all that is needed to check, or to make, the next link. */
+/** The current end of a chain, with everything needed to verify or create the next link. */
 export interface ChainEnd {
   readonly seq: number
   readonly hash: Digest
@@ -14,10 +14,10 @@ export interface ChainEnd {
   readonly timeMs: number
 }
 
-/** The end of a chain without records. Timelines count from 1, so that 0 never names one. */
+/** The end of an empty chain. Timelines start at 1, so 0 is never a valid one. */
 export const GENESIS: ChainEnd = { seq: 0, hash: GENESIS_HASH, timeline: 1, epoch: 0, timeMs: 0 }
 
-/** The hash of a record from everything it holds, as `JournalRecord` defines it. */
+/** Computes a record's hash as `JournalRecord` defines it. */
 export function recordHash(
   record: RecordDraft & { readonly seq: number; readonly prevHash: Digest },
 ): Digest {
@@ -47,7 +47,7 @@ export function chainRecords(end: ChainEnd, drafts: readonly RecordDraft[]): Jou
   })
 }
 
-/** What is wrong with `record` as the successor of `end`, or undefined when the link holds. */
+/** Describes why `record` is not a valid successor of `end`, or returns undefined if it is. */
 export function linkProblem(end: ChainEnd, record: JournalRecord): string | undefined {
   if (record.seq !== end.seq + 1) return `record ${end.seq + 1} is missing: ${record.seq} follows ${end.seq}`
   if (record.prevHash !== end.hash)
@@ -61,7 +61,7 @@ export function linkProblem(end: ChainEnd, record: JournalRecord): string | unde
   return undefined
 }
 
-/** The error for a link that does not hold: `KONOR_JOURNAL_CORRUPT` with the sequence that should follow `end`. */
+/** Creates the `KONOR_JOURNAL_CORRUPT` error for a broken link, with the sequence number that should follow `end`. */
 export function damagedLink(end: ChainEnd, problem: string): KonorError {
   return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: ${problem}`, {
     details: { seq: end.seq + 1 },

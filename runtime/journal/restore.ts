@@ -12,23 +12,24 @@ import { SqliteJournal } from './sqlite-journal.ts'
 import { HeadWitness } from './sqlite/head-witness.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
-import { isThere } from './sqlite/open-database.ts'
+import { pathExists } from './sqlite/open-database.ts'
 import { readSegmentBytes } from './sqlite/segments.ts'
 import { syncDirectory } from './sync-directory.ts'
 import { verifyJournal } from './verify-journal.ts'
 
-/** Where a restore is prepared within its target; a crash leaves it, the next restore begins it anew. */
+/** Staging directory inside the target. A crash leaves it behind, and the next restore recreates it. */
 const STAGE = 'restoring'
 
 /**
- * Makes a data directory out of a backup. Everything in the backup is verified first; damage is
- * `KONOR_JOURNAL_CORRUPT` and nothing is restored. The target must be empty or absent:
- * `KONOR_JOURNAL_TARGET_EXISTS`. The journal begins a new timeline, which `head` reports and the next record
- * carries: what was acknowledged after the backup was made is gone, and agents that saw it learn so by the
- * timeline. No other restore begins it, not even one of the same backup. Resolves to the head.
+ * Creates a data directory from a backup and returns its head. The backup is verified first. Throws
+ * `KONOR_JOURNAL_CORRUPT` and restores nothing if it is damaged, and `KONOR_JOURNAL_TARGET_EXISTS` unless the target
+ * is empty or absent.
  *
- * The database file of a damaged data directory serves as a backup too, with the write-ahead log beside it, when what
- * is left of them is whole.
+ * The journal starts a new timeline, which `head` reports and the next record carries. It signals to agents that
+ * writes acknowledged after the backup are lost. The timeline is unique, even among restores of the same backup.
+ *
+ * The database file and write-ahead log of a damaged data directory also work as a backup, if their remaining content
+ * is intact.
  */
 export function restoreJournal(
   backupFile: string,
@@ -38,14 +39,14 @@ export function restoreJournal(
   return withCodedErrors(`restore ${backupFile}`, () => restore(backupFile, dataDir, ports))
 }
 
-/** What tells this restore from all others. */
+/** Sources for this restore's unique timeline ID. */
 export interface RestorePorts {
   readonly clock: Clock
   readonly random: Random
 }
 
 async function restore(backupFile: string, dataDir: string, ports: RestorePorts): Promise<JournalHead> {
-  if (!(await isThere(backupFile))) {
+  if (!(await pathExists(backupFile))) {
     throw new KonorError('KONOR_JOURNAL_MISSING', `backup ${backupFile} not found`)
   }
   await assertEmpty(dataDir)
@@ -54,12 +55,11 @@ async function restore(backupFile: string, dataDir: string, ports: RestorePorts)
   const stage = journalPaths(stageDir)
   await mkdir(stage.directory, { recursive: true, mode: 0o700 })
   try {
-    // The backup itself is not opened: SQLite would write beside it, and it may lie on a medium that is read
-    // only.
+    // Do not open the backup itself. SQLite would create files next to it, and the medium may be read-only.
     await copyFile(backupFile, stage.database, constants.COPYFILE_FICLONE)
-    // A backup has none. Beside the database of a central that was killed, it holds the newest records.
+    // A backup has no write-ahead log, but that of a killed central holds the newest records.
     const { writeAheadLog } = backupPaths(backupFile)
-    if (await isThere(writeAheadLog)) await copyFile(writeAheadLog, stage.writeAheadLog)
+    if (await pathExists(writeAheadLog)) await copyFile(writeAheadLog, stage.writeAheadLog)
     await beginTimeline(stage, backupPaths(backupFile).segments, ports)
     const journal = await SqliteJournal.open(stageDir, { create: false })
     const head = await journal.head()
@@ -73,7 +73,7 @@ async function restore(backupFile: string, dataDir: string, ports: RestorePorts)
   }
 }
 
-/** Verifies the copy, unpacks its segments beside it, and marks it as the beginning of a new timeline. */
+/** Verifies the staged copy, extracts its segments and starts a new timeline in it. */
 async function beginTimeline(
   stage: DataPaths,
   segmentsDirectory: string,
@@ -81,7 +81,7 @@ async function beginTimeline(
 ): Promise<void> {
   const journal = await SqliteJournal.inspect({ ...backupPaths(stage.database), segments: segmentsDirectory })
   try {
-    await assertWhole(journal)
+    await assertIntact(journal)
     const { connection, head, meta, segments } = journal.store
     for (const segment of segments) {
       const bytes = await readSegmentBytes(connection, segmentsDirectory, segment)
@@ -99,7 +99,7 @@ async function beginTimeline(
   }
 }
 
-async function assertWhole(journal: SqliteJournal): Promise<void> {
+async function assertIntact(journal: SqliteJournal): Promise<void> {
   const { problemCount, problems } = await verifyJournal(journal)
   if (problemCount === 0) return
   throw new KonorError(

@@ -4,41 +4,41 @@ import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { APPEND_RECORDS_MAX, CHECKPOINTS_KEPT_MAX, type Journal } from './journal.ts'
 
-/** So many of the newest records are never archived or dropped: an ambiguous append is looked up among them. */
+/** Number of newest records that are never archived or dropped, so that an ambiguous append can be looked up. */
 export const LIVE_RECORDS_MIN = APPEND_RECORDS_MAX
 
-/** Waited for after each piece of work. It may throw to end the work there: the next run goes on. */
-export type Between = () => Promise<void>
+/** Awaited after each unit of work. It may throw to abort the work, which the next run resumes. */
+export type YieldPoint = () => Promise<void>
 
-export interface Swept {
+export interface SweepResult {
   readonly removed: number
-  /** As they were stored. */
+  /** Stored size. */
   readonly removedBytes: number
 }
 
 /**
- * How one kind of journal drops old history. What is dropped is decided in this file, for all kinds. Appends and
- * reads go on meanwhile, and every step may be cut short by a crash and repeated.
+ * How a journal adapter drops old history. This file decides what to drop for all adapters. Appends and reads continue
+ * meanwhile, and every step is safe to repeat after a crash.
  */
 export interface History {
   readonly journal: Journal
-  /** The sequences of the checkpoints above the anchor, rising. */
+  /** Returns the sequence numbers of the checkpoints above the anchor, in ascending order. */
   checkpointSeqs(): Promise<readonly number[]>
   /**
-   * Makes the checkpoint at `cutSeq` the anchor and drops the records up to it. Without `cutSeq` it only finishes an
-   * earlier cut. Answers the anchor, which is 0 while nothing was dropped.
+   * Makes the checkpoint at `cutSeq` the anchor and drops the records up to it. Without `cutSeq`, only completes an
+   * earlier truncation. Returns the anchor, which is 0 if nothing was ever dropped.
    */
   compact(
     cutSeq: number | undefined,
-    between: Between,
+    between: YieldPoint,
   ): Promise<{ readonly anchorSeq: number; readonly archivedRecords: number }>
-  /** Removes blobs that are not in `liveDigests` and that no record after the anchor has named. */
-  collectBlobs(liveDigests: ReadonlySet<Digest>, anchorSeq: number, between: Between): Promise<Swept>
+  /** Removes blobs that are not in `liveDigests` and that no record after the anchor references. */
+  collectBlobs(liveDigests: ReadonlySet<Digest>, anchorSeq: number, between: YieldPoint): Promise<SweepResult>
 }
 
 /**
- * Where history is cut so that `keepMs` of journal time and `LIVE_RECORDS_MIN` records stay: at the newest checkpoint
- * that is older than both. Undefined when there is none above the anchor.
+ * Returns the truncation point: the newest checkpoint that leaves `keepMs` of journal time and `LIVE_RECORDS_MIN`
+ * records. Returns undefined if there is none above the anchor.
  */
 export async function cutSeqFor(history: History, keepMs: number): Promise<number | undefined> {
   const { journal } = history
@@ -52,39 +52,43 @@ export async function cutSeqFor(history: History, keepMs: number): Promise<numbe
   return found
 }
 
-/** Removes the blobs that only dropped history names. */
-export async function sweepBlobs(history: History, anchorSeq: number, between: Between): Promise<Swept> {
-  return await history.collectBlobs(await namedAt(history.journal, anchorSeq), anchorSeq, between)
+/** Removes the blobs that only dropped history references. */
+export async function sweepBlobs(
+  history: History,
+  anchorSeq: number,
+  between: YieldPoint,
+): Promise<SweepResult> {
+  return await history.collectBlobs(await digestsReferencedAt(history.journal, anchorSeq), anchorSeq, between)
 }
 
 /**
- * Every digest in the state at the anchor. Whatever a kept record or a later state names was in that state, or was
- * stored anew with a kept record.
+ * Returns every digest in the state at the anchor. Any blob that a retained record or later state references is either
+ * in that state or was stored again with a retained record.
  */
-async function namedAt(journal: Journal, anchorSeq: number): Promise<ReadonlySet<Digest>> {
+async function digestsReferencedAt(journal: Journal, anchorSeq: number): Promise<ReadonlySet<Digest>> {
   const digests = new Set<Digest>()
-  const look = (value: CborValue): void => {
+  const visit = (value: CborValue): void => {
     if (typeof value === 'string') {
       if (isDigest(value)) digests.add(value)
     } else if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array))
       for (const [key, inner] of Object.entries(value)) {
-        look(key)
-        look(inner)
+        visit(key)
+        visit(inner)
       }
   }
   const checkpoint = await journal.getCheckpoint(anchorSeq)
-  // Any other state would let blobs go that are still needed.
-  if (checkpoint?.seq !== anchorSeq) throw anchorGone(anchorSeq)
-  look(decodeCanonical(checkpoint.state))
+  // Any other state would release blobs that are still needed.
+  if (checkpoint?.seq !== anchorSeq) throw anchorMissing(anchorSeq)
+  visit(decodeCanonical(checkpoint.state))
   return digests
 }
 
 /**
- * Which checkpoints are let go, of all there are, newest first. Beyond `CHECKPOINTS_KEPT_MAX` one is kept only
- * where the gap would be large without it, for its age in records. So there are some dozens at most, and
- * history can be read from near any record, and cut near any age.
+ * Selects the checkpoints to delete from `seqs`, which is sorted newest first. Beyond `CHECKPOINTS_KEPT_MAX`, a
+ * checkpoint is retained only if deleting it would leave a large gap relative to its age in records. This leaves a few
+ * dozen at most, while history can still be read from near any record and truncated near any age.
  */
-export function outdated(seqs: readonly number[], anchorSeq: number): number[] {
+export function checkpointsToDelete(seqs: readonly number[], anchorSeq: number): number[] {
   const headSeq = seqs[0] ?? 0
   const gone: number[] = []
   let olderSeq = anchorSeq
@@ -96,14 +100,14 @@ export function outdated(seqs: readonly number[], anchorSeq: number): number[] {
   return gone
 }
 
-/** What a reader is told that asks for a record at or below the anchor. */
+/** Creates the error for a read at or below the anchor. */
 export function compacted(anchorSeq: number, details: Readonly<Record<string, number>> = {}): KonorError {
   const message = `the journal retains only records after sequence ${anchorSeq}`
   return new KonorError('KONOR_JOURNAL_COMPACTED', message, { details: { anchorSeq, ...details } })
 }
 
-/** Once history was dropped, a reader without a checkpoint cannot begin from the start instead. */
-export function anchorGone(anchorSeq: number): KonorError {
+/** After history was dropped, a reader cannot fall back to replaying from the first record. */
+export function anchorMissing(anchorSeq: number): KonorError {
   const message = `the journal is damaged: the checkpoint at its anchor ${anchorSeq} is missing. Restore a backup`
   return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { anchorSeq } })
 }

@@ -2,7 +2,7 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Blob, Journal, JournalHead, JournalRecord, RecordDraft } from './journal.ts'
 
-/** A draft for tests and benchmarks that is told apart by `n` in every field that may differ. */
+/** Creates a draft for tests and benchmarks whose varying fields derive from `n`. */
 export function sampleDraft(n: number, differences: Partial<RecordDraft> = {}): RecordDraft {
   return {
     id: `record-${n}`,
@@ -20,14 +20,14 @@ export function sampleDrafts(fromN: number, count: number): RecordDraft[] {
   return Array.from({ length: count }, (_, index) => sampleDraft(fromN + index))
 }
 
-/** A blob whose bytes are made from `n`. */
+/** Creates a blob whose bytes derive from `n`. */
 export function sampleBlob(n: number, sizeBytes = 1_000): Blob {
   const bytes = new Uint8Array(sizeBytes).fill(n)
   new DataView(bytes.buffer).setUint32(0, n)
   return { digest: digestOfBytes(bytes), bytes }
 }
 
-/** Appends `count` records, `batch` at a time, named on from the head's sequence. */
+/** Appends `count` records in batches of `batch`, numbered from the head's sequence number. */
 export async function fillJournal(journal: Journal, count: number, batch = 64): Promise<JournalHead> {
   let head = await journal.head()
   const lastSeq = head.seq + count

@@ -10,36 +10,35 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { JournalRecord } from './journal.ts'
 import { syncDirectory } from './sync-directory.ts'
 
-/** Records in a segment, and the sum of their bytes after which it takes no further one. */
+/** A segment is full when it reaches either limit, in records or in bytes. */
 export const SEGMENT_RECORDS_MAX = 4_096
 export const SEGMENT_BYTES_MAX = 16 * 1024 * 1024
-/** The most that a file may unpack to: a full segment, one largest record more, and what frames them. */
+/** Maximum decompressed size: a full segment, one more record of maximum size, and framing. */
 const UNPACKED_BYTES_MAX = 64 * 1024 * 1024
 const SEGMENT_FORMAT = 1
 
 const pack = promisify(gzip)
 const unpack = promisify(gunzip)
 
-/** An archive file in use: the records `fromSeq` to `toSeq`, whose rows are gone. */
+/** An archive file that replaces the rows of records `fromSeq` to `toSeq`. */
 export interface Segment {
   readonly fromSeq: number
   readonly toSeq: number
-  /** The hash of record `toSeq`, which the next record names as its predecessor. */
+  /** The hash of record `toSeq`, which is the next record's `prevHash`. */
   readonly lastHash: Digest
-  /** Of the file's bytes as they stand. */
+  /** Digest of the compressed file. */
   readonly digest: Digest
   readonly sizeBytes: number
 }
 
-/** `FROM-TO.cbor.gz`, after the sequences it holds. */
+/** Returns `FROM-TO.cbor.gz`. */
 export function segmentFileName({ fromSeq, toSeq }: Pick<Segment, 'fromSeq' | 'toSeq'>): string {
   return `${fromSeq}-${toSeq}.cbor.gz`
 }
 
 /**
- * Writes records, which are consecutive, as one archive file: a temporary file, synced, renamed, its
- * directory synced; then reads it back from the disk and compares. Writing the same records again replaces
- * the file by its equal.
+ * Atomically writes consecutive records as one archive file (write a temporary file, sync, rename, sync the
+ * directory), then reads it back to verify it. Idempotent.
  */
 export async function writeSegment(directory: string, records: readonly JournalRecord[]): Promise<Segment> {
   const [first, last] = [records[0], records.at(-1)]
@@ -59,7 +58,7 @@ export async function writeSegment(directory: string, records: readonly JournalR
   return segment
 }
 
-/** Puts a segment's bytes in place under its name, durably. */
+/** Durably writes a segment's bytes under its file name. */
 export async function writeSegmentBytes(
   directory: string,
   segment: Segment,
@@ -86,14 +85,14 @@ export async function readSegmentFile(directory: string, segment: Segment): Prom
   }
 }
 
-/** The records of an archive file whose bytes are those that were written; `KONOR_JOURNAL_CORRUPT` otherwise. */
+/** Decodes the records of an archive file. Throws `KONOR_JOURNAL_CORRUPT` if the bytes differ from those written. */
 export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<JournalRecord[]> {
   if (digestOfBytes(bytes) !== segment.digest)
     throw damaged(segment, 'the archive file does not match its digest')
   let value: CborValue
   try {
     const unpacked = await unpack(bytes, { maxOutputLength: UNPACKED_BYTES_MAX })
-    // As plain bytes: a Buffer's slices would all share, and so keep, the whole of it.
+    // Use a plain `Uint8Array`. Slices of a Buffer would share and retain its whole memory.
     value = decodeCanonical(new Uint8Array(unpacked.buffer, unpacked.byteOffset, unpacked.length))
   } catch (cause) {
     throw damaged(segment, 'cannot decompress the archive file', cause)

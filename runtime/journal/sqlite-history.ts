@@ -4,17 +4,17 @@ import type { History } from './retention.ts'
 import type { SqliteJournal } from './sqlite-journal.ts'
 import { digestIn, numberIn } from './sqlite/connection.ts'
 
-/** Records archived at once: few enough that an append behind them waits some ten milliseconds. */
+/** Records archived per batch. A queued append waits on the order of ten milliseconds. */
 const SEGMENT_RECORDS = 1_024
 
-/** The old history of the embedded journal: what is kept of it goes into compressed archives. */
+/** Returns the `History` of the embedded journal, which moves retained old records into compressed archives. */
 export function sqliteHistory(journal: SqliteJournal): History {
   const { store } = journal
   return {
     journal,
     async checkpointSeqs() {
       const sql = 'SELECT seq FROM checkpoint WHERE seq > ? ORDER BY seq'
-      const rows = await store.turns.take(() => store.connection.all(sql, [store.meta.anchor.seq]))
+      const rows = await store.turns.run(() => store.connection.all(sql, [store.meta.anchor.seq]))
       return rows.map(row => numberIn(row, 'seq'))
     },
     compact(cutSeq, between) {
@@ -25,7 +25,7 @@ export function sqliteHistory(journal: SqliteJournal): History {
   }
 }
 
-/** Blobs looked at in one turn. */
+/** Blobs examined per page. */
 const PAGE_ROWS = 256
 const PAGE_SQL = `SELECT key, named_seq, digest, base, length(bytes) AS size_bytes
   FROM blob WHERE key < ? ORDER BY key DESC LIMIT ${PAGE_ROWS}`
@@ -33,15 +33,15 @@ const PAGE_SQL = `SELECT key, named_seq, digest, base, length(bytes) AS size_byt
 export interface CollectBlobsReport {
   readonly kept: number
   readonly removed: number
-  /** As they were stored. */
+  /** Stored size. */
   readonly removedBytes: number
 }
 
 /**
- * Removes the blobs that nothing needs: not in `liveDigests`, last named by an append at or below `markedAtSeq`, and
- * none that a kept one was made from. `liveDigests` is what the state at `markedAtSeq`, and the history that is kept,
- * name; blobs named since are spared, so appends may go on while the caller marks and this sweeps. `between` is waited
- * for after each page, and may throw to end it there.
+ * The sweep phase of mark-and-sweep. Removes each blob that is not in `liveDigests`, was last referenced at or below
+ * `markedAtSeq`, and is not the delta base of a retained blob. `liveDigests` holds the references of the state at
+ * `markedAtSeq` and of the retained history. Blobs referenced since then are retained, so appends may continue during
+ * both phases. `between` is awaited between pages and may throw to abort.
  */
 export async function collectBlobs(
   journal: SqliteJournal,
@@ -52,13 +52,13 @@ export async function collectBlobs(
   const { connection, turns } = journal.store
   const report = { kept: 0, removed: 0, removedBytes: 0 }
   const bases = new Set<unknown>()
-  // From the newest to the oldest: what a blob was made from is older than it.
+  // Scan from newest to oldest, because a delta base is older than the blobs derived from it.
   let beforeKey = Number.MAX_SAFE_INTEGER
   let newestKey = beforeKey
   while (beforeKey > 0) {
     await between()
-    beforeKey = await turns.take(async () => {
-      // Appends may have made new blobs from old ones since the last turn.
+    beforeKey = await turns.run(async () => {
+      // Appends since the last page may have derived new blobs from old ones.
       for (const { base } of await connection.all('SELECT base FROM blob WHERE key > ?', [newestKey]))
         bases.add(base)
       const rows = await connection.all(PAGE_SQL, [beforeKey])
@@ -75,7 +75,7 @@ export async function collectBlobs(
       }
       if (dead.length > 0)
         await connection.run(`DELETE FROM blob WHERE key IN (${dead.map(() => '?').join(', ')})`, dead)
-      // After the removal: SQLite gives the keys of removed newest rows out again.
+      // Read this after the deletion, because SQLite reuses the keys of deleted newest rows.
       newestKey = numberIn((await connection.get('SELECT ifnull(max(key), 0) AS key FROM blob')) ?? {}, 'key')
       report.kept += rows.length - dead.length
       report.removed += dead.length

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { sampleDraft } from './sample-records.test.kit.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 
-/** One figure: calls a second over the whole run, and the time of a call. */
-export interface JournalFigure {
+/** One measurement: throughput over the whole run, and call latency. */
+export interface JournalMeasurement {
   readonly name: string
   readonly callsPerSecond: number
   readonly recordsPerSecond: number
@@ -22,11 +22,11 @@ const CALLS = 2_000
 const BATCH = 64
 
 /**
- * Appends of 1 record and of 64 records a call, one call after another, beside the floor of the same file
- * system: a bare write and fdatasync of as many bytes, to a file that grows and to one that is there already.
- * Then a read of all with verification. `directory` is where the files go.
+ * Measures sequential appends of 1 and of 64 records, and a verified read of them all. The baseline is a plain write
+ * and fdatasync of the same size on the same file system, to a growing file and to a preallocated one. Files are
+ * created in `directory`.
  */
-export async function benchSqliteJournal(directory: string): Promise<JournalFigure[]> {
+export async function benchSqliteJournal(directory: string): Promise<JournalMeasurement[]> {
   const recordBytes = PAYLOAD_BYTES + OUTPUT_BYTES
   return [
     await bareWrites(join(directory, 'grows'), 'write + fdatasync, file grows', recordBytes, false),
@@ -46,12 +46,12 @@ async function bareWrites(
   file: string,
   name: string,
   sizeBytes: number,
-  isThere: boolean,
-): Promise<JournalFigure> {
+  isPreallocated: boolean,
+): Promise<JournalMeasurement> {
   const handle = await open(file, 'w')
   const bytes = Buffer.alloc(sizeBytes, 7)
   try {
-    if (isThere) await handle.write(Buffer.alloc(sizeBytes * CALLS), 0, sizeBytes * CALLS, 0)
+    if (isPreallocated) await handle.write(Buffer.alloc(sizeBytes * CALLS), 0, sizeBytes * CALLS, 0)
     await handle.sync()
     return await measured(name, CALLS, 1, async call => {
       await handle.write(bytes, 0, sizeBytes, call * sizeBytes)
@@ -62,7 +62,7 @@ async function bareWrites(
   }
 }
 
-async function appends(dataDir: string, batch: number): Promise<JournalFigure> {
+async function appends(dataDir: string, batch: number): Promise<JournalMeasurement> {
   const journal = await SqliteJournal.open(dataDir)
   try {
     return await appendCalls(journal, batch)
@@ -71,7 +71,7 @@ async function appends(dataDir: string, batch: number): Promise<JournalFigure> {
   }
 }
 
-async function appendsAndRead(dataDir: string): Promise<JournalFigure[]> {
+async function appendsAndRead(dataDir: string): Promise<JournalMeasurement[]> {
   const journal = await SqliteJournal.open(dataDir)
   try {
     const appended = await appendCalls(journal, BATCH)
@@ -85,7 +85,7 @@ async function appendsAndRead(dataDir: string): Promise<JournalFigure[]> {
   }
 }
 
-async function appendCalls(journal: SqliteJournal, batch: number): Promise<JournalFigure> {
+async function appendCalls(journal: SqliteJournal, batch: number): Promise<JournalMeasurement> {
   const payload = new Uint8Array(PAYLOAD_BYTES).fill(1)
   const outputs = new Uint8Array(OUTPUT_BYTES).fill(2)
   let expectedSeq = 0
@@ -103,7 +103,7 @@ async function measured(
   calls: number,
   recordsPerCall: number,
   run: (call: number) => Promise<void>,
-): Promise<JournalFigure> {
+): Promise<JournalMeasurement> {
   const timesMs: number[] = []
   const startMs = performance.now()
   for (let call = 0; call < calls; call++) {

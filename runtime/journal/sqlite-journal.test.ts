@@ -23,7 +23,7 @@ journalConformance(test, async t => {
   return { journal: await openIn(t, dataDir), reopen: () => openIn(t, dataDir) }
 })
 
-test('a second journal over one directory is refused, and the first goes on', async t => {
+test('rejects a second journal on the same directory without disturbing the first', async t => {
   const dataDir = await temporaryDirectory(t)
   const journal = await openIn(t, dataDir)
   await fillJournal(journal, 3)
@@ -31,12 +31,12 @@ test('a second journal over one directory is refused, and the first goes on', as
   t.is((await fillJournal(journal, 3)).seq, 6)
 })
 
-test('opening what is not there is told when it must be there', async t => {
+test('opening a missing journal fails when create is false', async t => {
   const dataDir = await temporaryDirectory(t)
   await throwsCode(t, 'KONOR_JOURNAL_MISSING', SqliteJournal.open(dataDir, { create: false }))
 })
 
-test('beyond its size bound nothing is written, and with a higher bound it goes on', async t => {
+test('rejects appends beyond the size limit, and accepts them after it is raised', async t => {
   const dataDir = await temporaryDirectory(t)
   const journal = await openIn(t, dataDir, { sizeBytesMax: 256 * 1024 })
   const head = await fillJournal(journal, 10)
@@ -59,7 +59,7 @@ test('beyond its size bound nothing is written, and with a higher bound it goes 
   t.is((await readAll(again)).length, 12)
 })
 
-test('a fault before the commit writes nothing; one after it has written everything', async t => {
+test('a fault before the commit writes nothing, and a fault after it leaves everything written', async t => {
   const dataDir = await temporaryDirectory(t)
   const armed = new Set<string>()
   const faults = {

@@ -3,20 +3,20 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type Faults, noFaults } from '../lib/ports/fault-points.ts'
 import { checkAppend, checkCheckpoint, invalid } from './check-append.ts'
-import { type CopiedJournal, unfinishedCopy } from './copy-journal.ts'
+import { type CopyableJournal, unfinishedCopy } from './copy-journal.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from './journal.ts'
 import { type DataPaths, type JournalPaths, journalPaths } from './journal-paths.ts'
 import { chainRecords } from './record-hash.ts'
-import { anchorGone, compacted } from './retention.ts'
+import { anchorMissing, compacted } from './retention.ts'
 import { RecordWriter } from './sqlite/append-records.ts'
 import { markBlobs, readBlob } from './sqlite/blobs.ts'
 import { insertCheckpoint, readCheckpoint, storedCheckpoint, writeCheckpoint } from './sqlite/checkpoints.ts'
 import { hasCopyMark, setCopyMark } from './sqlite/copy-mark.ts'
-import { hasRoom } from './sqlite/has-room.ts'
+import { hasFreeSpace } from './sqlite/has-free-space.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
 import { upgradeDatabase } from './sqlite/open-database.ts'
-import { readPieces, verifyTail } from './sqlite/read-chain.ts'
+import { readBatches, verifyTail } from './sqlite/read-chain.ts'
 import { isReadOnly } from './sqlite/read-only.ts'
 import { findRecord } from './sqlite/record-reader.ts'
 import {
@@ -31,23 +31,21 @@ import { settleWriteAheadLog } from './sqlite/write-ahead-log.ts'
 
 export interface SqliteJournalOptions extends StoreOptions {
   readonly faults?: Faults
-  /** Opens it also when a copy into it has not finished. */
+  /** Opens the journal even if it is an unfinished copy. */
   readonly mayBeUnfinished?: boolean
 }
 
 /**
- * The embedded journal: one SQLite file in `DIR/journal`, written by one process at a time. An append is one commit of
- * its write-ahead log and one sync, however many records it holds: the caller makes the batches. See the README beside
- * this file for the guarantees and for what each damage gives.
+ * The embedded journal: one SQLite file in `DIR/journal` with a single writer process. An append is one write-ahead
+ * log commit and one sync, regardless of its record count, so the caller should batch (group commit). The README in
+ * this folder lists the guarantees and the effect of each kind of damage.
  */
-export class SqliteJournal implements CopiedJournal {
-  /** For the journal's own modules (compaction, verification, backup) only. */
+export class SqliteJournal implements CopyableJournal {
+  /** Only for the journal's own modules: compaction, verification and backup. */
   readonly store: SqliteStore
   readonly #faults: Faults
   readonly #writer: RecordWriter
-  /**
-   * A commit failed in a way that may have left it on the disk: `store.head` is not to be trusted until that is known.
-   */
+  /** A failed commit may have reached the disk. `store.head` is unreliable until that is resolved. */
   #isCommitInDoubt = false
   #isOfOurFormat = false
 
@@ -58,9 +56,8 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   /**
-   * Opens the journal of a data directory, or makes it. Throws `KONOR_JOURNAL_LOCKED`, `…_FOREIGN`,
-   * `…_NEWER_FORMAT`, `…_CORRUPT` (a damaged end, or acknowledged records that are gone), `…_MISSING`,
-   * `…_UNFINISHED_COPY` or `…_IO`.
+   * Opens or creates the journal of a data directory. Throws `KONOR_JOURNAL_LOCKED`, `…_FOREIGN`, `…_NEWER_FORMAT`,
+   * `…_CORRUPT` (a damaged tail or lost acknowledged records), `…_MISSING`, `…_UNFINISHED_COPY` or `…_IO`.
    */
   static async open(dataDir: string, options: SqliteJournalOptions = {}): Promise<SqliteJournal> {
     const { faults = noFaults, mayBeUnfinished = false, ...storeOptions } = options
@@ -78,18 +75,18 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   /**
-   * Opens a journal, or a backup, that may be damaged, for `verifyJournal` and the like: its end is not
-   * verified, and nothing can be appended. `isStill`: see `inspectStore`.
+   * Opens a possibly damaged journal or backup, for example for `verifyJournal`. The tail is not verified and appends
+   * are rejected. For `isSnapshot`, see `inspectStore`.
    */
   static async inspect(
     paths: JournalPaths | DataPaths,
-    options: { readonly isStill?: boolean } = {},
+    options: { readonly isSnapshot?: boolean } = {},
   ): Promise<SqliteJournal> {
     const store = await withCodedErrors('read the journal', () => inspectStore(paths, options))
     return new SqliteJournal(store, noFaults)
   }
 
-  /** As `open`, for a journal that is there and is only read: so it may be on a read-only disk. */
+  /** Like `open`, but only reads an existing journal, which may be on a read-only disk. */
   static async openToRead(dataDir: string, { mayBeUnfinished = false } = {}): Promise<SqliteJournal> {
     const paths = journalPaths(dataDir)
     if (!(await withCodedErrors('read the journal', () => isReadOnly(paths))))
@@ -103,11 +100,11 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   head(): Promise<JournalHead> {
-    return this.#inTurn(async () => this.store.head)
+    return this.#enqueue(async () => this.store.head)
   }
 
   append(request: AppendRequest): Promise<JournalHead> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const { store } = this
       if (store.witness === undefined)
         throw invalid('cannot append to a journal that was opened for inspection')
@@ -130,7 +127,7 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   beginTimeline(timeline: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const { store } = this
       await this.#upgrade()
       const meta = { ...store.meta, timeline }
@@ -154,11 +151,11 @@ export class SqliteJournal implements CopiedJournal {
 
   async beginAtAnchor(checkpoint: Checkpoint, first: JournalRecord): Promise<void> {
     const stored = await storedCheckpoint(checkpoint)
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const { store } = this
       await this.#upgrade()
       const meta = { ...store.meta, anchor: { seq: checkpoint.seq, hash: first.prevHash } }
-      // One commit: a journal with an anchor and no record counts as damaged.
+      // Use one transaction, because a journal with an anchor and no record counts as damaged.
       await store.connection.transaction(async () => {
         await writeMeta(store.connection, meta)
         await writeCheckpoint(store.connection, stored)
@@ -170,7 +167,7 @@ export class SqliteJournal implements CopiedJournal {
   }
 
   keepBlobs(digests: readonly Digest[], namedSeq: number): Promise<readonly Digest[]> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#upgrade()
       const { connection } = this.store
       return await connection.transaction(() => markBlobs(connection, digests, namedSeq))
@@ -179,20 +176,20 @@ export class SqliteJournal implements CopiedJournal {
 
   async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
     const head = await this.head()
-    const pieces = readPieces(this.store, Math.max(fromSeq, 1), Math.min(toSeq ?? head.seq, head.seq))
+    const pieces = readBatches(this.store, Math.max(fromSeq, 1), Math.min(toSeq ?? head.seq, head.seq))
     for await (const piece of pieces) for (const record of piece) yield record
   }
 
   find(recordId: string): Promise<number | undefined> {
-    return this.#inTurn(() => findRecord(this.store.connection, recordId))
+    return this.#enqueue(() => findRecord(this.store.connection, recordId))
   }
 
   getBlob(digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#inTurn(() => readBlob(this.store.connection, digest))
+    return this.#enqueue(() => readBlob(this.store.connection, digest))
   }
 
   getCheckpoint(atSeq?: number): Promise<Checkpoint | undefined> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const { connection, head, logger, meta } = this.store
       const limit = atSeq ?? head.seq
       const found = await readCheckpoint(connection, limit, seq => {
@@ -200,7 +197,7 @@ export class SqliteJournal implements CopiedJournal {
       })
       const { seq: anchorSeq } = meta.anchor
       if (found !== undefined || anchorSeq === 0) return found
-      throw limit < anchorSeq ? compacted(anchorSeq) : anchorGone(anchorSeq)
+      throw limit < anchorSeq ? compacted(anchorSeq) : anchorMissing(anchorSeq)
     })
   }
 
@@ -208,7 +205,7 @@ export class SqliteJournal implements CopiedJournal {
     const head = await this.head()
     checkCheckpoint(head, checkpoint)
     const stored = await storedCheckpoint(checkpoint)
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#upgrade()
       return insertCheckpoint(this.store.connection, stored, this.store.meta.anchor.seq)
     })
@@ -221,7 +218,7 @@ export class SqliteJournal implements CopiedJournal {
     })
   }
 
-  /** The first write makes the file one of our format. A program that only reads leaves it as it is. */
+  /** Upgrades the file format on the first write, so that a reader leaves the file unchanged. */
   async #upgrade(): Promise<void> {
     if (this.#isOfOurFormat) return
     try {
@@ -234,27 +231,27 @@ export class SqliteJournal implements CopiedJournal {
     this.#isOfOurFormat = true
   }
 
-  /** Moves the head to a record that is durable, and notes it in the witness file. */
+  /** Advances the head to a durable record and writes it to the witness file. */
   #advance({ seq, hash, timeline, epoch, timeMs }: JournalRecord): void {
     this.store.head = { seq, hash, timeline, epoch, timeMs }
     try {
-      this.store.witness?.note({ seq, hash })
+      this.store.witness?.record({ seq, hash })
     } catch (cause) {
-      // The record is durable, but without the witness a later loss of it would go unnoticed. So it is not
-      // acknowledged.
+      // The record is durable, but without the witness its loss would go undetected. Do not acknowledge it.
       throw new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'cannot write the head file: check the disk', {
         cause,
       })
     }
   }
 
-  /** Runs `work` alone on the connection. If the last commit is in doubt, it first finds out where the journal ends. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs `work` with exclusive use of the connection. First re-reads the head if the last commit is in doubt. */
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const { store } = this
-    return store.turns.take(async () => {
+    return store.turns.run(async () => {
       if (this.#isCommitInDoubt) {
-        // Settling writes to the database file, so a backup that is reading it now has to hear that it moved.
-        if (store.still !== undefined) store.still.wasStill = false
+        // Resolving the commit writes to the database file, which invalidates the snapshot that a backup may be
+        // reading.
+        if (store.snapshot !== undefined) store.snapshot.isValid = false
         await settleWriteAheadLog(store.connection)
         store.head = await readHead(store.connection, store.meta)
         this.#isCommitInDoubt = false
@@ -264,16 +261,16 @@ export class SqliteJournal implements CopiedJournal {
   }
 }
 
-/** Size of the test write: a disk that takes this much is not full. */
-const ROOM_BYTES = 64 * 1024
+/** Size of the probe write. A disk that accepts it is not full. */
+const PROBE_BYTES = 64 * 1024
 
 /**
- * Turns `KONOR_JOURNAL_AMBIGUOUS` into `KONOR_JOURNAL_FULL` when the disk has no room. SQLite reports a quota that is
- * used up as it reports a broken disk; but without room the commit is not in doubt, since its last page is missing.
+ * Converts `KONOR_JOURNAL_AMBIGUOUS` to `KONOR_JOURNAL_FULL` if the disk is full. SQLite reports an exhausted quota as
+ * a disk failure, but such a commit is not in doubt, because its last page is missing.
  */
 async function asFullDisk({ paths }: SqliteStore, error: unknown): Promise<unknown> {
   if (!isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS')) return error
-  const isFull = await hasRoom(dirname(paths.database), ROOM_BYTES).then(
+  const isFull = await hasFreeSpace(dirname(paths.database), PROBE_BYTES).then(
     room => !room,
     () => false,
   )

@@ -3,9 +3,9 @@ import type { CopySource } from './copy-journal.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { digestIn, numberIn } from './sqlite/connection.ts'
 
-const ROWS_AT_ONCE = 1_000
+const PAGE_ROWS = 1_000
 
-/** The journal of a data directory whose central is stopped; throws as `SqliteJournal.open`. */
+/** Opens the journal of a data directory whose central is stopped. Throws like `SqliteJournal.open`. */
 export async function openSqliteToCopy(dataDir: string, create: boolean): Promise<CopySource> {
   const journal = await (create
     ? SqliteJournal.open(dataDir, { mayBeUnfinished: true })
@@ -14,9 +14,9 @@ export async function openSqliteToCopy(dataDir: string, create: boolean): Promis
   return {
     journal,
     async *blobDigests(): AsyncGenerator<Digest> {
-      const sql = `SELECT key, digest FROM blob WHERE key > ? ORDER BY key LIMIT ${ROWS_AT_ONCE}`
+      const sql = `SELECT key, digest FROM blob WHERE key > ? ORDER BY key LIMIT ${PAGE_ROWS}`
       for (let afterKey = 0; ;) {
-        const rows = await turns.take(() => connection.all(sql, [afterKey]))
+        const rows = await turns.run(() => connection.all(sql, [afterKey]))
         for (const row of rows) yield digestIn(row, 'digest')
         const last = rows.at(-1)
         if (last === undefined) return

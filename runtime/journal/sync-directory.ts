@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 
-/** Makes the names in a directory durable: a synced file whose name is lost is a lost file. */
+/** Makes directory entries durable. A synced file is still lost if its entry is. */
 export async function syncDirectory(directory: string): Promise<void> {
   const handle = await open(directory, 'r')
   try {

@@ -2,7 +2,7 @@ import type { ExecutionContext } from 'ava'
 import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 
-/** The promise rejects with an operating error of this code. */
+/** Asserts that the promise rejects with a `KonorError` of this code. */
 export async function throwsCode(
   t: ExecutionContext,
   code: ErrorCode,

@@ -2,13 +2,13 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { backupPaths, type JournalPaths } from './journal-paths.ts'
 import type { JournalRecord } from './journal.ts'
-import { lookInto } from './look-into.ts'
+import { inspectJournal } from './inspect-journal.ts'
 import { type ChainEnd, GENESIS, linkProblem } from './record-hash.ts'
 import { decodeSegment } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
-import type { Line } from './sqlite/blob-line.ts'
-import { soundLine } from './sqlite/blobs.ts'
-import { wholeCheckpoint } from './sqlite/checkpoints.ts'
+import type { DeltaChain } from './sqlite/delta-chain.ts'
+import { verifiedChain } from './sqlite/blobs.ts'
+import { verifiedCheckpoint } from './sqlite/checkpoints.ts'
 import { type Connection, digestIn, numberIn } from './sqlite/connection.ts'
 import { hasCopyMark } from './sqlite/copy-mark.ts'
 import type { Anchor } from './sqlite/meta.ts'
@@ -16,27 +16,27 @@ import { isInline, loadRecord, readPage } from './sqlite/record-reader.ts'
 import { readSegmentBytes } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 
-/** Problems listed in a report; a further one only counts. */
+/** Maximum number of problems listed in a report. Further ones are only counted. */
 export const PROBLEMS_LISTED_MAX = 100
-/** Bytes of blobs that are kept in memory for those that were made from them. */
-const HELD_BYTES_MAX = 64 * 1024 * 1024
+/** Size limit for the cache of delta bases. */
+const CACHE_BYTES_MAX = 64 * 1024 * 1024
 
 export interface JournalProblem {
-  /** The sequence it is at, or after, where it has one. */
+  /** The sequence number at or after which the problem is, if any. */
   readonly seq?: number
   readonly message: string
 }
 
-/** What a full verification found. The journal is whole when `problemCount` is 0. */
+/** The result of a full verification. The journal is intact if `problemCount` is 0. */
 export interface JournalReport {
-  /** Records that are there and follow from the one before. */
+  /** Number of records that exist and link to their predecessor. */
   readonly records: number
-  /** The first sequence that should be there, and the last; `toSeq` is 0 when nothing was ever written. */
+  /** The expected range of sequence numbers. `toSeq` is 0 for an empty journal. */
   readonly fromSeq: number
   readonly toSeq: number
-  /** Where dropped history ends; absent when all of it is there. */
+  /** The end of dropped history. Absent if the history is complete. */
   readonly anchor?: Anchor
-  /** A copy into it has begun and not ended: what is there may be sound, and is not all. */
+  /** A copy into the journal has not finished, so its content may be valid but is incomplete. */
   readonly isUnfinishedCopy?: true
   readonly headHash: Digest
   readonly timeline: number
@@ -50,9 +50,9 @@ export interface JournalReport {
 }
 
 /**
- * Walks everything: each record's hash and its link, archived and not, the digest of each blob and segment,
- * the seal of each checkpoint, and SQLite's own structures. Does not stop at damage but lists it. Appends may
- * go on meanwhile; they wait while SQLite checks its structures.
+ * Verifies the hash and link of every live and archived record, the digest of every blob and segment, the seal of
+ * every checkpoint, and SQLite's own structures. Lists damage instead of stopping at it. Appends may continue, but
+ * wait during SQLite's integrity check.
  */
 export async function verifyJournal(journal: SqliteJournal): Promise<JournalReport> {
   const { store } = journal
@@ -81,12 +81,12 @@ export async function verifyJournal(journal: SqliteJournal): Promise<JournalRepo
   }
 }
 
-/** Verifies the journal of a data directory, also while a central runs on it; throws as `lookInto`. */
+/** Verifies the journal of a data directory, even while central runs on it. Throws like `inspectJournal`. */
 export function verifyDataDirectory(dataDir: string): Promise<JournalReport> {
-  return lookInto(dataDir, verifyJournal)
+  return inspectJournal(dataDir, verifyJournal)
 }
 
-/** Verifies a backup file, with the segments in it. */
+/** Verifies a backup file, including its segments. */
 export function verifyBackup(file: string): Promise<JournalReport> {
   return verifyFiles(backupPaths(file))
 }
@@ -110,7 +110,7 @@ class Problems {
       this.listed.push({ message, ...(seq === undefined ? {} : { seq }) })
   }
 
-  /** Runs `work`; damage that it meets is listed, anything else is thrown. Undefined after damage. */
+  /** Runs `work`. On corruption, lists the problem and returns undefined. Rethrows other errors. */
   async during<T>(work: () => Promise<T>, seq?: number): Promise<T | undefined> {
     try {
       return await work()
@@ -122,10 +122,10 @@ class Problems {
   }
 }
 
-/** SQLite's view of its own pages and indexes: an index without an entry would hide a record from `find`. */
+/** Runs SQLite's integrity check. A missing index entry would hide a record from `find`. */
 async function verifyStructure({ connection, turns }: SqliteStore, problems: Problems): Promise<void> {
   const rows = await problems.during(() =>
-    turns.take(() => connection.all(`PRAGMA integrity_check(${PROBLEMS_LISTED_MAX})`)),
+    turns.run(() => connection.all(`PRAGMA integrity_check(${PROBLEMS_LISTED_MAX})`)),
   )
   for (const row of rows ?? []) {
     const message = String(row['integrity_check'])
@@ -153,7 +153,7 @@ async function verifyChain(
       if (problem === undefined) records++
       else problems.add(problem, link.seq)
       if (firstEpoch === 0) firstEpoch = link.epoch
-      // What follows is held against the record as it is, so that one damage is one problem.
+      // Continue from the record as stored, so that one damaged record counts as one problem.
       end = link
     }
     if (links.length === 0 && end.seq < lastSeq) {
@@ -165,14 +165,13 @@ async function verifyChain(
 }
 
 interface Links {
-  /** What the first of `records` should follow from: beyond the end that was asked for when a segment is damaged. */
+  /** The predecessor of the first of `links`. It is beyond the requested end if a segment is damaged. */
   readonly end: ChainEnd
   readonly links: readonly JournalRecord[]
 }
 
 /**
- * The next records there are after `end`: of one segment, or of a page of rows up to a large one. What is
- * damaged is left out.
+ * Returns the next records after `end`, omitting damaged ones: one segment, or one page of rows up to a large record.
  */
 async function linksAfter(
   store: SqliteStore,
@@ -181,8 +180,8 @@ async function linksAfter(
   problems: Problems,
 ): Promise<Links> {
   const { connection, paths, turns } = store
-  // Where they are, is looked up within the turn: a compaction changes rows and segments in one.
-  const found = await turns.take(async () => {
+  // Locate the records within the queued operation, because compaction changes rows and segments together.
+  const found = await turns.run(async () => {
     const segment = store.segments.find(({ toSeq }) => toSeq > end.seq)
     if (segment === undefined) return { links: await rowsAfter(connection, end, lastSeq, problems) }
     return {
@@ -194,7 +193,7 @@ async function linksAfter(
   const { segment, bytes } = found
   const records = bytes && (await problems.during(() => decodeSegment(segment, bytes)))
   if (records !== undefined) return { end, links: records.filter(({ seq }) => seq > end.seq) }
-  // One problem, which is listed: the records after the segment are held against what it should have ended with.
+  // The problem is already listed. Check the following records against the segment's expected last hash.
   const skipped = { ...GENESIS, seq: segment.toSeq, hash: segment.lastHash }
   return linksAfter(store, skipped, lastSeq, problems)
 }
@@ -221,7 +220,7 @@ async function rowsAfter(
 async function verifyCheckpoints(store: SqliteStore, headSeq: number, problems: Problems): Promise<number> {
   const { connection, meta, turns } = store
   const rows = await problems.during(() =>
-    turns.take(() => connection.all('SELECT seq FROM checkpoint ORDER BY seq')),
+    turns.run(() => connection.all('SELECT seq FROM checkpoint ORDER BY seq')),
   )
   let anchored = meta.anchor.seq === 0
   for (const { seq } of rows ?? []) {
@@ -230,9 +229,9 @@ async function verifyCheckpoints(store: SqliteStore, headSeq: number, problems: 
       continue
     }
     const row = await problems.during(() =>
-      turns.take(() => connection.get('SELECT * FROM checkpoint WHERE seq = ?', [seq])),
+      turns.run(() => connection.get('SELECT * FROM checkpoint WHERE seq = ?', [seq])),
     )
-    const whole = await problems.during(async () => row && wholeCheckpoint(row, seq), seq)
+    const whole = await problems.during(async () => row && verifiedCheckpoint(row, seq), seq)
     if (whole === undefined) problems.add(`the checkpoint at record ${seq} is damaged`, seq)
     else if (seq === meta.anchor.seq) anchored = true
   }
@@ -243,22 +242,22 @@ async function verifyCheckpoints(store: SqliteStore, headSeq: number, problems: 
 async function verifyBlobs({ connection, turns }: SqliteStore, problems: Problems): Promise<number> {
   let blobs = 0
   let key = 0
-  // What a blob was made from was just put together itself, mostly.
-  const held = new Map<number, Line>()
+  // Caches reconstructed blobs, because a blob's delta base was usually reconstructed just before it.
+  const held = new Map<number, DeltaChain>()
   let heldBytes = 0
   for (;;) {
     const row = await problems.during(() =>
-      turns.take(() => connection.get('SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1', [key])),
+      turns.run(() => connection.get('SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1', [key])),
     )
     if (row === undefined) return blobs
     blobs++
     key = numberIn(row, 'key')
     await problems.during(async () => {
       const digest = digestIn(row, 'digest')
-      const line = await turns.take(() => soundLine(connection, row, held))
+      const line = await turns.run(() => verifiedChain(connection, row, held))
       if (line === undefined) problems.add(`blob ${digest} does not match its digest`)
       heldBytes += line?.at(-1)?.bytes.length ?? 0
-      if (heldBytes > HELD_BYTES_MAX) {
+      if (heldBytes > CACHE_BYTES_MAX) {
         held.clear()
         heldBytes = 0
       }

@@ -8,35 +8,35 @@ import type { FaultPoint, Faults } from '../lib/ports/fault-points.ts'
 import { sampleDraft, sampleDrafts } from './sample-records.test.kit.ts'
 import { journalPaths } from './journal-paths.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
-import { openStillDoor } from './sqlite/still-door.ts'
+import { openSnapshotSocket } from './sqlite/snapshot-socket.ts'
 
-/** What a writing process is told, as one JSON argument. */
-export interface WriterOrders {
+/** Options of a writer process, passed as one JSON argument. */
+export interface WriterOptions {
   readonly dataDir: string
   readonly batch: number
   readonly payloadBytes?: number
-  /** Kills itself the so-manieth time it comes to this point. */
+  /** The process kills itself when it reaches `point` for the `time`-th time. */
   readonly killAt?: { readonly point: FaultPoint; readonly time: number }
-  /** Limits the size of any file it writes: a disk that fails, for want of a real one. */
+  /** Limits the size of the files that it writes, to simulate a failing disk. */
   readonly fileKilobytesMax?: number
-  /** Ends by itself after a failed append was settled and one more was made. */
+  /** Exits after resolving a failed append and making one more. */
   readonly untilSettled?: boolean
-  /** Lets others look at its journal, as a central does. */
-  readonly letsLook?: boolean
+  /** Serves snapshots of its journal, as central does. */
+  readonly servesSnapshots?: boolean
 }
 
-/** A real process that appends to a journal without end and says what was acknowledged. */
+/** A child process that appends to a journal indefinitely and prints each acknowledgement. */
 export interface WriterProcess {
-  /** Each line it says: `opened SEQ`, `acknowledged SEQ`, `failed CODE`, `settled SEQ|none`, `refused CODE`. */
+  /** Output lines: `opened SEQ`, `acknowledged SEQ`, `failed CODE`, `settled SEQ|none`, `refused CODE`. */
   readonly lines: AsyncIterableIterator<string>
   kill(): Promise<void>
   readonly ended: Promise<void>
 }
 
-export function startWriter(t: ExecutionContext, orders: WriterOrders): WriterProcess {
-  const command = [process.execPath, fileURLToPath(import.meta.url), JSON.stringify(orders)]
-  const limited = `ulimit -f ${(orders.fileKilobytesMax ?? 0) * SHELL_BLOCKS_PER_KILOBYTE}; exec "$0" "$@"`
-  const full = orders.fileKilobytesMax === undefined ? command : ['sh', '-c', limited, ...command]
+export function startWriter(t: ExecutionContext, options: WriterOptions): WriterProcess {
+  const command = [process.execPath, fileURLToPath(import.meta.url), JSON.stringify(options)]
+  const limited = `ulimit -f ${(options.fileKilobytesMax ?? 0) * SHELL_BLOCKS_PER_KILOBYTE}; exec "$0" "$@"`
+  const full = options.fileKilobytesMax === undefined ? command : ['sh', '-c', limited, ...command]
   const child: ChildProcess = spawn(full[0] ?? '', full.slice(1), { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = once(child, 'close').then(() => undefined)
   const kill = async (): Promise<void> => {
@@ -51,32 +51,33 @@ export function startWriter(t: ExecutionContext, orders: WriterOrders): WriterPr
 /** POSIX counts `ulimit -f` in blocks of 512 bytes. */
 const SHELL_BLOCKS_PER_KILOBYTE = 2
 
-async function write(orders: WriterOrders): Promise<void> {
-  const journal = await SqliteJournal.open(orders.dataDir, { faults: faultsOf(orders) })
-  if (orders.letsLook === true) await openStillDoor(journal.store, journalPaths(orders.dataDir).door)
+async function write(options: WriterOptions): Promise<void> {
+  const journal = await SqliteJournal.open(options.dataDir, { faults: faultsOf(options) })
+  if (options.servesSnapshots === true)
+    await openSnapshotSocket(journal.store, journalPaths(options.dataDir).snapshotSocket)
   let { seq } = await journal.head()
-  say(`opened ${seq}`)
+  print(`opened ${seq}`)
   for (;;) {
-    const payload = new Uint8Array(orders.payloadBytes ?? 100).fill(seq)
-    const records = sampleDrafts(seq + 1, orders.batch).map(draft => ({ ...draft, payload }))
+    const payload = new Uint8Array(options.payloadBytes ?? 100).fill(seq)
+    const records = sampleDrafts(seq + 1, options.batch).map(draft => ({ ...draft, payload }))
     try {
       const head = await journal.append({ expectedSeq: seq, records, blobs: [] })
       seq = head.seq
-      say(`acknowledged ${seq}`)
+      print(`acknowledged ${seq}`)
     } catch (error) {
       if (!isKonorError(error)) throw error
-      say(`failed ${error.code}`)
-      say(`settled ${(await journal.find(records[0]?.id ?? '')) ?? 'none'}`)
+      print(`failed ${error.code}`)
+      print(`settled ${(await journal.find(records[0]?.id ?? '')) ?? 'none'}`)
       seq = (await journal.head()).seq
       const head = await journal.append({ expectedSeq: seq, records: [sampleDraft(seq + 1)], blobs: [] })
-      say(`acknowledged ${head.seq}`)
-      if (orders.untilSettled === true) return journal.close()
+      print(`acknowledged ${head.seq}`)
+      if (options.untilSettled === true) return journal.close()
       throw error
     }
   }
 }
 
-function faultsOf({ killAt }: WriterOrders): Faults {
+function faultsOf({ killAt }: WriterOptions): Faults {
   let times = 0
   return {
     hit(point) {
@@ -85,16 +86,16 @@ function faultsOf({ killAt }: WriterOrders): Faults {
   }
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`)
 }
 
-const orders = process.argv[2]
-if (process.argv[1] === fileURLToPath(import.meta.url) && orders !== undefined) {
+const options = process.argv[2]
+if (process.argv[1] === fileURLToPath(import.meta.url) && options !== undefined) {
   try {
-    await write(JSON.parse(orders) as WriterOrders)
+    await write(JSON.parse(options) as WriterOptions)
   } catch (error) {
     if (!isKonorError(error)) throw error
-    say(`refused ${error.code}`)
+    print(`refused ${error.code}`)
   }
 }

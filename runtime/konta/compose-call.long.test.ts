@@ -7,7 +7,7 @@ import { writeFiles } from './repository.test.kit.ts'
 import { runCommand } from '../lib/ports/node/run-command.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
-testWithDocker('an application runs as in a clone, whatever the shell of konta has', async t => {
+testWithDocker("an application runs as it would in a clone, regardless of konta's environment", async t => {
   const { app, commit, command, konta, containers, repository, data } = kontaServer(t)
   const name = app('web')
   const environment = { SEEN: '${A:-none} ${B:-none} ${C:-none} ${HOME}' }
@@ -53,7 +53,7 @@ testWithDocker('an application runs as in a clone, whatever the shell of konta h
   t.is(containers(name), first)
 })
 
-testWithDocker('a Docker without Compose is named as the cause, and the compose file is not', async t => {
+testWithDocker('reports a missing Compose plugin instead of blaming the Compose file', async t => {
   const { app, commit, command, repository } = kontaServer(t)
   writeFiles(repository, { [`apps/${app('web')}/compose.yaml`]: `services: { web: { image: "${IMAGE}" } }` })
   commit()
@@ -66,7 +66,7 @@ testWithDocker('a Docker without Compose is named as the cause, and the compose 
   t.notRegex(stdout + stderr, /invalid Compose file/)
 })
 
-testWithDocker('helpers of Docker get the variables of the shell that no application reads', async t => {
+testWithDocker("Docker's helpers get the shell variables that no application reads", async t => {
   const { app, commit, command, containers, repository } = kontaServer(t)
   const name = app('web')
   const environment = ['PASSED', 'SEEN=${FIRST:+${SECOND}}']

@@ -2,7 +2,7 @@ import test from 'ava'
 import { composeFilesOf } from './compose-call.ts'
 import { variablesIn } from './env-file.ts'
 
-test('compose files are chosen as Compose chooses them', t => {
+test('selects Compose files as Compose does', t => {
   const names = ['docker-compose.yaml', 'docker-compose.yml', 'compose.override.yaml', 'compose.override.yml']
   const chosen = (env: string) => composeFilesOf(names, variablesIn(env))
   t.deepEqual(chosen(''), ['docker-compose.yml', 'compose.override.yml'])

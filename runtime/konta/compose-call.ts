@@ -5,32 +5,35 @@ import process from 'node:process'
 import { type Variables, variablesIn } from './env-file.ts'
 import { accountHome, type CommandOptions } from '../lib/ports/node/run-command.ts'
 
-/** Both in the order in which Compose looks for them. */
+/** Both lists are in Compose's search order. */
 const COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
 const OVERRIDE_FILES = ['compose', 'docker-compose'].flatMap(name => [
   `${name}.override.yml`,
   `${name}.override.yaml`,
 ])
-/** The variables that say how Docker and registries are reached. Compose always gets them. */
+/** The variables for connecting to Docker and registries. Compose always gets them. */
 const TO_REACH_DOCKER = [
   /^DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS|TLS_VERIFY|API_VERSION|BUILDKIT|AUTH_CONFIG)$/,
   /^(PATH|BUILDX_BUILDER|BUILDX_CONFIG|SSH_AUTH_SOCK|XDG_RUNTIME_DIR|DBUS_SESSION_BUS_ADDRESS)$/,
   /^(SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY|(https?|no)_proxy)$/,
 ]
 
-/** Variables that steer Compose or a build without a file that names them. */
-const STEERS_COMPOSE = /^(COMPOSE_|BUILDX_|BUILDKIT_|DOCKER_DEFAULT_PLATFORM$|SOURCE_DATE_EPOCH$)/
+/** Variables that affect Compose or a build even if no file references them. */
+const AFFECTS_COMPOSE = /^(COMPOSE_|BUILDX_|BUILDKIT_|DOCKER_DEFAULT_PLATFORM$|SOURCE_DATE_EPOCH$)/
 
 export interface ComposeCall {
-  /** Of `docker`, up to the verb of Compose. */
+  /** The arguments of `docker`, up to the Compose subcommand. */
   readonly args: readonly string[]
   readonly options: Required<Pick<CommandOptions, 'cwd' | 'env'>>
 }
 
-/** The files that `docker compose` reads in a folder with these names and this `.env`; none: it is no application. */
+/**
+ * Returns the files that `docker compose` reads in a folder with these names and this `.env`. An empty list means that
+ * the folder is not an application.
+ */
 export function composeFilesOf(names: readonly string[], variables: Variables): readonly string[] {
   const named = variables.get('COMPOSE_FILE') ?? ''
-  // What SOPS has encrypted can be read only in the release.
+  // A SOPS-encrypted value is readable only in the release.
   if (named !== '' && !named.startsWith('ENC['))
     return named.split(variables.get('COMPOSE_PATH_SEPARATOR') || ':').filter(name => name !== '')
   const [file, override] = [COMPOSE_FILES, OVERRIDE_FILES].map(all => all.find(name => names.includes(name)))
@@ -38,8 +41,9 @@ export function composeFilesOf(names: readonly string[], variables: Variables): 
 }
 
 /**
- * How Compose is called for the application in `folder`, the same whichever user runs konta; undefined where it has no
- * compose file. The files are named, because konta adds one, and Compose looks for none by itself then.
+ * Returns the Compose invocation for the application in `folder`, which is the same for every user that runs konta.
+ * Returns undefined without a Compose file. The files are listed explicitly, because konta adds one, which disables
+ * Compose's own search.
  */
 export async function composeCallOf(app: string, folder: string): Promise<ComposeCall | undefined> {
   const own = join(folder, '.env')
@@ -59,14 +63,14 @@ export async function composeCallOf(app: string, folder: string): Promise<Compos
   }
 }
 
-/** How Compose is called where it is to read no file, wherever konta was started. */
+/** Returns options under which Compose reads no file, regardless of konta's working directory. */
 export function withoutFiles(): CommandOptions {
   return { cwd: '/', inherits: reachingDockerOr(otherVariables()), env: homeVariables() }
 }
 
-/** The rest of konta's variables. Credential helpers and wrappers of `docker` may need any of them. */
+/** Returns konta's remaining variables. Credential helpers and `docker` wrappers may need any of them. */
 export function otherVariables(): readonly string[] {
-  return Object.keys(process.env).filter(name => !reachesDocker(name) && !STEERS_COMPOSE.test(name))
+  return Object.keys(process.env).filter(name => !reachesDocker(name) && !AFFECTS_COMPOSE.test(name))
 }
 
 export function reachingDockerOr(names: readonly string[]): (name: string) => boolean {
@@ -74,10 +78,10 @@ export function reachingDockerOr(names: readonly string[]): (name: string) => bo
 }
 
 /**
- * As many of `names` as go together while `holds`, found by halves: one question where all of them do. The answer
- * is always a list that `holds` was asked about as a whole, or empty.
+ * Bisects to find as many of `names` as satisfy `holds` together. One call suffices if all of them do. The result is
+ * either empty or a list that `holds` accepted as a whole.
  */
-export async function mostOf(
+export async function largestAcceptedSubset(
   names: readonly string[],
   holds: (some: readonly string[]) => Promise<boolean>,
 ): Promise<readonly string[]> {
@@ -94,7 +98,7 @@ function reachesDocker(name: string): boolean {
   return TO_REACH_DOCKER.some(names => names.test(name))
 }
 
-/** `~` is the home of the account. Docker's own settings stay where every other `docker` of this konta finds them. */
+/** Sets `~` to the account's home. Docker's configuration stays where konta's other `docker` calls find it. */
 function homeVariables(): Readonly<Record<string, string>> {
   const settings = process.env['DOCKER_CONFIG'] ?? join(process.env['HOME'] ?? accountHome(), '.docker')
   return { HOME: accountHome(), DOCKER_CONFIG: settings }

@@ -1,12 +1,12 @@
 import test from 'ava'
 import { servicesToRun, traitsOf } from './compose-model.ts'
 
-test('no container is expected of a provider, nor of a service that is turned off', t => {
+test('expects no container for a provider or a disabled service', t => {
   const services = { ai: { provider: { type: 'model' } }, off: { scale: 0 }, web: {} }
   t.deepEqual(Object.keys(servicesToRun({ services })), ['web'])
 })
 
-test('a tag is followed only where a registry can have another image under it', t => {
+test('follows a tag only if a registry can move it to another image', t => {
   const traits = traitsOf({
     always: { image: 'a:1', pull_policy: 'always' },
     plain: { image: 'a:1' },

@@ -3,15 +3,15 @@ import { readFile, stat } from 'node:fs/promises'
 import { relative } from 'node:path'
 import type { ServiceTraits, Traits } from './state.ts'
 
-/** What Docker Compose reads in a compose file, as far as konta looks into it. */
+/** The parts of the resolved Compose model that konta uses. */
 export interface ComposeModel {
   readonly services?: Readonly<Record<string, ComposeService>>
-  readonly configs?: Readonly<Record<string, GivenFile>>
-  readonly secrets?: Readonly<Record<string, GivenFile>>
+  readonly configs?: Readonly<Record<string, ContentSource>>
+  readonly secrets?: Readonly<Record<string, ContentSource>>
 }
 
-/** Where a config or a secret has its content from. */
-export interface GivenFile {
+/** The source of a config's or secret's content. */
+export interface ContentSource {
   readonly content?: string
   readonly environment?: string
   readonly file?: string
@@ -22,7 +22,7 @@ export interface ComposeService {
   readonly build?: { readonly args?: object }
   readonly pull_policy?: string
   readonly platform?: string
-  /** A program of this server stands for the service: it has no container. */
+  /** A program on the host provides the service, so it has no container. */
   readonly provider?: object
   readonly restart?: string
   readonly ports?: readonly object[]
@@ -43,24 +43,27 @@ export interface ComposeVolume {
   readonly read_only?: boolean
 }
 
-/** As `docker compose config` prints it: with each dollar doubled, so that it can be read again. */
+/** Parses the output of `docker compose config`, which doubles each `$` so that it can be read again. */
 export function parseModel(text: string): ComposeModel {
   return JSON.parse(text.replaceAll('$$', () => '$')) as ComposeModel
 }
 
-/** The same way back. */
+/** The inverse of `parseModel`. */
 export function modelText(model: object): string {
   return JSON.stringify(model).replaceAll('$', () => '$$')
 }
 
-/** Services that shall have containers: people turn one off by giving it none. */
+/** Returns the services that need containers. Users disable a service by scaling it to zero. */
 export function servicesToRun({ services = {} }: ComposeModel): Readonly<Record<string, ComposeService>> {
   return Object.fromEntries(
     Object.entries(services).filter(([, one]) => countOf(one) !== 0 && one.provider === undefined),
   )
 }
 
-/** What later passes have to know of these services. Those in `running` were seen to go on in the release before. */
+/**
+ * Returns what later syncs need to know about these services. Services in `running` were seen to keep running in the
+ * previous release.
+ */
 export function traitsOf(
   services: Readonly<Record<string, ComposeService>>,
   running: readonly string[] = [],
@@ -100,16 +103,16 @@ function tagOf(service: ComposeService, all: readonly ComposeService[]): Service
   return { name: image, isAlways: policy === 'always', ...(platform === undefined ? {} : { platform }) }
 }
 
-export interface GivenOptions {
-  /** Of the release. */
+export interface ContentDigestOptions {
+  /** The release's folder. */
   readonly folder: string
-  /** Of the variables that `variablesOf` names. */
+  /** Values of the variables that `variablesOf` returns. */
   readonly values: Readonly<Record<string, string>>
-  /** The digests stand in labels: without it the same password would have the same one everywhere. */
+  /** The digests appear in labels. Without a salt, a password would have the same digest everywhere. */
   readonly salt: string
 }
 
-/** Variables from which configs and secrets take their content. */
+/** Returns the variables that supply the content of configs and secrets. */
 export function variablesOf({ configs = {}, secrets = {} }: ComposeModel): readonly string[] {
   return [...Object.values(configs), ...Object.values(secrets)].flatMap(
     ({ environment }) => environment ?? [],
@@ -117,17 +120,17 @@ export function variablesOf({ configs = {}, secrets = {} }: ComposeModel): reado
 }
 
 /**
- * For each service that has configs or secrets, a digest of what is in them. Compose compares their names alone, and
+ * Returns a digest of the configs and secrets of each service that has any. Compose compares only their names, and
  * would leave a container with the old content.
  */
-export async function givenDigests(
+export async function contentDigests(
   model: ComposeModel,
-  { folder, values, salt }: GivenOptions,
+  { folder, values, salt }: ContentDigestOptions,
 ): Promise<Readonly<Record<string, string>>> {
-  const contentOf = async ({ content, environment, file }: GivenFile = {}) => {
+  const contentOf = async ({ content, environment, file }: ContentSource = {}) => {
     if (file === undefined) return environment === undefined ? content : values[environment]
-    // By what is in it, so that a database is not made anew for each release.
-    const text = await readFile(file, 'base64').catch(() => markOf(file))
+    // Hash the content, so that a database is not recreated for each release.
+    const text = await readFile(file, 'base64').catch(() => fingerprintOf(file))
     return [relative(folder, file), text]
   }
   const digests: Record<string, string> = {}
@@ -143,8 +146,11 @@ export async function givenDigests(
   return digests
 }
 
-/** Docker can mount what konta may not read: such a file goes by its size and time, a folder by its path. */
-async function markOf(file: string): Promise<string> {
+/**
+ * Docker can mount paths that konta cannot read. Such a file is identified by its size and modification time, and a
+ * folder by its path.
+ */
+async function fingerprintOf(file: string): Promise<string> {
   const stats = await stat(file).catch(() => undefined)
   return stats?.isFile() === true ? `${stats.size} ${stats.mtimeMs}` : file
 }

@@ -1,30 +1,30 @@
 import { posix } from 'node:path'
 import { type Variables, withVariables } from './env-file.ts'
 
-/** A path that a compose file names, from the root of the repository. */
+/** A path that a Compose file references, relative to the repository root. */
 export interface NamedPath {
   readonly path: string
-  /** `read`: Compose reads it. `context`: an image is built of it. `mount`: a container gets it. */
+  /** `read`: Compose reads it. `context`: it is a build context. `mount`: a container mounts it. */
   readonly use: 'read' | 'context' | 'mount'
-  /** It is the folder in which a variable chooses: the rest of it may be meant for other applications. */
+  /** Whether a variable selects a path within this folder. The rest of the folder may belong to other applications. */
   readonly isChoice?: boolean
 }
 
 export interface ComposeFiles {
-  /** Of the application, from the root of the repository. */
+  /** The application's folder, relative to the repository root. */
   readonly folder: string
-  /** From that folder. */
+  /** Relative to `folder`. */
   readonly files: readonly string[]
   readonly variables: Variables
-  /** The text of a file; empty where Git has none. */
+  /** Returns a file's text, or an empty string if it is not in Git. */
   read(path: string): Promise<string>
 }
 
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * The relative paths in the compose files of an application, and in those that they include and extend. They are needed
- * before there is a release that Compose could be asked about. What is wrong with a file is left for Compose to say.
+ * Finds the relative paths in an application's Compose files, including those that they include and extend. The paths
+ * are needed before a release exists for Compose to resolve. Errors in a file are left for Compose to report.
  */
 export async function pathsNamedBy(compose: ComposeFiles): Promise<readonly NamedPath[]> {
   const { folder, files } = compose
@@ -46,10 +46,10 @@ class Search {
     this.#variables = new Map([...compose.variables, ['PWD', '.']])
   }
 
-  /** Notes what is written, if it is a relative path, and gives it from the root. */
+  /** Records a relative path and returns it relative to the repository root. Ignores other values. */
   add(written: unknown, base: string, use: NamedPath['use']): string | undefined {
     if (typeof written !== 'string') return undefined
-    // The server's .env may give a variable another value: all of the folder is needed then.
+    // The server's .env may override a variable, so the whole folder is needed.
     const fixed = /^([^$:]*\/)[^$:/]*\$/.exec(written)?.[1]
     const around = posix.join(base, fixed ?? '.', '/')
     const isApart = !posix.join(this.#compose.folder, '/').startsWith(around) && around !== './'
@@ -63,7 +63,7 @@ class Search {
     return path
   }
 
-  /** All of a compose file whose paths begin at `base`, or one service of it. */
+  /** Scans a Compose file whose paths are relative to `base`, or only one of its services. */
   async file(path: string | undefined, base: string, only?: string): Promise<void> {
     const key = JSON.stringify([path, base, only])
     if (path === undefined || this.#seen.has(key)) return
@@ -90,7 +90,7 @@ class Search {
       this.add(fieldsOf(one, 'path')['path'], base, 'read')
     for (const one of listOf(service['volumes'])) {
       const { type, source } = fieldsOf(one, 'source')
-      // Without a dot in front, the short form names a volume.
+      // Without a leading dot, the short syntax names a volume.
       const isPath = type === 'bind' || withVariables(String(source), this.#variables).startsWith('.')
       if (isPath) this.add(source, base, 'mount')
     }
@@ -119,7 +119,7 @@ async function parsed(text: string): Promise<Fields> {
   }
 }
 
-/** `short` is the field that a bare text stands for. */
+/** `short` is the field that a plain string is shorthand for. */
 function fieldsOf(value: unknown, short?: string): Fields {
   if (typeof value === 'string' && short !== undefined) return { [short]: value }
   return typeof value === 'object' && value !== null ? (value as Fields) : {}

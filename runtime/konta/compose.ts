@@ -11,7 +11,7 @@ import { PASS_MARK } from './leftovers.ts'
 import {
   type ComposeModel,
   type ComposeService,
-  givenDigests,
+  contentDigests,
   modelText,
   parseModel,
   servicesToRun,
@@ -19,19 +19,25 @@ import {
   variablesOf,
 } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
-import { composeCallOf, mostOf, otherVariables, reachingDockerOr, withoutFiles } from './compose-call.ts'
-import { ownMounts } from './own-folders.ts'
+import {
+  composeCallOf,
+  largestAcceptedSubset,
+  otherVariables,
+  reachingDockerOr,
+  withoutFiles,
+} from './compose-call.ts'
+import { persistentMounts } from './persistent-mounts.ts'
 import {
   isOurService,
   projectContainers,
   type SeenContainer,
-  strangerIn,
-  withEnds,
+  foreignContainerProblem,
+  withExitCauses,
 } from './seen-containers.ts'
 import {
-  askingForOthers,
-  type Brought,
-  bringImages,
+  servicesWithChangedImage,
+  type ObtainedImages,
+  obtainImages,
   imageOf,
   imagesToKeep,
   namesIn,
@@ -40,69 +46,70 @@ import {
 } from './images.ts'
 import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
-import { untilWell, type Waiting, whenStalled } from './until-well.ts'
+import { untilHealthy, type HealthWaitOptions, whenStalled } from './until-healthy.ts'
 
-/** How `docker compose up` says that a service for which others wait, or a hook, has failed. */
+/** Matches the output of `docker compose up` when a dependency or a hook has failed. */
 const UNHEALTHY_OUTPUT =
   /^dependency failed to start|^service ".*" didn't complete successfully|retained for inspection\)/m
 
 const NO_COMPOSE =
   '`docker compose version` fails for the user that runs konta: install the Compose plugin for all users'
 
-/** A release to bring up, and how. */
-export interface Up {
+/** A release to start, with its options. */
+export interface UpRequest {
   readonly app: string
   readonly folder: string
-  /** What a release ran that is brought back: it gets the same images, unless it asks for others by now. */
+  /** The images that a restored release ran. It reuses them unless it now names other images. */
   readonly before?: Partial<Pick<Release, 'images' | 'names'>>
-  /** It gets the same images even then. */
+  /** Reuses the images even if the release now names others. */
   readonly isExact?: boolean
-  /** Another release can run in its place: it is given up as soon as Docker calls it unhealthy. */
-  readonly hasWayBack?: boolean
+  /** Whether an earlier release exists. If so, this release fails as soon as Docker reports it unhealthy. */
+  readonly canRollBack?: boolean
   readonly settings: Pick<
     KontaSettings,
     'healthTimeoutMs' | 'buildTimeoutMs' | 'jobTimeoutMs' | 'removeOrphans'
   >
-  /** Told of images that were pulled or built, before anything runs with them. */
-  readonly onImages: (brought: Pick<Brought, 'images' | 'names'>) => Promise<void>
+  /** Called with the pulled or built images before any container uses them. */
+  readonly onImages: (brought: Pick<ObtainedImages, 'images' | 'names'>) => Promise<void>
 }
 
-/** What goes into the compose file that konta lays over that of an application. */
-type Override = Pick<Up, 'app' | 'folder'> & {
+/** The inputs of the override file that konta applies on top of an application's Compose file. */
+type Override = Pick<UpRequest, 'app' | 'folder'> & {
   readonly images: Release['images']
   readonly services: Readonly<Record<string, ComposeService>>
-  /** Services that shall have no containers. */
+  /** Services that must have no containers. */
   readonly off: readonly string[]
-  /** Digests of the configs and secrets of services. */
+  /** Digests of each service's configs and secrets. */
   readonly given: Readonly<Record<string, string>>
 }
 
-/** Calls Compose with the files of a release. */
+/** Runs Compose with a release's files. */
 type RunCompose = (args: readonly string[], options?: CommandOptions) => Promise<CommandResult>
 
-/** What a release runs with now that it is healthy, or why it is not. */
+/** The images and traits of a healthy release, or the reason that it failed. */
 export type UpResult =
   | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits'>)
   | UpFailure
 
 /**
- * How far a release came that failed.
+ * The stage at which a release failed.
  *
- * - `could-not-prepare`: its files, its compose file or its images could not be had, or its project is not ours.
- *   Nothing that runs was touched.
- * - `could-not-start`: containers were touched, and Docker failed for a reason that may pass, such as a taken port.
- * - `unhealthy`: it came up and did not become healthy. The release itself is to blame.
+ * - `could-not-prepare`: its files, Compose file or images were unavailable, or its project is not ours. No running
+ *   container was touched.
+ * - `could-not-start`: containers were touched, and Docker failed for a possibly transient reason, such as a port in
+ *   use.
+ * - `unhealthy`: it started and did not become healthy. The release itself is at fault.
  */
 type FailureCause = 'could-not-prepare' | 'could-not-start' | 'unhealthy'
 
 export interface UpFailure {
   readonly problem: string
   readonly cause: FailureCause
-  /** It ran with other images than the release had. */
+  /** Whether it ran with images other than the release's recorded ones. */
   readonly hasOtherImages?: boolean
 }
 
-/** Docker Compose, called as people call it. Only containers that were made from our folders are ever touched. */
+/** Drives Docker Compose through its CLI. It only touches containers that were created from our folders. */
 export class Compose {
   readonly #instance: string
   readonly #dataDir: string
@@ -112,25 +119,27 @@ export class Compose {
     this.#dataDir = dataDir
   }
 
-  /** The containers of all services of ours, the ended ones included. */
+  /** Returns the containers of all our services, including exited ones. */
   async containers(): Promise<readonly SeenContainer[]> {
-    return withEnds((await this.#seen()).filter(isOurService))
+    return withExitCauses((await this.#seen()).filter(isOurService))
   }
 
-  /** Of a release that an older konta brought up; undefined where its compose file cannot be read. */
+  /**
+   * Derives the traits of a release that an older konta started. Returns undefined if its Compose file is unreadable.
+   */
   async traits(app: string, folder: string): Promise<Traits | undefined> {
     const read = await this.#read(app, folder)
     return 'problem' in read ? undefined : traitsOf(servicesToRun(read.model))
   }
 
   /**
-   * Brings an application to a release in three parts, one for each `FailureCause`: prepares (reads the compose file,
-   * builds and pulls), starts the containers, and waits until all of them are healthy.
+   * Deploys a release in three stages, one per `FailureCause`: prepare (read the Compose file, build and pull), start
+   * the containers, and wait until all are healthy.
    */
-  async up(asked: Up): Promise<UpResult> {
-    const { app, folder, before = {}, isExact = false, hasWayBack = false, settings } = asked
-    const stranger = strangerIn(await this.#seen(app))
-    if (stranger !== undefined) return { problem: stranger, cause: 'could-not-prepare' }
+  async up(request: UpRequest): Promise<UpResult> {
+    const { app, folder, before = {}, isExact = false, canRollBack = false, settings } = request
+    const foreignProblem = foreignContainerProblem(await this.#seen(app))
+    if (foreignProblem !== undefined) return { problem: foreignProblem, cause: 'could-not-prepare' }
     const read = await this.#read(app, folder)
     if ('problem' in read) return read
     const { call, model } = read
@@ -139,36 +148,36 @@ export class Compose {
       services[name] === undefined && provider === undefined ? [name] : [],
     )
     const names = namesIn(app, services)
-    const renamed = isExact ? [] : askingForOthers(before, names)
+    const renamed = isExact ? [] : servicesWithChangedImage(before, names)
     const hasOtherImages = renamed.length > 0
     const kept = await imagesToKeep(before.images ?? {}, renamed)
     const values = await this.#valuesOf(app, variablesOf(model), call)
-    const given = await givenDigests(model, { folder, values, salt: this.#instance })
+    const given = await contentDigests(model, { folder, values, salt: this.#instance })
     const override = await this.#override({ app, folder, services, off, given, images: kept })
     const compose: RunCompose = (args, options) => call(['-f', override, ...args], options)
     const withoutImage = Object.entries(services).filter(([name]) => kept[name] === undefined)
-    const imageFailure = await bring(asked, Object.fromEntries(withoutImage), compose)
+    const imageFailure = await prepareImages(request, Object.fromEntries(withoutImage), compose)
     if (imageFailure !== undefined) return imageFailure
-    // From here on, containers that run are touched.
+    // From here on, running containers are affected.
     try {
       const found = await this.#seen(app)
-      const running = found.filter(one => hasWayBack && isOurService(one) && one.status === 'running')
+      const running = found.filter(one => canRollBack && isOurService(one) && one.status === 'running')
       const traits = traitsOf(
         services,
         running.map(({ service }) => service),
       )
-      // Compose keeps the containers of a profile that was switched off.
+      // Compose leaves the containers of a disabled profile in place.
       const isOff = (one: SeenContainer) => settings.removeOrphans && services[one.service] === undefined
       await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
-      const waiting = { look: () => this.#seen(app), traits, timeoutMs: settings.healthTimeoutMs }
+      const waiting = { listContainers: () => this.#seen(app), traits, timeoutMs: settings.healthTimeoutMs }
       const failure = await start(compose, waiting, settings)
       if (failure !== undefined) return { ...failure, hasOtherImages }
-      // One that was not touched may be unhealthy only because it misses another one for a moment.
+      // An untouched container may be unhealthy only because another one is briefly missing.
       const isStarted = (one: SeenContainer) =>
         found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
-      const outcome = await untilWell(waiting, one => (hasWayBack || hasOtherImages) && isStarted(one))
+      const outcome = await untilHealthy(waiting, one => (canRollBack || hasOtherImages) && isStarted(one))
       if ('problem' in outcome) return { ...outcome, cause: 'unhealthy', hasOtherImages }
-      // An older konta remembered ids alone: such an image may be one that had another name.
+      // An older konta stored only image IDs, so such an image may have had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
         const known = kept[service] === undefined ? name : before.names?.[service]
         return known === undefined ? [] : [[service, known]]
@@ -179,20 +188,23 @@ export class Compose {
     }
   }
 
-  /** Restarts what runs and is unhealthy, and lets go on what was frozen: Compose leaves both alone. */
-  async restartIll(app: string): Promise<void> {
+  /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */
+  async restartUnhealthy(app: string): Promise<void> {
     const own = (await this.#seen(app)).filter(isOurService)
-    for (const [verb, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
+    for (const [action, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
       const ids = own.filter(one => one.health === health).map(({ id }) => id)
-      if (ids.length > 0) await runCommand('docker', [verb, ...ids])
+      if (ids.length > 0) await runCommand('docker', [action, ...ids])
     }
   }
 
-  /** Ends an application; named volumes stay. Nothing is to be done where all containers of its name are not ours. */
+  /**
+   * Stops and removes an application, except its named volumes. Does nothing if none of the project's containers are
+   * ours.
+   */
   async down(app: string): Promise<string | undefined> {
     const found = await this.#seen(app)
-    const stranger = strangerIn(found)
-    if (stranger !== undefined) return found.some(isOurService) ? stranger : undefined
+    const foreignProblem = foreignContainerProblem(found)
+    if (foreignProblem !== undefined) return found.some(isOurService) ? foreignProblem : undefined
     await remove(found.filter(isEndedHook))
     const options = withoutFiles()
     const result = await runCommand(
@@ -207,7 +219,7 @@ export class Compose {
     return projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, app)
   }
 
-  /** The compose file as Compose understands it, and a way to call Compose with the variables that it may see. */
+  /** Returns the resolved Compose model, and a function that runs Compose with only the variables that it may see. */
   async #read(app: string, folder: string): Promise<{ call: RunCompose; model: ComposeModel } | UpFailure> {
     const base = await composeCallOf(app, folder)
     if (base === undefined) return { problem: 'it has no Compose file', cause: 'could-not-prepare' }
@@ -225,7 +237,7 @@ export class Compose {
     let config = await configWith(needed)
     if (config.code !== 0) {
       needed = await neededByDocker()
-      // Without its plug-in Docker complains of a flag, which reads like a fault of the file.
+      // Without the plugin, Docker reports an unknown flag, which looks like an error in the file.
       if (needed === undefined) return { problem: NO_COMPOSE, cause: 'could-not-prepare' }
       if (needed.length > 0) config = await configWith(needed)
     }
@@ -235,38 +247,38 @@ export class Compose {
         cause: 'could-not-prepare',
       }
     const model = parseModel(config.stdout)
-    // Compose itself shows which variables it would fill in: with any of them it prints another model.
+    // Compose itself reveals which variables it interpolates, because any of them changes the printed model.
     const [own, { stdout }] = [needed, config]
-    const unused = await mostOf(
+    const unused = await largestAcceptedSubset(
       otherVariables().filter(name => !variablesOf(model).includes(name)),
       async names => (await configWith([...own, ...names])).stdout === stdout,
     )
     return { call: callWith([...own, ...unused]), model }
   }
 
-  /** What Compose takes these variables to be: it fills them into a file that names them. */
+  /** Resolves variables as Compose does, by having it interpolate a file that references them. */
   async #valuesOf(app: string, names: readonly string[], call: RunCompose): Promise<Record<string, string>> {
     if (names.length === 0) return {}
-    const asked = Object.fromEntries(names.map(name => [name, `\${${name}-}`]))
-    const file = await this.#write(`${app}.variables`, JSON.stringify({ 'x-konta': asked }))
+    const request = Object.fromEntries(names.map(name => [name, `\${${name}-}`]))
+    const file = await this.#write(`${app}.variables`, JSON.stringify({ 'x-konta': request }))
     const { code, stdout } = await call(['-f', file, 'config', '--format', 'json'])
     return (code === 0 && (JSON.parse(stdout) as { 'x-konta'?: Record<string, string> })['x-konta']) || {}
   }
 
-  /** A second compose file, with what konta adds to that of an application. */
+  /** Writes a second Compose file with konta's additions to the application's file. */
   async #override({ app, folder, services, off, given, images }: Override): Promise<string> {
     const labels = { 'konta.managed': 'true', 'konta.instance': this.#instance, 'konta.app': app }
     const data = this.#dataDir
     const folders = { data, release: folder, shared: join(data, 'shared', app) }
-    // Compose would pull the images of these too.
+    // Compose would otherwise pull the images of these services too.
     const added: Record<string, object> = Object.fromEntries(
       off.map(name => [name, { pull_policy: 'never' }]),
     )
     for (const [name, service] of Object.entries(services)) {
-      const volumes = await ownMounts(service.volumes ?? [], folders)
+      const volumes = await persistentMounts(service.volumes ?? [], folders)
       const image = images[name]
       const pulled = image === undefined ? {} : { pull_policy: 'never' }
-      // Naming it by its id would make the container anew: only where the tag means another image by now.
+      // Pinning the image ID recreates the container, so do it only if the tag now points to another image.
       const isMoved = image !== undefined && (await imageOf(service.image ?? `${app}-${name}`)) !== image
       added[name] = {
         labels: given[name] === undefined ? labels : { ...labels, 'konta.given': given[name] },
@@ -287,7 +299,7 @@ export class Compose {
   }
 }
 
-/** The variables without which a wrapper of `docker` does not even start Compose; undefined where it never does. */
+/** Returns the variables that a `docker` wrapper needs to start Compose, or undefined if Compose never starts. */
 async function neededByDocker(): Promise<readonly string[] | undefined> {
   const all = otherVariables()
   const startsWithout = async (names: readonly string[]): Promise<boolean> => {
@@ -295,18 +307,18 @@ async function neededByDocker(): Promise<readonly string[] | undefined> {
     return (await runCommand('docker', ['compose', 'version'], { ...withoutFiles(), inherits })).code === 0
   }
   if (!(await startsWithout([]))) return undefined
-  const spare = await mostOf(all, startsWithout)
+  const spare = await largestAcceptedSubset(all, startsWithout)
   return all.filter(name => !spare.includes(name))
 }
 
-/** Builds and pulls for as long as it makes progress. */
-async function bring(
-  { app, settings: { buildTimeoutMs }, onImages }: Up,
+/** Builds and pulls images for as long as they make progress. */
+async function prepareImages(
+  { app, settings: { buildTimeoutMs }, onImages }: UpRequest,
   services: Override['services'],
   compose: RunCompose,
 ): Promise<UpFailure | undefined> {
   const timeoutMs = WORK_TIMEOUT_MS
-  const brought = await bringImages({
+  const brought = await obtainImages({
     app,
     services,
     build: names => compose(['build', ...names], { timeoutMs, silenceMs: buildTimeoutMs }),
@@ -323,11 +335,11 @@ async function bring(
   }
 }
 
-/** `docker compose up`, and then anew for the services that it leaves without a network. */
+/** Runs `docker compose up`, then recreates the services that it leaves without a network. */
 async function start(
   compose: RunCompose,
-  waiting: Waiting,
-  settings: Up['settings'],
+  waiting: HealthWaitOptions,
+  settings: UpRequest['settings'],
 ): Promise<UpFailure | undefined> {
   const { buildTimeoutMs, jobTimeoutMs = buildTimeoutMs, removeOrphans } = settings
   const up = async (...args: readonly string[]): Promise<UpFailure | undefined> => {
@@ -345,7 +357,7 @@ async function start(
   }
   const failure = await up(...(removeOrphans ? ['--remove-orphans'] : []))
   if (failure !== undefined) return failure
-  const cutOff = (await waiting.look()).filter(
+  const cutOff = (await waiting.listContainers()).filter(
     one => isOurService(one) && one.isCutOff && one.service in waiting.traits,
   )
   return cutOff.length === 0
@@ -353,7 +365,7 @@ async function start(
     : up('--force-recreate', '--no-deps', ...cutOff.map(one => one.service))
 }
 
-/** Compose keeps the container of a hook that failed, and forgets it when the hook is gone from the file. */
+/** Compose retains the container of a failed hook, and loses track of it once the hook is removed from the file. */
 function isEndedHook({ kind, status }: SeenContainer): boolean {
   return kind === 'hook' && status !== 'running'
 }

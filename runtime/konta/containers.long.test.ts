@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
-/** The exit codes that konta promises. */
+/** The exit codes that konta guarantees. */
 const FINE = 0
 const TO_DO = 1
 const FAILED = 8
 const BUSY = 4
 
-testWithDocker('only what changed is touched, and a second pass does nothing at all', async t => {
+testWithDocker('touches only what changed, and a second sync does nothing', async t => {
   const { app, write, commit, konta, containers, served, status, hook, hooked } = kontaServer(t)
   const [one, two] = [app('one'), app('two')]
   for (const name of [one, two]) write(name, { files: { 'app.env': 'A=1' }, more: 'env_file: app.env' })
@@ -43,7 +43,7 @@ testWithDocker('only what changed is touched, and a second pass does nothing at 
   t.not(containers(two), between)
 })
 
-testWithDocker('what does not become healthy goes back, once, and waits until it changes', async t => {
+testWithDocker('an unhealthy release is rolled back once and not retried until it changes', async t => {
   const { app, write, commit, konta, served, status, hook, hooked } = kontaServer(t)
   const [good, bad, broken] = [app('good'), app('bad'), app('broken')]
   for (const name of [good, bad, broken]) write(name)
@@ -71,7 +71,7 @@ testWithDocker('what does not become healthy goes back, once, and waits until it
   t.is(served(bad), 'ok 3')
 })
 
-testWithDocker('a service without a healthcheck has to run for a while', async t => {
+testWithDocker('a service without a health check must stay up for a while', async t => {
   const { app, write, commit, konta, status } = kontaServer(t)
   const name = app('web')
   const main = { image: IMAGE, network_mode: 'none', restart: 'always' }
@@ -85,7 +85,7 @@ testWithDocker('a service without a healthcheck has to run for a while', async t
   t.is((await konta('run')).code, FINE)
 })
 
-testWithDocker('it removes what is its own, and volumes never', async t => {
+testWithDocker('removes only its own containers, and never volumes', async t => {
   const { app, write, remove, commit, konta, containers, status } = kontaServer(t)
   const names = [app('one'), app('two'), app('three')]
   const [one = '', two = '', three = ''] = names
@@ -112,25 +112,25 @@ testWithDocker('it removes what is its own, and volumes never', async t => {
   t.is(containers(two), '')
 
   // Another konta on this machine, with an application of the same name.
-  const stranger = kontaServer(t)
-  stranger.write(last)
-  stranger.commit()
+  const otherKonta = kontaServer(t)
+  otherKonta.write(last)
+  otherKonta.commit()
   const own = containers(last)
-  t.is((await stranger.konta('run')).code, FAILED)
+  t.is((await otherKonta.konta('run')).code, FAILED)
   t.is(containers(last), own)
-  t.regex((await stranger.status(last)).reason, /konta did not create/)
-  // What was never its own is forgotten when the repository has it no more.
-  stranger.remove(last)
-  stranger.write(stranger.app('more'))
-  stranger.commit()
-  t.is((await stranger.konta('run', '--prune')).code, FINE)
+  t.regex((await otherKonta.status(last)).reason, /konta did not create/)
+  // An application that it never owned is forgotten once it leaves the repository.
+  otherKonta.remove(last)
+  otherKonta.write(otherKonta.app('more'))
+  otherKonta.commit()
+  t.is((await otherKonta.konta('run', '--prune')).code, FINE)
   t.is(containers(last), own)
-  await t.throwsAsync(stranger.status(last), { message: /does not name/ })
+  await t.throwsAsync(otherKonta.status(last), { message: /does not name/ })
 })
 
-testWithDocker('the only application gets another name, though one name stands in its way', async t => {
+testWithDocker('renames the only application despite a conflicting container name', async t => {
   const { app, write, remove, commit, konta, containers, status, hook, hooked } = kontaServer(t)
-  // The new one is deployed first, and cannot be, as its container has the name of the old one's.
+  // The new application deploys first and fails, because its container name is taken by the old one.
   const [after, before] = [app('a'), app('b')]
   const more = `container_name: ${before}-fixed`
   write(before, { more })
@@ -148,7 +148,7 @@ testWithDocker('the only application gets another name, though one name stands i
   t.deepEqual(hooked('failure'), [])
 })
 
-testWithDocker('what an application writes beside its compose file outlives its releases', async t => {
+testWithDocker('files that an application writes next to its Compose file outlive its releases', async t => {
   const { app, write, remove, commit, konta, containers, data, home, status } = kontaServer(t)
   const name = app('web')
   const main = (...args: readonly string[]): string =>
@@ -182,7 +182,7 @@ testWithDocker('what an application writes beside its compose file outlives its 
   )
 })
 
-testWithDocker('drift is put right, or only told', async t => {
+testWithDocker('drift is repaired, or only reported', async t => {
   const { app, write, commit, konta, containers, config, repository, status } = kontaServer(t)
   const name = app('web')
   write(name)
@@ -191,9 +191,9 @@ testWithDocker('drift is put right, or only told', async t => {
   docker('rm', '-f', `${name}-main-1`)
   t.is((await konta('run')).code, FINE)
   t.not(containers(name), '')
-  // A service beside it is left alone, and one that is turned off is not missed.
+  // Another service stays untouched, and a disabled one does not count as missing.
   const service = { image: IMAGE, network_mode: 'none', stop_grace_period: '1s' }
-  // Nobody listens there.
+  // Nothing listens on this address.
   const off = { ...service, image: '127.0.0.1:9/off:1', deploy: { replicas: 0 } }
   write(name, {
     files: { 'compose.yaml': JSON.stringify({ services: { main: service, db: service, off } }) },
@@ -222,7 +222,7 @@ testWithDocker('drift is put right, or only told', async t => {
   t.is((await status(name)).state, 'healthy')
 })
 
-testWithDocker('somebody goes back and stays there, with the images of then', async t => {
+testWithDocker('a manual rollback pins the release with its original images', async t => {
   const { app, write, commit, konta, served, status } = kontaServer(t)
   const name = app('web')
   write(name, { site: 'ok 1' })
@@ -244,7 +244,7 @@ testWithDocker('somebody goes back and stays there, with the images of then', as
   t.is(served(name), 'ok 1')
 })
 
-testWithDocker('told to end, it ends after the step under way, and the next pass does the rest', async t => {
+testWithDocker('on SIGTERM, konta exits after the current step, and the next sync does the rest', async t => {
   const { app, write, commit, command, konta, containers } = kontaServer(t)
   const [one, two] = [app('a'), app('b')]
   write(one, { site: 'ill' })
@@ -260,7 +260,7 @@ testWithDocker('told to end, it ends after the step under way, and the next pass
   t.not(containers(two), '')
 })
 
-testWithDocker('a pre hook that says no leaves everything as it is', async t => {
+testWithDocker('a failing pre hook leaves everything unchanged', async t => {
   const { app, write, commit, konta, containers, hook, hooked } = kontaServer(t)
   const name = app('web')
   write(name)
@@ -274,7 +274,7 @@ testWithDocker('a pre hook that says no leaves everything as it is', async t => 
 })
 
 testWithDocker(
-  'killed at any moment, the next pass ends what was begun, and current is never missing',
+  'after a kill at any point, the next sync finishes the work, and current is never missing',
   async t => {
     const { app, write, commit, konta, command, data, served, status } = kontaServer(t)
     const name = app('web')
@@ -282,11 +282,11 @@ testWithDocker(
     commit()
     t.is((await konta('run')).code, FINE)
     let missing = 0
-    const looking = setInterval(() => {
+    const polling = setInterval(() => {
       if (!existsSync(join(data, 'current'))) missing++
     }, 1)
-    t.teardown(() => clearInterval(looking))
-    // From the first look at the repository to the last write of the state.
+    t.teardown(() => clearInterval(polling))
+    // The kills span from the first fetch to the last state write.
     for (let round = 1; round <= 10; round++) {
       write(name, { site: `ok ${round}` })
       commit()
@@ -305,7 +305,7 @@ testWithDocker(
 )
 
 testWithDocker(
-  'two at once: one works, the other says so; a history that was rewritten is followed',
+  'one of two concurrent runs reports that it is busy, and a rewritten history is followed',
   async t => {
     const { app, write, commit, konta, git, served, hook, hooked, home } = kontaServer(t)
     const name = app('web')
@@ -326,7 +326,7 @@ testWithDocker(
   },
 )
 
-testWithDocker('without its repository everything goes on, and the reason is told', async t => {
+testWithDocker('without the repository, applications keep running and the reason is reported', async t => {
   const { app, write, commit, konta, repository, containers, home } = kontaServer(t)
   const name = app('web')
   write(name)

@@ -7,7 +7,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { runCommand } from '../lib/ports/node/run-command.ts'
 import { kontaServer, missing, testWithDocker } from './server.test.kit.ts'
 
-test('where Docker does not answer nothing is done, and it says what has to work', async t => {
+test('if Docker is unreachable, nothing changes and the error names the requirement', async t => {
   const home = tempDir(t)
   const [repository, config, data] = ['repository', 'konta.yaml', 'data'].map(name => join(home, name)) as [
     string,
@@ -32,22 +32,25 @@ test('where Docker does not answer nothing is done, and it says what has to work
   t.false(existsSync(join(data, 'current')))
 })
 
-// More stories of real containers are in `containers.long.test.ts`. Machines without Docker run the test above alone.
+// More tests with real containers are in `containers.long.test.ts`. Machines without Docker run only the test above.
 if (missing === undefined)
-  testWithDocker('a commit runs, is left alone when nothing changed, and a bad one goes back', async t => {
-    const { app, write, commit, konta, containers, served, status } = kontaServer(t)
-    const [good, bad] = [app('good'), app('bad')]
-    for (const name of [good, bad]) write(name)
-    commit()
-    t.is((await konta('run')).code, 0)
-    const before = containers(good)
-    t.is((await konta('run')).code, 0)
-    t.is(containers(good), before)
+  testWithDocker(
+    'a commit is deployed, an unchanged one is skipped, and a bad one is rolled back',
+    async t => {
+      const { app, write, commit, konta, containers, served, status } = kontaServer(t)
+      const [good, bad] = [app('good'), app('bad')]
+      for (const name of [good, bad]) write(name)
+      commit()
+      t.is((await konta('run')).code, 0)
+      const before = containers(good)
+      t.is((await konta('run')).code, 0)
+      t.is(containers(good), before)
 
-    write(bad, { site: 'ill' })
-    commit()
-    t.is((await konta('run')).code, 8)
-    t.is(containers(good), before)
-    t.is(served(bad), 'ok')
-    t.is((await status(bad)).state, 'failed')
-  })
+      write(bad, { site: 'ill' })
+      commit()
+      t.is((await konta('run')).code, 8)
+      t.is(containers(good), before)
+      t.is(served(bad), 'ok')
+      t.is((await status(bad)).state, 'failed')
+    },
+  )

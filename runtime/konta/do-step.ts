@@ -1,35 +1,38 @@
-import type { Compose, Up, UpFailure, UpResult } from './compose.ts'
-import type { LookedApp } from './look.ts'
+import type { Compose, UpRequest, UpFailure, UpResult } from './compose.ts'
+import type { FetchedApp } from './fetch-repositories.ts'
 import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
 import { doneOf } from './seen-containers.ts'
-import type { Say } from './settings.ts'
-import type { Brought } from './images.ts'
-import { type Again, type AppState, type Release, withEntry } from './state.ts'
-import type { StateKeeper } from './state-file.ts'
+import type { Log } from './settings.ts'
+import type { ObtainedImages } from './images.ts'
+import { type Retry, type AppState, type Release, withEntry } from './state.ts'
+import type { StateStore } from './state-file.ts'
 
 export interface StepTools {
-  readonly state: StateKeeper
-  readonly compose: Pick<Compose, 'up' | 'down' | 'restartIll'>
+  readonly state: StateStore
+  readonly compose: Pick<Compose, 'up' | 'down' | 'restartUnhealthy'>
   readonly releases: Pick<Releases, 'folderOf'>
-  readonly apps: ReadonlyMap<string, LookedApp>
-  readonly settings: Up['settings']
-  /** As they were when the pass began. */
+  readonly apps: ReadonlyMap<string, FetchedApp>
+  readonly settings: UpRequest['settings']
+  /** The containers at the start of the sync. */
   readonly containers: readonly Container[]
-  readonly say: Say
-  /** Aborted when konta is told to end. Compose may be ended with it, which says nothing of the application. */
+  readonly log: Log
+  /**
+   * Aborted when konta is signaled to stop. Compose may be killed too, which does not mean that the application
+   * failed.
+   */
   readonly signal?: AbortSignal | undefined
-  /** Gets the applications that could not be brought up for a reason that a later step may end. */
-  readonly hindered: Set<string>
+  /** Collects the applications that failed to start for a reason that a later step may remove. */
+  readonly blocked: Set<string>
 }
 
-/** Tries of a release that cannot be started: each of them stops what runs. */
+/** Maximum attempts for a release that cannot start. Each attempt stops the running release. */
 const TRIES_MAX = 3
 
 type Deploying = Step & { readonly do: 'deploy' }
 type Healing = Step & { readonly do: 'heal' }
 
-const LOG_WORDS = {
+const LOG_LABELS = {
   keep: 'unchanged',
   leave: 'skipped',
   tell: 'drifted',
@@ -39,20 +42,22 @@ const LOG_WORDS = {
   heal: 'restoring',
 } as const
 
-/** What came of a step. `failed again`: that was told with the first try. `cut off`: konta was told to end. */
-export type StepEnd = 'well' | 'failed' | 'failed again' | 'cut off'
+/**
+ * The outcome of a step. `failed again`: the first attempt already reported the failure. `cut off`: konta was signaled
+ * to stop.
+ */
+export type StepOutcome = 'well' | 'failed' | 'failed again' | 'cut off'
 
 /**
- * Does one step for one application, and notes what came of it. When a deployment fails, its cause decides:
+ * Runs one step for one application and records its outcome. If a deployment fails, the cause determines what follows:
  *
- *     cause              the release before   the new release
- *     could-not-prepare  was never touched    is tried again, later each time
- *     could-not-start    is brought back      is tried again, `TRIES_MAX` times in all
- *     unhealthy          is brought back      is given up until a new commit or a retry
+ * - `could-not-prepare`: the previous release was never touched. The new one is retried with exponential backoff.
+ * - `could-not-start`: the previous release is restored. The new one gets `TRIES_MAX` attempts in total.
+ * - `unhealthy`: the previous release is restored. The new one is abandoned until a new commit or a retry.
  */
-export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
+export async function doStep(tools: StepTools, step: Step): Promise<StepOutcome> {
   const { app, reason } = step
-  const { state, say, apps } = tools
+  const { state, log, apps } = tools
   const repository = apps.get(app)?.repository
   const before = {
     ...state.of(app),
@@ -60,7 +65,7 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
     ...(repository === undefined ? {} : { repository }),
   }
   const level = step.do === 'keep' ? 'debug' : 'info'
-  say(`${app}: ${LOG_WORDS[step.do]}${reason === '' ? '' : `, ${reason}`}`, level)
+  log(`${app}: ${LOG_LABELS[step.do]}${reason === '' ? '' : `, ${reason}`}`, level)
   switch (step.do) {
     case 'keep':
       await state.note(app, kept(before, doneOf(tools.containers, app)))
@@ -82,20 +87,20 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepEnd> {
   }
 }
 
-/** All runs as it should: no try is waited for any more. */
+/** The application is in its desired state, so this clears all pending retries. */
 function kept(before: AppState, done: NonNullable<Release['done']>): AppState {
   const known = withKnownOfCurrent(before, { done })
-  return withRollbackEntry({ ...known, ...well(before), again: null, healing: null })
+  return withRollbackEntry({ ...known, ...healthyState(before), again: null, healing: null })
 }
 
-/** What failed before keeps its own reason: this one only says that it is not tried now. */
+/** An earlier failure keeps its own reason. The new reason only means that there is no attempt now. */
 function blocked(before: AppState, reason: string): AppState {
   if ((before.again || before.healing) && before.state !== 'healthy') return before
   if (before.failed === null && !before.envProblem) return { ...before, state: 'blocked', reason }
   return { ...before, state: 'failed', reason: before.reason || reason }
 }
 
-/** Adds what is known since to the release that should run: its images, and services that have done their work. */
+/** Updates the current release with its images and its completed services. */
 function withKnownOfCurrent(
   before: AppState,
   { done, ...images }: Pick<Release, 'done'> & Partial<Pick<Release, 'images' | 'names' | 'traits'>>,
@@ -106,22 +111,25 @@ function withKnownOfCurrent(
   return before.pin === null ? { ...before, good: known } : { ...before, pin: known }
 }
 
-function well({ pin }: AppState) {
+function healthyState({ pin }: AppState) {
   return { state: pin === null ? 'healthy' : 'pinned', reason: '' } as const
 }
 
-async function deploy(tools: StepTools, before: AppState, step: Deploying): Promise<StepEnd> {
+async function deploy(tools: StepTools, before: AppState, step: Deploying): Promise<StepOutcome> {
   const { app, release } = step
   await tools.state.note(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
-  const result = await bringUp(tools, app, release, { hasWayBack: before.good !== null })
+  const result = await bringUp(tools, app, release, { canRollBack: before.good !== null })
   if ('problem' in result) return failDeployment(tools, before, step, result)
   await tools.state.note(app, deployed(before, step, { ...release, ...result }))
   return 'well'
 }
 
-/** The state after `good` became healthy. A step has an `attempt` when it tries newer images of the same content. */
+/**
+ * Returns the state after `good` became healthy. A step has an `attempt` if it tries newer images for the same
+ * content.
+ */
 function deployed(before: AppState, { why, attempt, reason }: Deploying, good: Release): AppState {
-  // A commit that left the images as they were is no reason to try the rejected ones again.
+  // A commit that did not change the images is no reason to retry the rejected ones.
   const hasSameImages = Object.entries(before.good?.traits ?? {}).every(
     ([service, { tag }]) => tag === undefined || good.images[service] === before.good?.images[service],
   )
@@ -143,37 +151,39 @@ function deployed(before: AppState, { why, attempt, reason }: Deploying, good: R
   return withEntry(after, { ...entry, outcome: 'healthy', detail, release: good })
 }
 
-/** Does what the table above `doStep` says. */
+/** Handles a failed deployment, as documented on `doStep`. */
 async function failDeployment(
   tools: StepTools,
   before: AppState,
   step: Deploying,
   { cause, problem }: UpFailure,
-): Promise<StepEnd> {
+): Promise<StepOutcome> {
   const { app, release, why, attempt = release.content } = step
   const entry = { at: new Date().toISOString(), commit: release.commit, why }
-  // The state still says `deploying`: the next pass begins anew.
+  // The state is still `deploying`, so the next sync starts over.
   if (tools.signal?.aborted === true && cause !== 'unhealthy') return 'cut off'
-  if (cause === 'could-not-start') tools.hindered.add(app)
-  const again = againAfter(before.again, attempt)
+  if (cause === 'could-not-start') tools.blocked.add(app)
+  const again = nextRetry(before.again, attempt)
   const isFirstTry = again.times === 1
   const isGivenUp = cause === 'unhealthy' || (cause === 'could-not-start' && again.times >= TRIES_MAX)
   const { applied, sequel } =
     cause === 'could-not-prepare'
       ? { applied: before.applied, sequel: `retrying at ${again.at}` }
-      : await goBack(tools, app, before)
+      : await rollBack(tools, app, before)
   const reason = `${step.attempt === undefined ? '' : 'with a newer image, '}${problem}; ${sequel}`
-  tools.say(`${app}: failed, ${reason}`, 'error')
+  tools.log(`${app}: failed, ${reason}`, 'error')
   const next = isGivenUp ? { failed: attempt, rejected: rejectedImages(before), again: null } : { again }
   const after = { ...before, state: 'failed', reason, applied, ...next } as const
   const failure = { ...entry, outcome: 'failed', detail: reason, release: null } as const
-  // Tries in between stay out of the history, since its length is also how far one can go back.
+  // Intermediate attempts stay out of the history, because its length also limits how far a rollback can reach.
   await tools.state.note(app, isFirstTry || isGivenUp ? withEntry(after, failure) : after)
   return isFirstTry ? 'failed' : 'failed again'
 }
 
-/** Brings the release before back, with the very images that it ran. `sequel` ends the reason that people read. */
-async function goBack(tools: StepTools, app: string, { good }: AppState) {
+/**
+ * Restores the previous release with exactly the images that it ran. `sequel` is appended to the user-facing reason.
+ */
+async function rollBack(tools: StepTools, app: string, { good }: AppState) {
   if (good === null) return { applied: null, sequel: 'no earlier release to roll back to' }
   const result = await bringUp(tools, app, good, { isExact: true })
   const commit = good.commit.slice(0, 12)
@@ -182,13 +192,14 @@ async function goBack(tools: StepTools, app: string, { good }: AppState) {
     : { applied: good.content, sequel: `rolled back to ${commit}` }
 }
 
-/** Brings up the release that should run already: after drift, a rollback or a change of the .env. */
-async function heal(tools: StepTools, before: AppState, step: Healing): Promise<StepEnd> {
+/** Starts the release that should already be running: after drift, a rollback or a change to the .env. */
+async function heal(tools: StepTools, before: AppState, step: Healing): Promise<StepOutcome> {
   const { app, release, isExact = false } = step
   const { state, compose, signal } = tools
-  // Its files are written before its containers have them: cut off in between, only this tells that they do not.
+  // The files are written before the containers load them. After an interruption in between, only `applied: null`
+  // shows that.
   await state.note(app, { ...before, applied: null })
-  await compose.restartIll(app)
+  await compose.restartUnhealthy(app)
   const result = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact })
   if (!('problem' in result)) {
     const after = {
@@ -202,35 +213,40 @@ async function heal(tools: StepTools, before: AppState, step: Healing): Promise<
   }
   const { cause, problem, hasOtherImages } = result
   if (signal?.aborted === true) return 'cut off'
-  if (cause === 'could-not-start') tools.hindered.add(app)
+  if (cause === 'could-not-start') tools.blocked.add(app)
   if (hasOtherImages === true && (await restoreImages(tools, before, step, problem))) return 'failed'
-  const healing = againAfter(before.healing, release.content)
+  const healing = nextRetry(before.healing, release.content)
   const after = { ...before, state: 'drifted', applied: null, reason: problem, healing } as const
   await state.note(app, withRollbackEntry(after))
   return healing.times === 1 ? 'failed' : 'failed again'
 }
 
-/** That the release before runs again does not make an application healthy whose newest one does not run. */
+/** An application whose newest release does not run is not healthy, even if the previous release runs again. */
 function afterHealing(before: AppState, { held }: Healing): Pick<AppState, 'state' | 'reason'> {
-  if (held === undefined) return well(before)
+  if (held === undefined) return healthyState(before)
   const { state, reason, applied, failed, again, envProblem } = before
   if (state === 'failed' && applied !== null) return { state, reason }
   return { state: failed !== null || again || envProblem ? 'failed' : 'blocked', reason: held }
 }
 
-/** The .env on this server asks for images that do not run here: the earlier ones are brought back, if they can be. */
+/** The server's .env specifies images that do not work. Tries to restore the previous images. */
 async function restoreImages(
   tools: StepTools,
   before: AppState,
   { app, release, why }: Healing,
   problem: string,
 ): Promise<boolean> {
-  const back = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact: true })
-  if ('problem' in back) return false
+  const restored = await bringUp(
+    tools,
+    app,
+    { ...(before.pin ?? before.good), ...release },
+    { isExact: true },
+  )
+  if ('problem' in restored) return false
   const reason = `${problem} with the images that its .env on this server specifies; rolled back to the previous images`
-  tools.say(`${app}: ${reason}`, 'error')
+  tools.log(`${app}: ${reason}`, 'error')
   const after = {
-    ...withKnownOfCurrent(before, back),
+    ...withKnownOfCurrent(before, restored),
     state: 'failed',
     reason,
     envProblem: reason,
@@ -243,8 +259,8 @@ async function restoreImages(
 }
 
 /**
- * Tells in the history that somebody went back, once, and what came of it. It names no release, since those of the
- * history are in the order in which one goes further back.
+ * Records a manual rollback and its outcome in the history, once. The entry has no release, because the history's
+ * releases define the order of further rollbacks.
  */
 function withRollbackEntry(after: AppState): AppState {
   const { pin, history, state, reason } = after
@@ -257,30 +273,30 @@ function withRollbackEntry(after: AppState): AppState {
   return withEntry(after, { at, commit: pin.commit, outcome, why: 'rollback', detail: reason, release: null })
 }
 
-/** What goes wrong on the way is the problem of this application alone. */
+/** Converts any error into a failure of only this application. */
 async function bringUp(
   { apps, releases, compose, settings, state }: StepTools,
   app: string,
   release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>,
-  how: Pick<Up, 'isExact' | 'hasWayBack'>,
+  how: Pick<UpRequest, 'isExact' | 'canRollBack'>,
 ): Promise<UpResult> {
   const { content } = release
   const wanted = apps.get(app)
   try {
     const files = wanted?.content === content ? wanted.files : undefined
     const folder = await releases.folderOf({ source: wanted?.source, app, content, files })
-    const onImages: Up['onImages'] = brought => noteImages(state, app, brought)
+    const onImages: UpRequest['onImages'] = brought => noteImages(state, app, brought)
     return await compose.up({ app, folder, settings, before: release, ...how, onImages })
   } catch (thrown) {
     return { problem: (thrown as Error).message, cause: 'could-not-prepare' }
   }
 }
 
-/** Remembers images that konta brought here, so that it can remove them some day. */
+/** Records the images that konta pulled or built, so that it can remove them later. */
 export function noteImages(
-  state: StateKeeper,
+  state: StateStore,
   app: string,
-  { images, names }: Pick<Brought, 'images' | 'names'>,
+  { images, names }: Pick<ObtainedImages, 'images' | 'names'>,
 ): Promise<void> {
   const imageNames = { ...state.now.imageNames }
   for (const [name, id] of Object.entries(names))
@@ -289,8 +305,8 @@ export function noteImages(
   return state.save({ images: { ...state.now.images, ...own }, imageNames })
 }
 
-/** Its state stays: whether it can be forgotten shows when the other steps are done. */
-async function remove({ compose, state }: StepTools, app: string): Promise<StepEnd> {
+/** Retains the state. Whether it can be deleted is known only after the other steps. */
+async function remove({ compose, state }: StepTools, app: string): Promise<StepOutcome> {
   const problem = await compose.down(app)
   if (problem === undefined) return 'well'
   const before = state.of(app)
@@ -301,8 +317,8 @@ async function remove({ compose, state }: StepTools, app: string): Promise<StepE
 const FIRST_WAIT_MS = 60_000
 const LONGEST_WAIT_MS = 60 * 60_000
 
-/** When content is tried next that could not be brought up: each wait is twice the one before. */
-function againAfter(before: Again | null | undefined, content: string, nowMs = Date.now()): Again {
+/** Schedules the next attempt for content that failed to start, with exponential backoff. */
+function nextRetry(before: Retry | null | undefined, content: string, nowMs = Date.now()): Retry {
   const times = before?.content === content ? before.times + 1 : 1
   const waitMs = Math.min(FIRST_WAIT_MS * 2 ** (times - 1), LONGEST_WAIT_MS)
   return { content, times, at: new Date(nowMs + waitMs).toISOString() }

@@ -4,7 +4,7 @@ import type { UpResult } from './compose.ts'
 import { doSteps } from './do-steps.ts'
 import { rejectedImages, type Step } from './plan-pass.ts'
 import { NEW_APP } from './state.ts'
-import { readState, StateKeeper } from './state-file.ts'
+import { readState, StateStore } from './state-file.ts'
 
 const deploy = (app: string): Step => ({
   do: 'deploy',
@@ -14,7 +14,7 @@ const deploy = (app: string): Step => ({
   release: { content: app, commit: 'c' },
 })
 
-/** A server with one port: an application comes up when no other has it. */
+/** A fake server with one port. An application starts only if no other holds the port. */
 async function serverWithPort(t: ExecutionContext, holder: string, signal?: AbortSignal) {
   const tried: string[] = []
   let has: string | undefined = holder
@@ -30,10 +30,10 @@ async function serverWithPort(t: ExecutionContext, holder: string, signal?: Abor
       has = has === app ? undefined : has
       return undefined
     },
-    restartIll: async () => undefined,
+    restartUnhealthy: async () => undefined,
   }
   const dataDir = tempDir(t)
-  const state = new StateKeeper(dataDir, await readState(dataDir), () => undefined)
+  const state = new StateStore(dataDir, await readState(dataDir), () => undefined)
   await state.note(holder, { ...NEW_APP, state: 'healthy' })
   const tools = {
     state,
@@ -42,13 +42,13 @@ async function serverWithPort(t: ExecutionContext, holder: string, signal?: Abor
     apps: new Map(),
     settings: { healthTimeoutMs: 1, buildTimeoutMs: 1, removeOrphans: true },
     containers: [],
-    say: () => undefined,
+    log: () => undefined,
     signal,
   }
   return { tried, state, tools }
 }
 
-test('what was hindered by an application that ends in the same pass is tried once more', async t => {
+test('retries an application that was blocked by one that is removed in the same sync', async t => {
   const { tried, state, tools } = await serverWithPort(t, 'old')
   const steps = [deploy('new'), { do: 'remove', app: 'old', reason: 'it is gone' } as const]
   t.like(await doSteps(tools, steps), { isWhole: true, failed: [], news: [], done: ['new', 'old'] })
@@ -61,7 +61,7 @@ test('what was hindered by an application that ends in the same pass is tried on
   )
 })
 
-test('what is gone stays while its successor does not run, and comes back when it was not in the way', async t => {
+test('a removed application stays until its successor runs, and is restored if it was not the blocker', async t => {
   const { state, tools } = await serverWithPort(t, 'old')
   const good = { content: 'old', commit: 'c', images: {} }
   await state.note('old', { ...NEW_APP, state: 'healthy', good, applied: 'old' })
@@ -90,10 +90,10 @@ test('what is gone stays while its successor does not run, and comes back when i
   t.like(state.of('old'), { state: 'healthy', applied: 'old' })
 })
 
-test('what stays hindered has failed once, and is told once', async t => {
+test('an application that stays blocked fails once and is reported once', async t => {
   const { tried, state, tools } = await serverWithPort(t, 'old')
   t.like(await doSteps(tools, [deploy('new')]), { failed: ['new'], news: ['new'] })
-  // Another one has changed, but it has nothing to do with the port.
+  // Another application changed, but it does not hold the port.
   await state.forget('new')
   const steps = [deploy('new'), { do: 'remove', app: 'other', reason: 'it is gone' } as const]
   t.like(await doSteps(tools, steps), { failed: ['new'], news: ['new'], done: ['other'] })
@@ -102,7 +102,7 @@ test('what stays hindered has failed once, and is told once', async t => {
   t.is(state.of('new').history.length, 1)
 })
 
-test('a pass whose last step was cut off is not whole', async t => {
+test('a sync whose last step was interrupted is incomplete', async t => {
   const { tools } = await serverWithPort(t, 'old', AbortSignal.abort())
   t.like(await doSteps(tools, [deploy('new')]), { isWhole: false, steps: [], failed: [] })
   const ending = new AbortController()
@@ -110,7 +110,7 @@ test('a pass whose last step was cut off is not whole', async t => {
   t.like(await doSteps(cut, [deploy('new')]), { isWhole: false, failed: [] })
 })
 
-test('that somebody went back is told once in the history, and is no release to go back to', async t => {
+test('a manual rollback is recorded once in the history and is not a rollback target', async t => {
   const { state, tools } = await serverWithPort(t, 'web')
   const pin = { content: '1', commit: 'first', images: {} }
   await state.note('web', { ...NEW_APP, good: { ...pin, content: '2' }, pin })
@@ -123,7 +123,7 @@ test('that somebody went back is told once in the history, and is no release to 
   t.like(history[0], { commit: 'first', outcome: 'healthy', why: 'rollback', release: null })
 })
 
-test('a rejected image stays rejected through a commit that fails and one that holds', async t => {
+test('a rejected image stays rejected across a failed commit and a successful one', async t => {
   const { state, tools } = await serverWithPort(t, 'web')
   const traits = { main: { count: 1, tag: { name: 'web:latest', isAlways: true } } }
   const running = { images: { main: 'old' }, names: {}, done: [], traits }

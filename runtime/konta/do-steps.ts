@@ -1,51 +1,53 @@
-import { doStep, type StepEnd, type StepTools } from './do-step.ts'
-import { type Step, staysFor } from './plan-pass.ts'
+import { doStep, type StepOutcome, type StepTools } from './do-step.ts'
+import { type Step, keptUntilReason } from './plan-pass.ts'
 import { NEW_APP } from './state.ts'
 
-/** What came of the steps of a pass. */
+/** The outcome of a sync's steps. */
 export interface StepsDone {
   readonly steps: readonly Step[]
-  /** False when konta was told to end before all of them were done. */
+  /** False if konta was signaled to stop before all steps finished. */
   readonly isWhole: boolean
   readonly failed: readonly string[]
-  /** Those that were well before: hooks run for them. */
-  readonly news: readonly string[]
-  /** Those that were changed and are well. */
+  /** Applications that failed for the first time. Hooks run for them. */
+  readonly newlyFailed: readonly string[]
+  /** Applications that were changed successfully. */
   readonly done: readonly string[]
 }
 
 /**
- * Until it is told to end; one broken application holds up no other. One that was hindered, as by a port that another
- * application gives up later in the same pass, is tried once more after that, and both tries count as one.
- * What is gone from the repository ends only when the new applications run: one of them may have taken its place.
+ * Runs the steps until konta is signaled to stop. A broken application does not block the others.
+ *
+ * A blocked application, for example by a port that another releases later in the same sync, is retried after that,
+ * and both attempts count as one. An application that left the repository is removed only when the new applications
+ * run, because one of them may replace it.
  */
 export async function doSteps(
-  tools: Omit<StepTools, 'hindered'>,
+  tools: Omit<StepTools, 'blocked'>,
   wanted: readonly Step[],
 ): Promise<StepsDone> {
-  const { state, signal, say } = tools
-  const ends = new Map<Step, StepEnd>()
+  const { state, signal, log } = tools
+  const ends = new Map<Step, StepOutcome>()
   const missingFor = (step: Step): readonly string[] =>
     step.do === 'remove' ? (step.after ?? []).filter(name => state.of(name).good === null) : []
   let isWhole = true
   let round = wanted
   while (round.length > 0 && isWhole) {
     const before = new Map(round.map(({ app }) => [app, state.of(app)]))
-    const hindered = new Set<string>()
+    const blocked = new Set<string>()
     for (const planned of round) {
       if (signal?.aborted === true) isWhole = false
       if (!isWhole) break
-      // One that was hindered may be so by the very application that is to go.
-      const missing = missingFor(planned).find(name => !hindered.has(name))
+      // A blocked application may be blocked by the very application that is being removed.
+      const missing = missingFor(planned).find(name => !blocked.has(name))
       const step: Step =
-        missing === undefined ? planned : { do: 'block', app: planned.app, reason: staysFor(missing) }
-      ends.set(step, await doStep({ ...tools, hindered }, step))
+        missing === undefined ? planned : { do: 'block', app: planned.app, reason: keptUntilReason(missing) }
+      ends.set(step, await doStep({ ...tools, blocked }, step))
       if (ends.get(step) === 'cut off') isWhole = false
     }
-    const lastChange = round.findLastIndex(step => isMoving(step) && ends.get(step) === 'well')
-    round = round.filter(({ app }, index) => index < lastChange && hindered.has(app))
+    const lastChange = round.findLastIndex(step => changesContainers(step) && ends.get(step) === 'well')
+    round = round.filter(({ app }, index) => index < lastChange && blocked.has(app))
     for (const { app } of round) {
-      say(`${app}: retrying because other applications have changed`)
+      log(`${app}: retrying because other applications have changed`)
       const { applied } = state.of(app)
       await state.note(app, { ...(before.get(app) ?? NEW_APP), applied })
     }
@@ -57,27 +59,27 @@ export async function doSteps(
     const [missing] = missingFor(step)
     if (missing === undefined || good === null) await state.forget(app)
     else if (isWhole) {
-      // It was not what stood in the way, and is better than nothing.
+      // The removed application was not the blocker, so restore it.
       ends.delete(step)
-      const reason = staysFor(missing)
-      const back = { do: 'heal', app, release: good, why: 'drift', isExact: true, reason } as const
-      ends.set(back, await doStep({ ...tools, hindered: new Set() }, back))
+      const reason = keptUntilReason(missing)
+      const restore = { do: 'heal', app, release: good, why: 'drift', isExact: true, reason } as const
+      ends.set(restore, await doStep({ ...tools, blocked: new Set() }, restore))
     }
   }
   const steps = [...ends.keys()]
-  const thoseThat = (...ended: readonly StepEnd[]): readonly Step[] =>
+  const stepsWith = (...ended: readonly StepOutcome[]): readonly Step[] =>
     steps.filter(step => ended.includes(ends.get(step) ?? 'cut off'))
   return {
     steps,
     isWhole,
-    failed: thoseThat('failed', 'failed again').map(({ app }) => app),
-    news: thoseThat('failed').map(({ app }) => app),
-    done: thoseThat('well')
-      .filter(isMoving)
+    failed: stepsWith('failed', 'failed again').map(({ app }) => app),
+    newlyFailed: stepsWith('failed').map(({ app }) => app),
+    done: stepsWith('well')
+      .filter(changesContainers)
       .map(({ app }) => app),
   }
 }
 
-export function isMoving(step: Step): boolean {
+export function changesContainers(step: Step): boolean {
   return step.do === 'deploy' || step.do === 'heal' || step.do === 'remove'
 }

@@ -1,17 +1,17 @@
-/** One variable as Compose reads it; a value in quotes may have several lines. */
+/** Matches one variable as Compose parses it. A quoted value may span lines. */
 const ENTRY =
   /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*("(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'|(?![ \t"']).*).*\r?\n?/gm
 const VARIABLE = /\$(?:\$|(\w+)|\{(\w+)(?:(:?[-?+])([^}]*))?\})/g
-/** How Compose begins an error about an env file; the rest quotes the file, over several lines too. */
+/** Matches the start of a Compose error about an env file. The rest quotes the file, possibly over several lines. */
 const UNREAD = /failed to (?:read|load|parse)(?: env file)? (\/.*?): (line \d+)?/
 const QUOTING = /unterminated quoted value|in variable name/
 
 export type Variables = ReadonlyMap<string, string>
 
 /**
- * The `.env` of Git and that of the server as one file, in which the server wins key by key. A value is made of the
- * lines above it, so the server's lines come first, and Git's `URL=db://${PASSWORD}` gets the server's password. Only
- * those that are themselves made of Git's values come last.
+ * Merges the `.env` from Git with the server's, which wins per key. A value can reference only earlier lines, so the
+ * server's lines come first, and Git's `URL=db://${PASSWORD}` gets the server's password. Server lines that reference
+ * Git's values come last.
  */
 export function layeredEnv(ofGit: string, ofServer: string): string {
   if (ofGit === '' || ofServer === '') return ofGit + ofServer
@@ -34,7 +34,7 @@ export function layeredEnv(ofGit: string, ofServer: string): string {
   return [...first.values(), kept, last].join('')
 }
 
-/** The values of a `.env`, as far as names of files need them: escapes stay as they are written. */
+/** Parses a `.env` only as far as file names need. Escapes are not decoded. */
 export function variablesIn(text: string): Variables {
   const variables = new Map<string, string>()
   for (const [, key = '', value = ''] of text.replace(/^\uFEFF/, '').matchAll(ENTRY)) {
@@ -44,7 +44,7 @@ export function variablesIn(text: string): Variables {
   return variables
 }
 
-/** Fills in `$NAME`, `${NAME}` and `${NAME:-default}`. */
+/** Interpolates `$NAME`, `${NAME}` and `${NAME:-default}`. */
 export function withVariables(text: string, variables: Variables): string {
   return text.replace(VARIABLE, (all, bare?: string, braced?: string, sign = '', other = '') => {
     if (all === '$$') return '$'
@@ -55,10 +55,10 @@ export function withVariables(text: string, variables: Variables): string {
   })
 }
 
-/** File and line of an error of Compose about an env file, without the password that it may quote. */
-export function envErrorIn(said: string): string | undefined {
-  const [, file, line] = UNREAD.exec(said) ?? []
-  if (file === undefined && !QUOTING.test(said)) return undefined
+/** Extracts the file and line from a Compose error about an env file, without any password that it quotes. */
+export function envErrorIn(output: string): string | undefined {
+  const [, file, line] = UNREAD.exec(output) ?? []
+  if (file === undefined && !QUOTING.test(output)) return undefined
   const place = `${file ?? 'an env file'}${line === undefined ? '' : `, ${line}`}`
   return `Compose cannot read ${place}: run \`docker compose config\` in its folder for details`
 }

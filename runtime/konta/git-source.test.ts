@@ -5,7 +5,7 @@ import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { GitSource } from './git-source.ts'
 
-test('what cannot be read is an error, and never an application that is gone', async t => {
+test('an unreadable clone is an error and never looks like a removed application', async t => {
   const [repository, dataDir] = [tempDir(t), tempDir(t)]
   const git = (...args: readonly string[]): string =>
     execFileSync('git', ['-C', repository, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args], {
@@ -22,25 +22,25 @@ test('what cannot be read is an error, and never an application that is gone', a
   const source = new GitSource(settings, dataDir)
   const commit = await source.fetch()
   const tree = git('rev-parse', `${commit}:fleet/vps0/apps/web`)
-  t.deepEqual((await source.look(commit)).apps, [{ name: 'web', tree }])
-  await t.throwsAsync(new GitSource({ ...settings, path: 'fleet/vps1' }, dataDir).look(commit), {
+  t.deepEqual((await source.inspect(commit)).apps, [{ name: 'web', tree }])
+  await t.throwsAsync(new GitSource({ ...settings, path: 'fleet/vps1' }, dataDir).inspect(commit), {
     message: /folder fleet\/vps1\/apps not found/,
   })
 
   const [copy = ''] = readdirSync(join(dataDir, 'repositories'))
   rmSync(join(dataDir, 'repositories', copy, 'objects/pack'), { recursive: true })
-  await t.throwsAsync(source.look(commit), {
+  await t.throwsAsync(source.inspect(commit), {
     code: 'KONOR_APPS_SOURCE',
     message: /cannot read the local clone/,
   })
   t.deepEqual(
-    (await source.look(await source.fetch())).apps,
+    (await source.inspect(await source.fetch())).apps,
     [{ name: 'web', tree }],
     'the next pass mends it',
   )
 })
 
-test('a repository that cannot be had by SSH is told with the reason of SSH', async t => {
+test('reports the SSH error for a repository that is inaccessible over SSH', async t => {
   const ssh = join(tempDir(t), 'ssh')
   writeFileSync(ssh, '#!/bin/sh\necho "git@localhost: Permission denied (publickey)." >&2\nexit 255\n')
   chmodSync(ssh, 0o700)

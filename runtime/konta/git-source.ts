@@ -3,71 +3,71 @@ import { chmod, copyFile, lstat, readFile, rm } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../actors/vocabulary/names.ts'
-import { CommitFiles, type Entry, LINK, SUBMODULE, unfit } from '../lib/git/commit-files.ts'
+import { CommitFiles, type Entry, LINK, SUBMODULE, appFailedError } from '../lib/git/commit-files.ts'
 import { composeFilesOf } from './compose-call.ts'
 import { pathsNamedBy } from './compose-paths.ts'
 import { variablesIn } from './env-file.ts'
 import { setModes } from './folder-files.ts'
-import { GitCopy, sourceError } from '../lib/git/git-copy.ts'
+import { GitMirror, sourceError } from '../lib/git/git-mirror.ts'
 import { largeFileIn } from './large-files.ts'
 import { LAYOUT_FILE, type Layout, PLAIN_LAYOUT, releaseTreeOf } from './release-tree.ts'
 import { reasonOf } from '../lib/ports/node/run-command.ts'
 import type { RepositorySettings } from './settings.ts'
 
-/** Says in the folder of an application whose values it runs with. */
+/** The file in an application's folder that names the group whose values it uses. */
 const GROUP_FILE = 'konor.yaml'
-/** As Compose names projects. */
+/** Compose's rule for project names. */
 const APP_NAME = /^[a-z0-9][a-z0-9_-]{0,62}$/
 
-/** An application as a commit has it. */
+/** An application as found in a commit. */
 export interface FoundApp {
   readonly name: string
-  /** Holds all that its release is made of. */
+  /** The Git tree with all files of its release. */
   readonly tree: string
-  /** The group of Konorkestra whose values it runs with, by its file konor.yaml. */
+  /** The Konorkestra group whose values it uses, from its konor.yaml. */
   readonly group?: string
-  /** A folder without a compose file: an application only if it was one before. */
+  /** A folder without a Compose file. It counts as an application only if it was one before. */
   readonly isPlain?: boolean
-  /** Why it cannot be run as it is written. */
+  /** Why it cannot run as written. */
   readonly problem?: string
-  /** The problem is a host that does not answer. */
+  /** Whether the problem is an unreachable host, which may be transient. */
   readonly mayPass?: boolean
 }
 
-/** Where a commit has its applications and its hooks. */
+/** The applications and hooks of a commit. */
 export interface Checkout {
   readonly commit: string
   readonly apps: readonly FoundApp[]
-  /** The content of the folder `hooks`; undefined where there is none. */
+  /** The tree of the `hooks` folder, if there is one. */
   readonly hooks?: string
 }
 
 /**
- * The repository as a bare copy of its newest commit. Nothing is ever checked out over something else: a release is
- * written beside the others, and named by what is in it.
+ * A bare clone of the repository's newest commit. Nothing is ever checked out over existing files. Each release gets
+ * its own content-addressed folder.
  */
 export class GitSource {
   readonly #settings: RepositorySettings
-  readonly #copy: GitCopy
+  readonly #copy: GitMirror
 
   constructor(settings: RepositorySettings, dataDir: string) {
     this.#settings = settings
     const name = createHash('sha256').update(settings.url).digest('hex').slice(0, 16)
-    this.#copy = new GitCopy(resolve(dataDir, 'repositories', `${name}.git`), settings)
+    this.#copy = new GitMirror(resolve(dataDir, 'repositories', `${name}.git`), settings)
   }
 
-  /** The newest commit of the branch, or the one that is asked for. */
-  fetch(asked?: string): Promise<string> {
-    return this.#copy.mirror(asked)
+  /** Fetches the branch's newest commit, or the requested one. */
+  fetch(requested?: string): Promise<string> {
+    return this.#copy.mirror(requested)
   }
 
-  async look(commit: string): Promise<Checkout> {
+  async inspect(commit: string): Promise<Checkout> {
     const { path, url } = this.#settings
     const base = path === 'apps' || path.endsWith('/apps') ? path.slice(0, -5).replace(/\/$/, '') : path
     const files = await CommitFiles.of(this.#copy, url, commit)
     const [appsPath, hooksPath] = [posix.join(base, 'apps'), posix.join(base, 'hooks')]
     const entries = (await files.find(appsPath)).entry?.children
-    // A mistyped path is no wish to delete everything: the pass sees no applications, and its guard speaks.
+    // A mistyped path must not delete everything, so a missing folder is an error.
     if (entries === undefined)
       throw sourceError(`folder ${appsPath} not found at commit ${commit.slice(0, 12)}`)
     const apps: FoundApp[] = []
@@ -88,7 +88,9 @@ export class GitSource {
     try {
       const { entry: folder } = await files.find(path)
       if (folder === undefined)
-        throw unfit(`it is a symbolic link to ${await files.text(entry)}, which is not in the repository`)
+        throw appFailedError(
+          `it is a symbolic link to ${await files.text(entry)}, which is not in the repository`,
+        )
       const read = (file: string) => textOf(files, file)
       const variables = variablesIn(await read(`${path}/.env`))
       const names = [...(folder.children?.keys() ?? [])]
@@ -96,7 +98,7 @@ export class GitSource {
       if (composeFiles.length === 0)
         return { name, tree: await this.#treeOf(entry), isPlain: true, problem: 'it has no Compose file' }
       if (!APP_NAME.test(name))
-        throw unfit('its folder name is not a valid project name: use a-z, 0-9, - and _')
+        throw appFailedError('its folder name is not a valid project name: use a-z, 0-9, - and _')
       const named = await pathsNamedBy({ folder: path, files: composeFiles, variables, read })
       const own = { path: `${path}/.env`, use: 'read' } as const
       const tree = await releaseTreeOf({ copy: this.#copy, files }, path, folder, [own, ...named])
@@ -109,12 +111,12 @@ export class GitSource {
     }
   }
 
-  /** The tree of a folder; for anything else, the tree that holds nothing. */
+  /** Returns a folder's tree, or the empty tree for any other entry. */
   async #treeOf(entry?: Entry): Promise<string> {
     return entry?.children === undefined ? this.#copy.treeOf([]) : entry.id
   }
 
-  /** What differs between two releases; all of it where there is none before. */
+  /** Diffs two releases. Without an earlier release, diffs against the empty tree. */
   async difference(before: string | undefined, after: string): Promise<string> {
     const from = before === undefined ? await this.#treeOf() : treeOf(before)
     const result = await this.#copy.run(['diff', '--no-color', '--no-ext-diff', from, treeOf(after)])
@@ -122,7 +124,7 @@ export class GitSource {
     return result.stdout
   }
 
-  /** Writes what a tree holds into an empty folder. */
+  /** Writes a tree's files into an empty folder. */
   async write(tree: string, folder: string): Promise<Layout> {
     await this.#copy.writeTree(tree, folder)
     const file = join(folder, LAYOUT_FILE)
@@ -151,14 +153,14 @@ async function groupIn(text: string): Promise<Pick<FoundApp, 'group' | 'problem'
     const { group } = parse(text) as { readonly group?: unknown }
     if (typeof group === 'string' && isName(group)) return { group }
   } catch {
-    // The same is wrong with it: it names no group.
+    // Invalid YAML gets the same error as a missing group.
   }
   return { problem: `its ${GROUP_FILE} does not specify a group: expected "group: NAME"` }
 }
 
 /**
- * The name of what an application is made of: its tree in Git, and what its group gave it. The same name is the same
- * release, whatever commit it is in.
+ * Returns an application's content ID: its Git tree plus a digest of its group's values. The same ID is the same
+ * release, in any commit.
  */
 export function contentOf(tree: string, files: Readonly<Record<string, string>> | undefined): string {
   if (files === undefined) return tree
@@ -172,7 +174,7 @@ export function treeOf(content: string): string {
   return content.split('-', 1)[0] ?? content
 }
 
-/** Its folder: short enough to read, long enough to be its own. */
+/** Returns a release's folder name: short enough to read, and long enough to be unique. */
 export function folderNameOf(content: string): string {
   const [tree = '', values] = content.split('-')
   return values === undefined ? tree.slice(0, 16) : `${tree.slice(0, 16)}-${values}`

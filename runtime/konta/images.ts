@@ -1,31 +1,32 @@
-// The images of services: which are kept, how they are built and pulled, newer ones under a tag, and their removal.
+// Manages service images: reuse, build and pull, tag updates, and removal.
 
 import { createHash } from 'node:crypto'
 import type { ComposeService } from './compose-model.ts'
 import { type CommandResult, reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import type { KontaState, Release } from './state.ts'
-import type { Say } from './settings.ts'
+import type { Log } from './settings.ts'
 
-/** A download is as long as it is, but Docker tells how far it has come: one that stalls holds up all others. */
+/** A pull may take any time as long as Docker reports progress. A stalled pull would block all others. */
 export const PULL_SILENCE_MS = 5 * 60_000
-/** A pull, a build or a job ends after a day, even while it makes progress. */
+/** A pull, build or job is stopped after a day, even if it makes progress. */
 export const WORK_TIMEOUT_MS = 24 * 3_600_000
 
 type Services = Readonly<Record<string, ComposeService>>
 
-/** The image that each service asks for, by its name; for one that is built, with a digest of its arguments. */
+/** Returns each service's image name. A built image's name includes a digest of its build arguments. */
 export function namesIn(app: string, services: Services): Readonly<Record<string, string>> {
   const names = Object.entries(services).map(([service, { image = `${app}-${service}`, build }]) => {
     const args = JSON.stringify(build?.args ?? {})
     if (args === '{}') return [service, image]
-    // They may hold secrets.
+    // Build arguments may contain secrets.
     return [service, `${image} ${createHash('sha256').update(args).digest('hex').slice(0, 12)}`]
   })
   return Object.fromEntries(names)
 }
 
 /**
- * Images of a release that run again, by id. Those that somebody removed are made anew, as well as it goes.
+ * Returns the IDs of a release's images that can be reused. Removed images are pulled or rebuilt on a best-effort
+ * basis.
  */
 export async function imagesToKeep(
   images: Release['images'],
@@ -39,34 +40,37 @@ export async function imagesToKeep(
   return Object.fromEntries(found.flat())
 }
 
-/** Services that ask for another image than the release had: the .env on this server may say which. */
-export function askingForOthers(
+/** Returns the services that now name a different image than the release had, for example through the server's .env. */
+export function servicesWithChangedImage(
   { images = {}, names: before = {} }: Partial<Pick<Release, 'images' | 'names'>>,
   names: Readonly<Record<string, string>>,
 ): readonly string[] {
   return Object.keys(images).filter(service => (before[service] ?? names[service]) !== names[service])
 }
 
-export interface BringOptions {
+export interface ObtainOptions {
   readonly app: string
-  /** Those that have no image to keep. */
+  /** The services that have no image to reuse. */
   readonly services: Services
-  /** Of the services that are named. */
+  /** Both act on the named services. */
   readonly build: (services: readonly string[]) => Promise<CommandResult>
   readonly pull: (services: readonly string[]) => Promise<CommandResult>
 }
 
-export interface Brought {
-  /** Ids of images that were not here before. */
+export interface ObtainedImages {
+  /** IDs of the images that are new on this server. */
   readonly images: readonly string[]
-  /** Names that mean another image than before, and its id. */
+  /** Names that now point to a different image, with its ID. */
   readonly names: Readonly<Record<string, string>>
-  /** What went wrong, if anything. */
+  /** The command that failed, if any. */
   readonly failure?: CommandResult
 }
 
-/** Pulls and builds what `up` would bring only where there is no image at all, and not before it touches what runs. */
-export async function bringImages({ app, services, build, pull }: BringOptions): Promise<Brought> {
+/**
+ * Pulls and builds images in advance. `up` would do so only for missing images, and not before it touches running
+ * containers.
+ */
+export async function obtainImages({ app, services, build, pull }: ObtainOptions): Promise<ObtainedImages> {
   const wanted = Object.entries(services).map(([name, { image = `${app}-${name}`, ...service }]) => ({
     name,
     image,
@@ -78,7 +82,7 @@ export async function bringImages({ app, services, build, pull }: BringOptions):
   const own = new Set(built.map(({ image }) => image))
   const pulled = wanted.filter(
     ({ image, pull_policy }, index) =>
-      // No registry has what another service is about to build.
+      // No registry has an image that another service is about to build.
       !own.has(image) && (before[index] === '' || pull_policy === 'always'),
   )
   let failure: CommandResult | undefined
@@ -96,26 +100,26 @@ export async function bringImages({ app, services, build, pull }: BringOptions):
   return { images, names: Object.fromEntries(given), ...(failure === undefined ? {} : { failure }) }
 }
 
-/** The id of the image that a tag means; empty when there is none here. */
+/** Returns the image ID for a tag, or an empty string if there is no local image. */
 export async function imageOf(tag: string): Promise<string> {
   return (await runCommand('docker', ['image', 'inspect', '--format', '{{.Id}}', tag])).stdout.trim()
 }
 
-export interface Following {
-  /** Also services without `pull_policy: always` follow their tags. */
+export interface FollowTagsOptions {
+  /** Also follows the tags of services without `pull_policy: always`. */
   readonly followTags: boolean
-  readonly say: Say
-  /** Told of an image that was pulled, before anything runs with it. */
-  readonly onImages: (app: string, brought: Pick<Brought, 'images' | 'names'>) => Promise<void>
+  readonly log: Log
+  /** Called with each pulled image before any container uses it. */
+  readonly onImages: (app: string, brought: Pick<ObtainedImages, 'images' | 'names'>) => Promise<void>
 }
 
 /**
- * Pulls the tags that these releases follow, each once. Resolves with the services, by application, whose tag means
- * another image than they run, and its id. A registry that does not answer changes nothing.
+ * Pulls each tag that these releases follow, once. Returns, by application, the services whose tag now points to
+ * another image, with its ID. An unreachable registry changes nothing.
  */
 export async function newerImages(
   releases: ReadonlyMap<string, Release>,
-  { followTags, say, onImages }: Following,
+  { followTags, log, onImages }: FollowTagsOptions,
 ): Promise<Readonly<Record<string, Release['images']>>> {
   const pulled = new Set<string>()
   const newer: Record<string, Release['images']> = {}
@@ -133,7 +137,7 @@ export async function newerImages(
           timeoutMs: WORK_TIMEOUT_MS,
           silenceMs: PULL_SILENCE_MS,
         })
-        if (result.code !== 0) say(`${app}: cannot check for a newer ${name}: ${reasonOf(result)}`, 'warn')
+        if (result.code !== 0) log(`${app}: cannot check for a newer ${name}: ${reasonOf(result)}`, 'warn')
       }
       const id = await imageOf(name)
       if (id === '' || id === runs) continue
@@ -143,16 +147,16 @@ export async function newerImages(
   return newer
 }
 
-/** An image that was made on this server is asked of no registry: a stranger may have one of that name there. */
+/** A locally built image is never pulled, because a third party may have published an image with that name. */
 async function isFromRegistry(id: string): Promise<boolean> {
   const { stdout } = await runCommand('docker', ['image', 'inspect', '--format', '{{len .RepoDigests}}', id])
   return Number(stdout) > 0
 }
 
 /**
- * Removes images that konta brought here and no release needs that one could go back to. Only names that konta gave are
- * removed, so an image that somebody else named stays. Docker is never forced: it refuses where a container has the
- * image. Resolves with what is left.
+ * Removes images that konta pulled or built and that no rollback target needs. Removes only konta's own tags, so an
+ * image that a user tagged stays. Never forces Docker, which refuses to remove an image in use. Returns the remaining
+ * images.
  */
 export async function removeImages({
   images = {},
@@ -168,7 +172,7 @@ export async function removeImages({
   const left: Record<string, string> = {}
   for (const [id, app] of Object.entries(images)) {
     const state = apps[app]?.state ?? 'healthy'
-    // What is not well may be tried again, and an image can take an hour.
+    // An unhealthy application may be retried, and an image can take an hour to build.
     const isSettled = state === 'healthy' || state === 'pinned'
     if (needed.has(id) || !isSettled || !(await remove(id, imageNames[id] ?? []))) left[id] = app
   }
@@ -176,24 +180,24 @@ export async function removeImages({
   return { images: left, imageNames: Object.fromEntries(names) }
 }
 
-/** Whether nothing of ours is left. */
+/** Returns whether nothing of ours remains. */
 async function remove(id: string, given: readonly string[]): Promise<boolean> {
   const seen = await runCommand('docker', ['image', 'inspect', '--format', '{{json .RepoTags}}', id])
   if (seen.code !== 0) return isGone(seen.stderr)
   const names = (JSON.parse(seen.stdout) ?? []) as readonly string[]
   const own = names.filter(name => given.some(one => listedAs(one) === name))
-  // An older konta remembered no names. By its id Docker removes an image that has one name at most.
+  // An older konta stored no names. Docker removes an image by ID only if it has at most one name.
   const isByName = names.length > 0 && given.length > 0
   if (isByName && own.length === 0) return true
   const { code, stderr } = await runCommand('docker', ['image', 'rm', ...(isByName ? own : [id])])
   return code === 0 || isGone(stderr)
 }
 
-function isGone(said: string): boolean {
-  return /no such image/i.test(said)
+function isGone(output: string): boolean {
+  return /no such image/i.test(output)
 }
 
-/** As Docker lists a name: without its own registry, and with a tag. */
+/** Normalizes a name as Docker lists it: without the default registry, and with a tag. */
 function listedAs(name: string): string {
   const short = name.replace(/^(index\.)?docker\.io\/(library\/)?/, '')
   return /:[^/]*$/.test(short) ? short : `${short}:latest`

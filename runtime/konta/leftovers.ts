@@ -2,23 +2,26 @@ import process from 'node:process'
 import { readdir, readFile } from 'node:fs/promises'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 
-/** Names in the environment of what changes containers whose pass it is. */
+/** Environment variable that marks the child processes that change containers with their konta instance. */
 export const PASS_MARK = 'KONTA_INSTANCE'
-/** How long what was begun may go on before it is ended: mostly it is done in seconds. */
-const PATIENCE_MS = 60_000
-/** One that hangs in the kernel, as on a disk that is away, does not even hear the signal that ends all others. */
-const LAST_PATIENCE_MS = 10_000
+/** How long a leftover process may run before it is killed. Most finish in seconds. */
+const KILL_AFTER_MS = 60_000
+/**
+ * Time limit after the kill. A process that is stuck in the kernel, for example on a missing disk, ignores even
+ * SIGKILL.
+ */
+const KILL_WAIT_MS = 10_000
 const POLL_MS = 200
 
 /**
- * A konta that was killed leaves the `docker compose` behind that it had begun. It would work against this pass, so it
- * is waited for, and ended when it takes too long.
+ * A killed konta leaves its `docker compose` running, which would conflict with this sync. Waits for it, and kills it
+ * if it takes too long.
  */
-export async function endLeftovers(instance: string): Promise<void> {
-  const untilMs = performance.now() + PATIENCE_MS
+export async function stopLeftovers(instance: string): Promise<void> {
+  const untilMs = performance.now() + KILL_AFTER_MS
   for (let left = await leftovers(instance); left.length > 0; left = await leftovers(instance)) {
     if (performance.now() > untilMs) for (const pid of left) end(pid)
-    if (performance.now() > untilMs + LAST_PATIENCE_MS)
+    if (performance.now() > untilMs + KILL_WAIT_MS)
       throw new KonorError(
         'KONOR_APPS_ENGINE',
         `docker compose from an earlier run has not exited (process ${left.join(', ')}): check what it is waiting for`,
@@ -29,7 +32,7 @@ export async function endLeftovers(instance: string): Promise<void> {
 
 async function leftovers(instance: string): Promise<readonly number[]> {
   const mark = `${PASS_MARK}=${instance}`
-  // Elsewhere than on Linux there is no such folder, and nobody is found.
+  // Only Linux has this folder. Elsewhere, no process is found.
   const names = await readdir('/proc').catch(() => [])
   const found = await Promise.all(
     names
@@ -46,6 +49,6 @@ function end(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // It ended by itself.
+    // The process has already exited.
   }
 }

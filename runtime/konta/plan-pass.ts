@@ -1,25 +1,25 @@
 import type { AppState, KontaState, Reason, Release } from './state.ts'
 
-/** An application as its repository has it. */
+/** An application as its repository declares it. */
 export interface WantedApp {
   readonly name: string
   readonly content: string
   readonly commit: string
-  /** The name of its repository; left out: the only one. */
+  /** The name of its repository. Omitted if there is only one. */
   readonly repository?: string
-  /** Why it cannot be run as it is written. */
+  /** Why it cannot run as written. */
   readonly problem?: string
 }
 
-/** A container of ours, running or not. */
+/** One of our containers, running or not. */
 export interface Container {
   readonly app: string
   readonly service: string
-  /** It runs and is not unhealthy, or it has done its work and ended well. */
+  /** Whether it is running and not unhealthy, or has completed successfully. */
   readonly isWell: boolean
-  /** It ended well, but somebody stopped it, or by its settings it is there to stay. */
+  /** It exited successfully, but a user stopped it or its settings require it to keep running. */
   readonly isStopped?: boolean
-  /** It ended well, and Docker no longer knows whether somebody stopped it. */
+  /** It exited successfully, and Docker no longer knows whether a user stopped it. */
   readonly isEndUnknown?: boolean
   readonly health: string
   readonly image: string
@@ -30,21 +30,21 @@ export type Step = { readonly app: string; readonly reason: string } & (
       readonly do: 'deploy'
       readonly release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>
       readonly why: Reason
-      /** By what it is remembered when it fails; left out: by its content. */
+      /** The key under which a failure is recorded. Defaults to the content ID. */
       readonly attempt?: string
     }
   | {
       readonly do: 'heal'
       readonly release: Omit<Release, 'images'>
       readonly why: Reason
-      /** With the images that it had, whatever its .env on this server asks for. */
+      /** Reuses the release's images, regardless of the server's .env. */
       readonly isExact?: boolean
-      /** Why something newer does not run: the application is not healthy when this one is back. */
+      /** Why a newer release does not run. The application is then not healthy even after this one is restored. */
       readonly held?: string
     }
   | {
       readonly do: 'remove'
-      /** New applications that have to run first: one of them may be this one, under another name. */
+      /** New applications that must run first, because one of them may be this application under a new name. */
       readonly after?: readonly string[]
     }
   | { readonly do: 'keep' | 'leave' | 'tell' | 'block' }
@@ -52,30 +52,30 @@ export type Step = { readonly app: string; readonly reason: string } & (
 
 export interface Observed {
   readonly wanted: readonly WantedApp[]
-  /** Repositories that were read: only what these have no more is gone. */
+  /** Repositories that were read. Only applications missing from these count as removed. */
   readonly read: readonly string[]
-  /** Repositories that could not be read: what runs from them stays, and is kept well. */
+  /** Repositories that could not be read. Their applications stay and are still repaired. */
   readonly unread?: readonly string[]
-  /** Repositories that the settings have in another place since applications were read from them. */
+  /** Repositories whose location in the settings has changed since their applications were read. */
   readonly moved?: readonly string[]
   readonly containers: readonly Container[]
-  /** Applications whose file on this server alone has changed since it was last used. */
+  /** Applications whose server-side .env has changed since it was last used. */
   readonly renewed?: readonly string[]
-  /** By application, the services whose tag means another image by now, and its id. */
+  /** By application, the services whose tag now points to another image, with its ID. */
   readonly newer?: Readonly<Record<string, Release['images']>>
 }
 
 export interface PassOptions {
   readonly heal: boolean
-  /** Remove applications although most of them are gone at once. */
+  /** Removes applications even if most of them disappeared at once. */
   readonly prune: boolean
-  /** What failed for a reason that may pass waits until then; left out: somebody wants it tried now. */
+  /** The current time, for the backoff after transient failures. Omit it to retry immediately. */
   readonly nowMs?: number
 }
 
 /**
- * What a pass has to do: a pure function of the repository, the containers and what is remembered. Doing it twice plans
- * nothing the second time.
+ * Plans a sync, as a pure function of the repository, the containers and the stored state. It is idempotent: after the
+ * steps have run, it plans nothing.
  */
 export function planPass(state: KontaState, observed: Observed, options: PassOptions): readonly Step[] {
   const { wanted, read, unread = [], moved = [] } = observed
@@ -102,14 +102,14 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
     const after = options.prune || good === null ? [] : newIn(repository, wanted, state)
     const waiting = after.find(name => own.every(step => step.app !== name || step.do !== 'deploy'))
     if (waiting !== undefined)
-      return stepForCurrent({ app, before, held: staysFor(waiting) }, observed, options)
+      return stepForCurrent({ app, before, held: keptUntilReason(waiting) }, observed, options)
     return { do: 'remove', app, after, reason: 'it was removed from the repository (its volumes are kept)' }
   }
   const steps = [...own, ...others.map(stepForOther)]
   return steps.map(step => pausedStep(step.app, state.apps[step.app]) ?? step)
 }
 
-/** A commit that did not run does not run either when its repository cannot be read. */
+/** A commit that failed to run stays failed while its repository is unreadable. */
 function heldBefore({ pin, state, reason, envProblem }: AppState): string {
   return pin === null && !envProblem && (state === 'failed' || state === 'blocked') ? reason : ''
 }
@@ -122,19 +122,19 @@ const NOT_IN_SETTINGS = 'its repository is no longer in the settings: run konta 
 const MOVED =
   'it is not at the repository location in the current settings: check url, branch and path, or run konta run --prune to remove it'
 
-/** Why an application stays that its repository has no more. */
-export function staysFor(name: string): string {
+/** Returns why an application stays although its repository no longer has it. */
+export function keptUntilReason(name: string): string {
   return `it was removed from the repository, but is kept until the new application ${name} runs: run konta run --prune to remove it now`
 }
 
-/** Applications that have never been healthy here. */
+/** Returns the applications that have never been healthy on this server. */
 function newIn(repository: string, wanted: readonly WantedApp[], { apps }: KontaState): readonly string[] {
   return wanted
     .filter(one => (one.repository ?? '') === repository && !apps[one.name]?.good)
     .map(({ name }) => name)
 }
 
-/** An empty or mistyped folder looks like a wish to delete everything; one application with a new name does not. */
+/** Guards against mass removal, which is what an empty or mistyped folder looks like. A single rename passes. */
 function whyNotRemove(known: number, gone: number, wanted: number): string {
   const isMost = gone > 1 && gone * 2 > known
   if (gone === 0 || !(isMost || wanted === 0)) return ''
@@ -171,14 +171,14 @@ function stepFor(
   return stepForCurrent({ app, before, held }, observed, options)
 }
 
-/** The ids of the newer images that did not become healthy with the release that runs. */
+/** Returns the IDs of the newer images that did not become healthy with the running release. */
 export function rejectedImages({ good, failed, rejected = [] }: AppState): readonly string[] {
   return good !== null && failed?.startsWith(`${good.content} `) === true
     ? failed.split(' ').slice(1)
     : rejected
 }
 
-/** While a tag means a rejected image, a commit that names the same tag gets the image that runs. */
+/** While a tag points to a rejected image, a commit with the same tag gets the running image. */
 function imagesBefore(before: AppState | undefined): Partial<Pick<Release, 'images' | 'names'>> {
   if (!before?.good || rejectedImages(before).length === 0) return {}
   const { images, traits = {} } = before.good
@@ -189,7 +189,10 @@ function imagesBefore(before: AppState | undefined): Partial<Pick<Release, 'imag
   return { names, images: Object.fromEntries(Object.entries(images).filter(([service]) => service in names)) }
 }
 
-/** Newer images are rolled out like a commit. Otherwise why they are not; empty when there are none. */
+/**
+ * Returns a step that deploys newer images like a commit. Otherwise returns why not, or an empty string if there are
+ * none.
+ */
 function imageStep(
   app: string,
   before: AppState | undefined,
@@ -217,11 +220,11 @@ function imageStep(
 interface HeldApp {
   readonly app: string
   readonly before: AppState | undefined
-  /** Why something newer does not run; empty when there is none. */
+  /** Why a newer release does not run. Empty if there is none. */
   readonly held: string
 }
 
-/** What is to be done for the release that runs, or should. */
+/** Plans the step for the release that runs or should run. */
 function stepForCurrent(
   { app, before, held }: HeldApp,
   { containers, renewed = [] }: Observed,
@@ -242,13 +245,13 @@ function stepForCurrent(
   if (wait !== undefined) return { do: 'block', app, reason: `${drift}; retrying at ${wait}` }
   const isDrift = isBroughtUp || (before?.pin === null && before.applied === null)
   const why = before?.isRetried === true ? 'manual' : isDrift ? 'drift' : 'rollback'
-  // Images that a new .env asks for may not have been tried yet when konta was cut off.
+  // If konta was interrupted, the images of a new .env may not have been tried yet.
   const isExact = isBroughtUp ? renewal === undefined : why === 'rollback'
   const still = isExact ? hold : held
   return { do: 'heal', app, release, why, isExact, reason: drift, ...(still === '' ? {} : { held: still }) }
 }
 
-/** Until when this content waits for another try. */
+/** Returns the time of this content's next attempt, if it is in backoff. */
 function waitOf(
   before: AppState | undefined,
   content: string,
@@ -258,7 +261,7 @@ function waitOf(
   return again && nowMs < Date.parse(again.at) ? again.at : undefined
 }
 
-/** What is not as it was when the release was healthy. */
+/** Returns how the containers differ from when the release was healthy. */
 export function driftOf(
   app: string,
   { images, done = [], traits = {} }: Release,
@@ -268,15 +271,15 @@ export function driftOf(
   const own = containers.filter(one => one.app === app && services.includes(one.service))
   const missing = services.find(service => own.every(one => one.service !== service))
   if (missing !== undefined) return `${missing} is missing`
-  const ill = own.find(({ isWell }) => !isWell)
-  if (ill !== undefined) return `${ill.service} is ${ill.health}`
+  const unhealthy = own.find(({ isWell }) => !isWell)
+  if (unhealthy !== undefined) return `${unhealthy.service} is ${unhealthy.health}`
   for (const [name, { count }] of Object.entries(traits)) {
     const { length } = own.filter(({ service }) => service === name)
     if (length < count) return `${name} has ${length} of ${count} containers`
   }
   for (const { service, health, isStopped, isEndUnknown } of own) {
     const role = traits[service]?.role
-    // An older konta took any service that had ended with 0 for done.
+    // An older konta treated every service that exited with 0 as completed.
     if (done.includes(service) && role !== 'lasting') continue
     if (isStopped === true) return `${service} was stopped`
     if (health === 'exited with 0' && (role === 'lasting' || (role === undefined && isEndUnknown === true)))

@@ -1,43 +1,46 @@
 import { posix } from 'node:path'
-import { type CommitFiles, type Entry, LINK, partsOf, unfit } from '../lib/git/commit-files.ts'
+import { type CommitFiles, type Entry, LINK, partsOf, appFailedError } from '../lib/git/commit-files.ts'
 import type { NamedPath } from './compose-paths.ts'
-import type { GitCopy } from '../lib/git/git-copy.ts'
+import type { GitMirror } from '../lib/git/git-mirror.ts'
 import { fetchLargeFiles } from './large-files.ts'
-import { PLACEHOLDERS } from './own-folders.ts'
+import { PLACEHOLDERS } from './persistent-mounts.ts'
 
-/** Holds the layout in the tree of a release that is more than the files of one folder. */
+/** Stores the layout in the tree of a release that is more than one folder's files. */
 export const LAYOUT_FILE = '.konta-release.json'
-/** Konta's data directory, from a release that is the folder of its application. */
+/** konta's data directory, relative to a release that is only the application's folder. */
 const DATA_DIR = '../../..'
-/** Links can make many files of few. */
+/** Symlinks can multiply the number of files. */
 const FILES_MAX = 1_000_000
-/** Attributes by which Git writes a file otherwise than it stores it. */
+/** Attributes that make Git convert a file on checkout. */
 const CONVERTS = /eol=crlf|\bident\b|working-tree-encoding/
 const IS_CONVERTED = /\0(eol\0crlf|ident\0set|working-tree-encoding\0(?!unspecified|unset)[^\0]+)\0/
 
-/** What is where in a release; all paths are from its root. */
+/** The layout of a release. All paths are relative to its root. */
 export interface Layout {
-  /** The folder of the application; empty where the release is that folder. */
+  /** The application's folder. Empty if the release is that folder. */
   readonly app: string
-  /** Where secrets are opened. A folder around the application has those of others, which stay closed. */
+  /** Paths whose secrets are decrypted. An enclosing folder has other applications' secrets, which stay encrypted. */
   readonly open: readonly string[]
-  /** Folders in which a variable chooses. Their other secrets are left out, so that none is used unopened. */
+  /**
+   * Folders in which a variable selects a path. Their other secrets are dropped, so that none is used while still
+   * encrypted.
+   */
   readonly choices?: readonly string[]
-  /** The objects of Git LFS, by the paths of their pointers. */
+  /** Git LFS object IDs, by the path of their pointer. */
   readonly large: Readonly<Record<string, string>>
 }
 
 export const PLAIN_LAYOUT: Layout = { app: '', open: [''], large: {} }
 
 export interface TreeSource {
-  readonly copy: GitCopy
+  readonly copy: GitMirror
   readonly files: CommitFiles
 }
 
 /**
- * The tree of Git that holds all that a folder needs: its submodules, what its links lead to elsewhere in the
- * repository, and the paths that its compose files name. For a folder that needs nothing else it is that folder's own
- * tree. With paths outside of it, all lies as it does in a clone, so that `../../common` means the same.
+ * Returns a Git tree with everything that a folder needs: its submodules, its symlink targets elsewhere in the
+ * repository, and the paths that its Compose files reference. A self-contained folder yields its own tree. Otherwise
+ * the tree has the layout of a clone, so that `../../common` resolves the same way.
  */
 export async function releaseTreeOf(
   source: TreeSource,
@@ -46,18 +49,19 @@ export async function releaseTreeOf(
   named: readonly NamedPath[] = [],
 ): Promise<string> {
   const { copy, files } = source
-  if (folder.children?.has(LAYOUT_FILE) === true) throw unfit(`the name ${LAYOUT_FILE} is reserved for konta`)
-  const own = new Gathered(files)
+  if (folder.children?.has(LAYOUT_FILE) === true)
+    throw appFailedError(`the name ${LAYOUT_FILE} is reserved for konta`)
+  const own = new ReleaseEntries(files)
   await own.add('', folder)
   const around = await neededAround(files, path, named)
   const attributes = await attributesAbove(files, path)
   const isNested = around.length > 0 || (await isConverted(source, attributes, own.entries))
   const moved = named.find(one => isNested && isOfServer(path, one))
   if (moved !== undefined)
-    throw unfit(
+    throw appFailedError(
       `${fromFolder(path, moved.path)} is mounted together with other repository paths and would resolve to a different folder on the server: mount an absolute path`,
     )
-  const all = isNested ? new Gathered(files) : own
+  const all = isNested ? new ReleaseEntries(files) : own
   if (isNested) {
     for (const [place, entry] of attributes) await all.add(place, entry)
     for (const one of around) await all.add(one.path, one.entry, one.use === 'context')
@@ -83,19 +87,22 @@ export async function releaseTreeOf(
   return copy.treeOf([...all.entries, [LAYOUT_FILE, { mode: '100644', id: id.trim() }]])
 }
 
-/** What Git has of the named paths outside of the folder; build contexts first, as the others may lie in them. */
+/**
+ * Returns the referenced paths outside the folder that exist in Git. Build contexts come first, because they may
+ * contain the others.
+ */
 async function neededAround(files: CommitFiles, folder: string, named: readonly NamedPath[]) {
   const needed: (NamedPath & { readonly entry: Entry })[] = []
   for (const one of named) {
     const { path, use } = one
     const { place, entry, path: target } = await files.find(path)
     if (place === 'server' && (use !== 'mount' || !isWithin(folder, path)))
-      throw unfit(`${path} links to ${target} on the server, and konta does not follow such links`)
+      throw appFailedError(`${path} links to ${target} on the server, and konta does not follow such links`)
     if (isWithin(folder, path) || place !== 'repository') continue
     if (isOfServer(folder, one)) {
       const written = fromFolder(folder, path)
       if (written === DATA_DIR || entry === undefined) continue
-      throw unfit(
+      throw appFailedError(
         `${written} is both in Git and in konta's data directory: mount an absolute path, or a link in the application's folder`,
       )
     }
@@ -107,7 +114,10 @@ async function neededAround(files: CommitFiles, folder: string, named: readonly 
   return needed.sort((a, b) => Number(b.use === 'context') - Number(a.use === 'context'))
 }
 
-/** Whether a mount means a folder of the server: konta's data directory, its `shared`, or one above the repository. */
+/**
+ * Whether a mount refers to a server folder: konta's data directory, its `shared` folder, or a folder above the
+ * repository.
+ */
 function isOfServer(folder: string, { path, use }: NamedPath): boolean {
   const written = fromFolder(folder, path)
   return (
@@ -116,13 +126,13 @@ function isOfServer(folder: string, { path, use }: NamedPath): boolean {
   )
 }
 
-/** A path from the root of the repository, as the application in `folder` writes it. */
+/** Converts a path from the repository root to a path relative to `folder`. */
 function fromFolder(folder: string, path: string): string {
   if (isWithin('..', path)) return posix.join(...partsOf(folder).map(() => '..'), path)
   return posix.relative(`/${folder}`, `/${path}`)
 }
 
-/** Whether a place is a folder around the application, or that of another one beside it. */
+/** Whether a path is a folder that encloses the application, or a sibling application's folder. */
 function holdsOthers(folder: string, place: string, { children }: Entry): boolean {
   const isBeside = posix.dirname(place) === posix.dirname(folder)
   return children !== undefined && (place === '' || isWithin(place, folder) || isBeside)
@@ -140,7 +150,7 @@ async function attributesAbove(files: CommitFiles, path: string): Promise<Readon
   return found
 }
 
-/** Whether attributes of the folders above change one of these files. */
+/** Whether the attributes of parent folders convert any of these files. */
 async function isConverted(
   { copy }: TreeSource,
   attributes: ReadonlyMap<string, Entry>,
@@ -151,8 +161,8 @@ async function isConverted(
   const input = [...entries.values()].map(({ path }) => `${path}\0`).join('')
   return copy.withIndex(async env => {
     await copy.read(['read-tree', tree], { env })
-    const ask = ['check-attr', '--cached', '--stdin', '-z', 'eol', 'ident', 'working-tree-encoding']
-    return IS_CONVERTED.test(await copy.read(ask, { env, input }))
+    const args = ['check-attr', '--cached', '--stdin', '-z', 'eol', 'ident', 'working-tree-encoding']
+    return IS_CONVERTED.test(await copy.read(args, { env, input }))
   })
 }
 
@@ -160,10 +170,12 @@ function isWithin(folder: string, path: string): boolean {
   return `${path}/`.startsWith(`${folder}/`)
 }
 
-/** Files by their places in a release. A link that leaves what was added gives way to what it leads to. */
-class Gathered {
+/**
+ * Collects files by their path in a release. A symlink that points outside the added folder is replaced by its target.
+ */
+class ReleaseEntries {
   readonly entries = new Map<string, Entry>()
-  /** Whether they differ from the tree that Git has of the folder. */
+  /** Whether the files differ from the folder's tree in Git. */
   isChanged = false
   readonly #files: CommitFiles
 
@@ -171,12 +183,12 @@ class Gathered {
     this.#files = files
   }
 
-  /** `keepsLinks`: as Docker takes a build context. */
+  /** `keepsLinks` preserves symlinks, as Docker does in a build context. */
   add(place: string, entry: Entry, keepsLinks = false): Promise<void> {
     return this.#add(place, entry, keepsLinks ? [] : [entry.path])
   }
 
-  /** `tops` are the folders that were added, or that links led to, on the way here. */
+  /** `tops` are the added folders and symlink targets on the path to this entry. */
   async #add(place: string, given: Entry, tops: readonly string[]): Promise<void> {
     const entry = await this.#files.entered(given)
     if (entry !== given) this.isChanged = true
@@ -185,8 +197,8 @@ class Gathered {
       for (const [name, child] of entry.children) await this.#add(posix.join(place, name), child, tops)
       return
     }
-    if (this.entries.size >= FILES_MAX) throw unfit(`it has more than ${FILES_MAX} files`)
-    // The order counts where a link and a folder get one place.
+    if (this.entries.size >= FILES_MAX) throw appFailedError(`it has more than ${FILES_MAX} files`)
+    // Order matters if a symlink and a folder have the same path.
     this.entries.delete(place)
     this.entries.set(place, entry)
   }
@@ -196,14 +208,14 @@ class Gathered {
     if (top === undefined) return false
     const from = posix.dirname(link.path)
     const found = await this.#files.find(posix.basename(link.path), from)
-    // So is a link with an absolute path: it may be meant for a container, and konta never follows it.
+    // A symlink with an absolute path is also retained. It may be meant for a container, and konta never follows it.
     if (found.depth >= partsOf(top).length) return false
     const where = `the symbolic link ${link.path} points to ${await this.#files.text(link)}`
-    if (found.place !== 'repository') throw unfit(`${where}, which is outside the repository`)
+    if (found.place !== 'repository') throw appFailedError(`${where}, which is outside the repository`)
     const entry = found.entry ?? (await this.#files.find(`${found.path}.age`)).entry
-    if (entry === undefined) throw unfit(`${where}, which is not in Git`)
+    if (entry === undefined) throw appFailedError(`${where}, which is not in Git`)
     if (entry.path === '' || tops.some(one => isWithin(entry.path, one)))
-      throw unfit(`${where}, which contains the link itself`)
+      throw appFailedError(`${where}, which contains the link itself`)
     this.isChanged = true
     await this.#add(found.entry === undefined ? `${place}.age` : place, entry, [...tops, entry.path])
     return true

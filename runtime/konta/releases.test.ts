@@ -5,7 +5,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { Releases } from './releases.ts'
 import { readState } from './state-file.ts'
 
-test('only releases are removed that konta wrote, and never what somebody keeps beside them', async t => {
+test('removes only releases that konta wrote, never other files next to them', async t => {
   const data = tempDir(t)
   const root = join(data, 'releases')
   const release = '0123456789abcdef'

@@ -15,34 +15,37 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { folderNameOf, type GitSource, treeOf } from './git-source.ts'
 import { layeredEnv } from './env-file.ts'
 import { LIST, setModes, walk, writeOwnFile } from './folder-files.ts'
-import { dropSecrets, openSecrets } from './open-secrets.ts'
+import { dropSecrets, decryptSecrets } from './decrypt-secrets.ts'
 import type { KontaState } from './state.ts'
 
-/** Ends the name of the file, beside a release, that has its `Origin`. */
+/** Suffix of the file, next to a release, that stores its `Origin`. */
 const ORIGIN = '.origin.json'
-/** As a release is named while it is written, and the index that Git has for it. */
+/** Matches the temporary name of a release that is being written, and its Git index. */
 const DRAFT = /^[0-9a-f]{16}(-[0-9a-f]{12})?\.draft(\.index)?$/
 
 export interface WantedRelease {
-  /** Undefined for an application that its repository has no more: only what is here can run. */
+  /** Undefined for an application that left its repository. Only releases on disk can then run. */
   readonly source: GitSource | undefined
   readonly app: string
   readonly content: string
-  /** What its group gave it; only needed for content that is new. */
+  /** The files from its group. Needed only for new content. */
   readonly files?: Readonly<Record<string, string>> | undefined
 }
 
-/** What has to be known of a release after it is written. */
+/** Metadata of a written release. */
 interface Origin {
-  /** The folder of the application in it. */
+  /** The application's folder within the release. */
   readonly app: string
-  /** The `.env` that Git has, opened. An older konta kept none: the server's takes its place in such a release. */
+  /**
+   * The decrypted `.env` from Git. An older konta did not store it, so the server's file replaces it in such a
+   * release.
+   */
   readonly env?: string
-  /** The `.env` as konta last wrote it: the application may have written another since. */
+  /** The `.env` as konta last wrote it. The application may have overwritten it since. */
   readonly written?: string
 }
 
-/** What has to be written for the `.env` in `folder`. */
+/** The pending writes for the `.env` in `folder`. */
 interface EnvChange {
   readonly folder: string
   readonly env?: { readonly text: string; readonly mode: number }
@@ -50,8 +53,8 @@ interface EnvChange {
 }
 
 /**
- * One folder for each content of each application. What did not change keeps its folder, so that containers which mount
- * files from it are left alone.
+ * Stores one folder per content ID of each application. Unchanged content keeps its folder, so containers that mount
+ * its files are not recreated.
  */
 export class Releases {
   readonly #dataDir: string
@@ -62,7 +65,7 @@ export class Releases {
     this.#ageKeyFile = ageKeyFile
   }
 
-  /** The folder of an application in a release. That appears whole, with its secrets open, or not at all. */
+  /** Returns an application's folder in a release. The release is created atomically, with its secrets decrypted. */
   async folderOf(wanted: WantedRelease): Promise<string> {
     const { app, content } = wanted
     const release = this.#releaseOf(app, content)
@@ -82,12 +85,12 @@ export class Releases {
       throw new KonorError('KONOR_APPS_FAILED', `${release} is missing and cannot be recreated`)
     const draft = `${release}.draft`
     await rm(draft, { recursive: true, force: true })
-    // Nobody else may come in; within, a container reads its files whatever user it runs as.
+    // Only the owner may enter this folder. Inside it, containers must be able to read their files as any user.
     await mkdir(join(this.#dataDir, 'releases'), { recursive: true, mode: 0o700 })
     await mkdir(draft, { recursive: true })
     const { app, open, choices = [] } = await source.write(treeOf(content), draft)
     for (const path of open)
-      if (await exists(join(draft, path))) await openSecrets(join(draft, path), this.#ageKeyFile)
+      if (await exists(join(draft, path))) await decryptSecrets(join(draft, path), this.#ageKeyFile)
     for (const path of choices) if (await exists(join(draft, path))) await dropSecrets(join(draft, path))
     for (const [name, text] of Object.entries(files ?? {})) await writeOwnFile(join(draft, app, name), text)
     await setModes(draft)
@@ -98,8 +101,8 @@ export class Releases {
   }
 
   /**
-   * The `.env` that a release should have, unless it has it: that of Git, below the one that people keep on the server
-   * alone, which outlives every release. One that the application wrote stays until either of them changes.
+   * Computes the `.env` that a release needs: Git's file, overlaid by the server's own, which outlives every release.
+   * A `.env` that the application wrote stays until either source changes.
    */
   async #envOf(app: string, release: string): Promise<EnvChange> {
     const origin = await originOf(release)
@@ -115,7 +118,7 @@ export class Releases {
     return { ...known, env: { text, mode: own === undefined ? 0o644 : (await stat(file)).mode & 0o777 } }
   }
 
-  /** Applications whose own file is not the one that their release was brought up with. */
+  /** Returns the applications whose server-side `.env` has changed since their release started. */
   async renewed({ apps }: KontaState): Promise<readonly string[]> {
     const found: string[] = []
     for (const [app, { good, pin }] of Object.entries(apps)) {
@@ -126,7 +129,10 @@ export class Releases {
     return found
   }
 
-  /** `current` has every application in its last good release; it changes by a rename, so it is never missing. */
+  /**
+   * Points `current` at the last good release of every application. The switch is an atomic rename, so `current` is
+   * never missing.
+   */
   async switchCurrent({ apps }: KontaState): Promise<void> {
     const views = join(this.#dataDir, 'views')
     const links: (readonly [string, string])[] = []
@@ -149,7 +155,7 @@ export class Releases {
       if (other !== name) await rm(join(views, other), { recursive: true, force: true })
   }
 
-  /** Removes releases that nothing names, no container has files from, and none wrote files into. */
+  /** Garbage-collects releases that are not referenced, not mounted by a container and not written to. */
   async collect({ apps }: KontaState, mounts: readonly string[]): Promise<void> {
     const root = join(this.#dataDir, 'releases')
     if (!(await exists(root))) return
@@ -162,7 +168,7 @@ export class Releases {
       )
       const names = await readdir(join(root, app))
       for (const release of names) {
-        // Whatever else is there, such as the data of somebody who mounted it, is not ours.
+        // Anything else, such as data that a user mounted there, is not ours.
         if (!names.includes(`${release}${LIST}`) && !DRAFT.test(release)) continue
         const folder = join(root, app, release)
         const isUsed =
@@ -180,14 +186,14 @@ async function originOf(release: string): Promise<Origin> {
   return (await exists(file)) ? (JSON.parse(await readFile(file, 'utf8')) as Origin) : { app: '' }
 }
 
-/** By a rename, since half of such a file would stop every pass. */
+/** Writes by atomic rename, because a partial file would break every sync. */
 async function writeOrigin(release: string, origin: Origin): Promise<void> {
   const file = `${release}${ORIGIN}`
   await writeOwnFile(`${file}.draft`, JSON.stringify(origin), 0o600)
   await rename(`${file}.draft`, file)
 }
 
-/** The text of a file in a release; undefined where there is none, or a link leads out of the release. */
+/** Returns the text of a file in a release. Undefined if it is missing or a symlink points outside the release. */
 async function textWithin(release: string, path: string): Promise<string | undefined> {
   const real = await realpath(join(release, path)).catch(() => undefined)
   if (real?.startsWith(`${await realpath(release)}/`) !== true) return undefined
@@ -204,9 +210,9 @@ async function hasLinks(view: string, links: readonly (readonly [string, string]
   }
 }
 
-/** Whether something is in a release that konta did not put there: it belongs to people, who may miss it. */
+/** Whether a release has files that konta did not write. They belong to users and must not be deleted. */
 async function isWrittenTo(folder: string): Promise<boolean> {
-  // A draft that was never finished has no list, and was never mounted.
+  // An unfinished draft has no file list and was never mounted.
   if (!(await exists(`${folder}${LIST}`))) return false
   const before = JSON.parse(await readFile(`${folder}${LIST}`, 'utf8')) as Awaited<ReturnType<typeof filesIn>>
   const { app, written } = await originOf(folder)
@@ -215,7 +221,7 @@ async function isWrittenTo(folder: string): Promise<boolean> {
   return Object.entries(await filesIn(folder)).some(([path, mark]) => path !== env && before[path] !== mark)
 }
 
-/** Each file with its size and when it was written. */
+/** Returns each file's size and modification time. */
 async function filesIn(folder: string): Promise<Readonly<Record<string, string>>> {
   const marks: Record<string, string> = {}
   for await (const [path, stats] of walk(folder))

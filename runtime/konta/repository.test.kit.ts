@@ -8,7 +8,7 @@ import { Releases } from './releases.ts'
 
 export type Files = Readonly<Record<string, string>>
 
-/** Writes files below a folder; the text `-> TARGET` makes a link. */
+/** Writes files under a folder. The text `-> TARGET` creates a symlink. */
 export function writeFiles(folder: string, files: Files): void {
   for (const [name, text] of Object.entries(files)) {
     const path = join(folder, name)
@@ -19,7 +19,7 @@ export function writeFiles(folder: string, files: Files): void {
   }
 }
 
-/** A real repository, and the releases that a server makes of it; no Docker is needed. */
+/** Creates a real repository and builds releases from it, without Docker. */
 export function gitRepository(t: ExecutionContext, format = 'sha1') {
   const [url, data] = [tempDir(t), tempDir(t)]
   const settings = ['user.name=t', 'user.email=t@example.org', 'protocol.file.allow=always']
@@ -41,10 +41,10 @@ export function gitRepository(t: ExecutionContext, format = 'sha1') {
     git,
     source,
     commit,
-    /** Commits the files, and gives the applications by their names. */
-    async look(files: Files = {}) {
+    /** Commits the files and returns the applications by name. */
+    async inspect(files: Files = {}) {
       commit(files)
-      const { apps } = await source.look(await source.fetch())
+      const { apps } = await source.inspect(await source.fetch())
       return new Map(apps.map(app => [app.name, app]))
     },
     async release({ name = '', tree = '' }: { name?: string; tree?: string } = {}, keyFile?: string) {

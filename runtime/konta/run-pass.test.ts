@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import type { GroupProblem } from './look.ts'
+import type { GroupProblem } from './fetch-repositories.ts'
 import { runPass } from './run-pass.ts'
 import { readState } from './state-file.ts'
 
@@ -18,11 +18,11 @@ const SETTINGS = {
   hooks: {},
 } as const
 
-test('a group whose commit does not run hears why, whatever ended the pass', async t => {
+test('a group whose commit does not run gets the reason, however the sync failed', async t => {
   const home = tempDir(t)
-  const [url, dataDir, away] = [join(home, 'repository'), join(home, 'data'), join(home, 'away')]
-  // A Docker that has no containers, and is not there while there is a file `away`.
-  writeFileSync(join(home, 'docker'), `#!/bin/sh\ntest ! -e ${away}\n`, { mode: 0o755 })
+  const [url, dataDir, downFile] = [join(home, 'repository'), join(home, 'data'), join(home, 'away')]
+  // A fake Docker without containers. It is unreachable while the file `away` exists.
+  writeFileSync(join(home, 'docker'), `#!/bin/sh\ntest ! -e ${downFile}\n`, { mode: 0o755 })
   process.env['PATH'] = `${home}${delimiter}${process.env['PATH']}`
   for (const folder of ['apps/web', 'hooks']) mkdirSync(join(url, folder), { recursive: true })
   writeFileSync(join(url, 'apps/web/compose.yaml'), 'services: {}\n')
@@ -36,8 +36,8 @@ test('a group whose commit does not run hears why, whatever ended the pass', asy
   git('commit', '-qm', 'first')
   let commit = git('rev-parse', 'HEAD')
 
-  /** What the group of the commit hears of a pass that fails. */
-  const heard = async (isPatient = true) => {
+  /** Returns what a failing sync reports to the commit's group. */
+  const reportedProblem = async (willRetry = true) => {
     const problems: (GroupProblem | undefined)[] = []
     const values = {
       read: async () => ({ values: { commit }, files: () => ({}) }),
@@ -46,28 +46,28 @@ test('a group whose commit does not run hears why, whatever ended the pass', asy
     }
     const commitFrom = { group: 'edge', key: 'commit' }
     const settings = { repositories: [{ name: '', url, branch: 'main', path: '', commitFrom }], ...SETTINGS }
-    const common = { settings, version: '1', dataDir, only: [], say: () => undefined }
-    await t.throwsAsync(runPass({ ...common, values, isPatient }))
+    const common = { settings, version: '1', dataDir, only: [], log: () => undefined }
+    await t.throwsAsync(runPass({ ...common, values, willRetry }))
     return problems[0]
   }
   renameSync(url, `${url}.away`)
-  const unread = await heard()
+  const unread = await reportedProblem()
   t.regex(unread?.reason ?? '', /cannot access \S*repository: /)
   t.true(unread?.mayPass, 'a Git host that is away for a moment is no word against the commit')
-  t.false((await heard(false))?.mayPass, 'where there is no next pass it is sure')
+  t.false((await reportedProblem(false))?.mayPass, 'where there is no next pass it is sure')
   renameSync(`${url}.away`, url)
 
-  writeFileSync(away, '')
-  t.like(await heard(), { mayPass: true, reason: 'docker is not responding: no error output' })
-  rmSync(away)
+  writeFileSync(downFile, '')
+  t.like(await reportedProblem(), { mayPass: true, reason: 'docker is not responding: no error output' })
+  rmSync(downFile)
 
-  const refused = await heard()
+  const refused = await reportedProblem()
   t.regex(refused?.reason ?? '', /pre hook failed.*it is Friday/)
   t.false(refused?.mayPass)
   const { troubles } = await readState(dataDir)
   t.regex(troubles?.['']?.reason ?? '', /it is Friday/)
 
   commit = 'f'.repeat(40)
-  t.like(await heard(), { mayPass: false })
+  t.like(await reportedProblem(), { mayPass: false })
   t.false(existsSync(join(dataDir, 'releases')))
 })

@@ -32,29 +32,33 @@ interface Inspected {
 
 export interface SeenContainer extends Container {
   readonly id: string
-  /** `hook`: Compose made it for a `pre_start`. `run`: somebody did with `docker compose run`. */
+  /** `hook`: Compose created it for a `pre_start`. `run`: a user created it with `docker compose run`. */
   readonly kind: 'service' | 'hook' | 'run'
-  /** `hand`: somebody called Compose in a folder of this konta. `other`: another konta. */
+  /** `hand`: a user ran Compose in one of this konta's folders. `other`: another konta created it. */
   readonly maker: 'konta' | 'hand' | 'other' | 'unknown'
-  /** Where Compose was called. */
+  /** The working directory of the Compose call. */
   readonly folder: string | undefined
   readonly status: string
   readonly startedAt: string
-  /** For how long it has run; undefined when it does not, or when its healthcheck says more. */
+  /** How long it has been running. Undefined if it is not running or has a health check. */
   readonly runsMs: number | undefined
-  /** The `start_period` of its healthcheck while it starts for the first time, otherwise 0. */
+  /** Its health check's `start_period` during its first start, otherwise 0. */
   readonly startMs: number
-  /** It uses the network of a container that was started anew or removed since: it reaches nothing. */
+  /**
+   * Whether it uses the network of a container that has since been restarted or removed. It then has no connectivity.
+   */
   readonly isCutOff: boolean
 }
 
-/** Tells the containers of this konta from others. */
+/** Identifies this konta's containers. */
 export interface Owner {
   readonly instance: string
   readonly dataDir: string
 }
 
-/** Containers of Compose, ours or not, the ended ones included; without a name those of all projects. */
+/**
+ * Lists a project's Compose containers, including exited and foreign ones. Without `app`, lists those of all projects.
+ */
 export async function projectContainers(owner: Owner, app?: string): Promise<readonly SeenContainer[]> {
   const all = await listed('--filter', `label=${PROJECT}${app === undefined ? '' : `=${app}`}`)
   return Promise.all(
@@ -66,8 +70,11 @@ export function isOurService({ kind, maker }: SeenContainer): boolean {
   return kind === 'service' && (maker === 'konta' || maker === 'hand')
 }
 
-/** Why a project is not ours to touch, and what helps. Containers of hooks do not say which konta made them. */
-export function strangerIn(containers: readonly SeenContainer[]): string | undefined {
+/**
+ * Returns why a project is not ours to change, and how to fix that. Hook containers do not record which konta created
+ * them.
+ */
+export function foreignContainerProblem(containers: readonly SeenContainer[]): string | undefined {
   const foreign = containers.filter(
     ({ kind, maker }) => maker === 'other' || (maker === 'unknown' && kind !== 'hook'),
   )
@@ -84,7 +91,7 @@ export function strangerIn(containers: readonly SeenContainer[]): string | undef
   return `${found}${from}: run \`${command}\` to remove them (named volumes are kept), then \`konta retry ${app}\``
 }
 
-/** What all containers of this machine have mounted. */
+/** Returns the mount sources of all containers on this machine. */
 export async function allMounts(): Promise<readonly string[]> {
   return (await listed()).flatMap(({ Mounts }) =>
     Mounts.flatMap(({ Source = '' }) => (Source === '' ? [] : [Source])),
@@ -92,11 +99,13 @@ export async function allMounts(): Promise<readonly string[]> {
 }
 
 /**
- * Says of containers that ended with 0 whether somebody stopped them: a database that is told to end has the code of a
- * job that is done. Only the events of Docker tell, and it keeps the last few hundred.
+ * Determines whether a user stopped the containers that exited with 0. A stopped database has the same exit code as a
+ * completed job. Only Docker's events show the difference, and it retains only the last few hundred.
  */
-export async function withEnds(containers: readonly SeenContainer[]): Promise<readonly SeenContainer[]> {
-  const open = containers.filter(one => hasEndedWell(one) && one.isStopped !== true)
+export async function withExitCauses(
+  containers: readonly SeenContainer[],
+): Promise<readonly SeenContainer[]> {
+  const open = containers.filter(one => hasExitedCleanly(one) && one.isStopped !== true)
   if (open.length === 0) return containers
   const filters = [
     'event=start',
@@ -121,18 +130,18 @@ export async function withEnds(containers: readonly SeenContainer[]): Promise<re
   })
 }
 
-export function hasEndedWell({ health }: Container): boolean {
+export function hasExitedCleanly({ health }: Container): boolean {
   return health === 'exited with 0'
 }
 
-/** Services of an application that have done their work and ended well. */
+/** Returns an application's services that completed successfully. */
 export function doneOf(containers: readonly Container[], app: string): readonly string[] {
   return containers
-    .filter(one => one.app === app && hasEndedWell(one) && one.isStopped !== true)
+    .filter(one => one.app === app && hasExitedCleanly(one) && one.isStopped !== true)
     .map(({ service }) => service)
 }
 
-/** It was ended by somebody, or with the machine: nobody restarts it, though it serves. */
+/** Whether a serving container was stopped by a user or a reboot, so that nothing restarts it. */
 function isStopped({ State, HostConfig }: Inspected): boolean {
   const { RestartPolicy, PortBindings } = HostConfig
   return (
@@ -184,7 +193,7 @@ function containerOf(seen: Inspected, maker: SeenContainer['maker'], isCut: bool
 }
 
 function healthOf({ State }: Inspected, maker: SeenContainer['maker'], isCut: boolean): string {
-  // It lacks what konta adds, such as the folders that outlive a release.
+  // It lacks konta's additions, such as the persistent folders.
   if (maker === 'hand') return 'made by hand'
   if (State.Status === 'exited') return `exited with ${State.ExitCode}`
   if (State.Status !== 'running') return State.Status
@@ -201,6 +210,6 @@ async function listed(...filter: readonly string[]): Promise<readonly Inspected[
 async function inspected(ids: readonly string[]): Promise<readonly Inspected[]> {
   if (ids.length === 0) return []
   const result = await runCommand('docker', ['inspect', '--type', 'container', ...ids])
-  // One that was removed in between is left out by docker, which says so and gives the others.
+  // Docker reports an error for a container that was removed in the meantime, but still returns the others.
   return JSON.parse(result.stdout === '' ? '[]' : result.stdout) as readonly Inspected[]
 }

@@ -2,11 +2,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
-/** The exit codes that konta promises. */
+/** The exit codes that konta guarantees. */
 const FINE = 0
 const FAILED = 8
 
-testWithDocker('a file on this server alone is in every release, and a change there is taken up', async t => {
+testWithDocker("the server's .env is in every release, and changes to it are applied", async t => {
   const { app, write, commit, konta, containers, data } = kontaServer(t)
   const name = app('web')
   write(name, { more: 'environment: { SECRET: "$SECRET" }' })
@@ -24,7 +24,7 @@ testWithDocker('a file on this server alone is in every release, and a change th
   t.is((await konta('run')).code, FINE)
   t.is(containers(name), after)
 
-  // One that cannot be used is not forgotten after the first try.
+  // An invalid file keeps failing after the first attempt.
   writeFileSync(join(own, '.env'), 'SECRET="third\n')
   for (let time = 0; time < 2; time++) t.is((await konta('run')).code, FAILED)
   t.is(secret(), 'second')
@@ -33,7 +33,7 @@ testWithDocker('a file on this server alone is in every release, and a change th
   t.is(secret(), 'third')
 })
 
-testWithDocker('another version in the .env of this server runs, and keeps its image', async t => {
+testWithDocker("a new version in the server's .env is deployed and keeps its image", async t => {
   const { app, write, commit, konta, containers, data } = kontaServer(t)
   const name = app('web')
   const compose = JSON.stringify({ services: { main: { image: `${name}:$TAG`, network_mode: 'none' } } })
@@ -63,7 +63,7 @@ testWithDocker('another version in the .env of this server runs, and keeps its i
   t.is(image(), second)
 })
 
-testWithDocker('images that the .env of this server asks for and that do not run are given up', async t => {
+testWithDocker("failing images from the server's .env are rolled back", async t => {
   const { app, write, commit, konta, containers, data, status } = kontaServer(t)
   const name = app('web')
   const main = { image: `${name}:$TAG`, network_mode: 'none', restart: 'always', stop_grace_period: '1s' }
@@ -94,7 +94,7 @@ testWithDocker('images that the .env of this server asks for and that do not run
   t.regex((await status(name)).reason, /^main is .* its \.env on this server/)
   t.is((await konta('rollback', name)).code, FINE)
   t.is(image(), first)
-  // It runs by now, under the same name.
+  // The same tag now has a working image.
   t.is((await konta('unpin', name)).code, FAILED)
   docker('commit', '--change', 'CMD ["/bin/busybox", "sleep", "100000"]', containers(name), `${name}:2`)
   t.is((await konta('retry', name)).code, FINE)

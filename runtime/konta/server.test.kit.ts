@@ -7,14 +7,14 @@ import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import type { AppReport } from '../network/links/protocol.ts'
 import { type CommandResult, runCommand } from '../lib/ports/node/run-command.ts'
 
-/** Of one static program, so that no image has to be pulled: `busybox-static` of Debian. */
+/** An image with only Debian's `busybox-static`, so that no pull is needed. */
 export const IMAGE = 'konta-test:1'
 const BUSYBOX = ['/bin/busybox', '/usr/bin/busybox'].find(existsSync)
 
-/** Why there can be no real containers here. */
+/** Why real containers cannot run on this machine. */
 export const missing = await whatIsMissing()
 
-/** Declares tests on real containers. */
+/** Declares tests that use real containers. */
 export const testWithDocker =
   missing === undefined ? test.serial : (title: string, body: unknown) => testWithout(missing)(title, body)
 
@@ -27,18 +27,18 @@ async function whatIsMissing(): Promise<string | undefined> {
 }
 
 export interface AppFiles {
-  /** What the application serves; it is healthy while this begins with `ok`. */
+  /** The content that the application serves. It is healthy while this starts with `ok`. */
   readonly site?: string
-  /** What is mounted from beside the compose file. */
+  /** Bind mounts relative to the Compose file. */
   readonly mounts?: readonly string[]
-  /** Lines below the service. */
+  /** Extra YAML lines for the service. */
   readonly more?: string
   readonly files?: Readonly<Record<string, string>>
 }
 
 const HOOK = 'echo "$KONTA_REASON $KONTA_APPS" >> '
 
-/** A server with a repository of its own: `konta` runs as people run it, on applications with names of this test. */
+/** A server with its own repository. It runs the real `konta` CLI on applications with names unique to this test. */
 export function kontaServer(t: ExecutionContext, settings = '') {
   const home = tempDir(t)
   const [repository = '', data = '', config = ''] = ['repository', 'data', 'konta.yaml'].map(name =>
@@ -67,7 +67,7 @@ export function kontaServer(t: ExecutionContext, settings = '') {
     data,
     config,
     git,
-    /** A name that no other test has. */
+    /** Returns a name that no other test uses. */
     app: (name: string): string => {
       const own = `${name}-${process.pid}-${made.size}`
       made.add(own)
@@ -84,7 +84,7 @@ export function kontaServer(t: ExecutionContext, settings = '') {
         writeFileSync(join(folder, name), text)
     },
     remove: (app: string): void => rmSync(join(repository, 'apps', app), { recursive: true }),
-    /** Each hook writes its reason and applications to a file of its name. */
+    /** Each hook appends its reason and applications to a file with its name. */
     hook(name: string, last = ''): void {
       mkdirSync(join(repository, 'hooks'), { recursive: true })
       writeFileSync(join(repository, 'hooks', `${name}.sh`), `${HOOK}${join(home, name)}\n${last}\n`)
@@ -108,12 +108,12 @@ export function kontaServer(t: ExecutionContext, settings = '') {
       if (found === undefined) throw new Error(`konta status does not name ${app}: ${stdout}`)
       return found
     },
-    /** Ids of its containers, the ended ones included. */
+    /** Returns the IDs of an application's containers, including exited ones. */
     containers: (app: string): string =>
       docker('ps', '-aq', '--filter', `label=com.docker.compose.project=${app}`),
-    /** What the running application serves. */
+    /** Returns the content that the running application serves. */
     served(app: string): string {
-      // Not by its name: Compose leaves a passing one when it is killed between two containers.
+      // Select by label. If Compose is killed while it replaces a container, it leaves a temporary name.
       const [id = ''] = docker('ps', '-q', '--filter', `label=com.docker.compose.project=${app}`).split('\n')
       return docker('exec', id, '/bin/busybox', 'cat', '/site/index')
     },

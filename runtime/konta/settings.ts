@@ -1,52 +1,52 @@
 import type { NoticeForm } from '../monitoring/notifications/notice-body.ts'
 
-/** `konta.yaml`, read and checked. */
+/** The validated contents of `konta.yaml`. */
 export interface KontaSettings {
   readonly repositories: readonly RepositorySettings[]
   readonly intervalMs: number
   /** How long an application may take to become healthy. */
   readonly healthTimeoutMs: number
-  /** How long a build or a pull may print nothing. */
+  /** How long a build or pull may run without output. */
   readonly buildTimeoutMs: number
-  /** The same for a job that other services wait for; left out: as long as a build. */
+  /** The same limit for a job that other services wait for. Defaults to `buildTimeoutMs`. */
   readonly jobTimeoutMs?: number
-  /** Whether every service gets a newer image under its tag, not only those with `pull_policy: always`. */
+  /** Whether all services follow their image tags, not only those with `pull_policy: always`. */
   readonly followTags?: boolean
   readonly notify?: readonly Receiver[]
-  /** Whether what drifted is put right, or only told. */
+  /** Whether drift is repaired or only reported. */
   readonly heal: boolean
-  /** Whether services end that a compose file has no more. */
+  /** Whether to remove services that are no longer in the Compose file. */
   readonly removeOrphans: boolean
   readonly logging: LogSettings
   readonly hooks: Readonly<Partial<Record<HookName, string>>>
   readonly webhookSecret?: string
-  /** Where the key is that opens encrypted files. */
+  /** Path of the key that decrypts encrypted files. */
   readonly ageKeyFile?: string
 }
 
 export interface RepositorySettings {
-  /** Tells it from the others; empty where there is one. */
+  /** Identifies the repository. Empty if there is only one. */
   readonly name: string
   readonly url: string
   readonly branch: string
-  /** The folder of this server in the repository; empty: its root. */
+  /** This server's folder in the repository. Empty means the root. */
   readonly path: string
   readonly token?: string
-  /** Where the token was read: people renew it there while konta runs. */
+  /** The file that the token came from. Users may rotate it while konta runs. */
   readonly tokenFile?: string
-  /** Who the token belongs to, where the address named somebody. */
+  /** The token's user name, if the URL had one. */
   readonly user?: string
-  /** The entry of a group that says which commit may run here; left out: the newest of the branch. */
+  /** The group entry that selects the commit to run. Defaults to the branch's newest commit. */
   readonly commitFrom?: { readonly group: string; readonly key: string }
 }
 
-/** A webhook that hears what becomes of applications. */
+/** A webhook that receives notifications about applications. */
 export interface Receiver {
-  /** Opaque, of the address. */
+  /** An opaque ID derived from the URL. */
   readonly id: string
   readonly url: string
   readonly form: NoticeForm
-  /** Each of them signs. */
+  /** Each secret adds a signature. */
   readonly secrets: readonly string[]
 }
 
@@ -59,8 +59,8 @@ export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 export const LOG_FORMATS = ['text', 'json'] as const
 
-/** Takes a line of the log; without a level it is `info`. */
-export type Say = (line: string, level?: LogLevel) => void
+/** Writes a log line. The default level is `info`. */
+export type Log = (line: string, level?: LogLevel) => void
 
 export const HOOK_NAMES = ['pre', 'success', 'failure', 'post_update'] as const
 export type HookName = (typeof HOOK_NAMES)[number]

@@ -5,7 +5,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { claimDirectory } from '../lib/ports/node/claim-directory.ts'
 import { type AppState, type KontaState, NEW_APP } from './state.ts'
 
-/** The state as it was written last; a new one where there is none. A damaged one is told, never begun anew. */
+/** Returns the stored state, or a new one if there is none. A corrupt file is an error and is never reset. */
 export async function readState(dataDir: string): Promise<KontaState> {
   const file = join(dataDir, 'state.json')
   let text: string
@@ -24,14 +24,15 @@ export async function readState(dataDir: string): Promise<KontaState> {
 }
 
 /**
- * Writes the name that is on our containers into a file of its own. A state that is lost or damaged can then be begun
- * anew, and they are still ours.
+ * Stores the instance ID, which labels our containers, in its own file. The containers then stay ours if a lost or
+ * corrupt state is reset.
  */
-export async function keepInstance(dataDir: string, instance: string): Promise<void> {
-  if ((await keptInstance(dataDir)) !== instance) await writeWhole(join(dataDir, 'instance'), `${instance}\n`)
+export async function storeInstance(dataDir: string, instance: string): Promise<void> {
+  if ((await storedInstance(dataDir)) !== instance)
+    await writeAtomically(join(dataDir, 'instance'), `${instance}\n`)
 }
 
-async function keptInstance(dataDir: string): Promise<string> {
+async function storedInstance(dataDir: string): Promise<string> {
   try {
     return (await readFile(join(dataDir, 'instance'), 'utf8')).trim()
   } catch (thrown) {
@@ -46,18 +47,18 @@ async function newState(dataDir: string): Promise<KontaState> {
     last_commit: null,
     commits: {},
     last_deploy_time: null,
-    instance: (await keptInstance(dataDir)) || randomBytes(8).toString('hex'),
+    instance: (await storedInstance(dataDir)) || randomBytes(8).toString('hex'),
     checkedAt: null,
     apps: {},
   }
 }
 
 export function writeState(dataDir: string, state: KontaState): Promise<void> {
-  return writeWhole(join(dataDir, 'state.json'), `${JSON.stringify(state, null, 2)}\n`)
+  return writeAtomically(join(dataDir, 'state.json'), `${JSON.stringify(state, null, 2)}\n`)
 }
 
-/** Whole or not at all: a crash leaves what was there before. */
-export async function writeWhole(path: string, text: string): Promise<void> {
+/** Writes a file atomically. A crash leaves the previous content. */
+export async function writeAtomically(path: string, text: string): Promise<void> {
   const file = await open(`${path}.draft`, 'w', 0o600)
   try {
     await file.writeFile(text)
@@ -68,8 +69,8 @@ export async function writeWhole(path: string, text: string): Promise<void> {
   await rename(`${path}.draft`, path)
 }
 
-/** The state of a pass under way: each change is on the disk before the next step begins. */
-export class StateKeeper {
+/** The state during a sync. Each change is on disk before the next step starts. */
+export class StateStore {
   #state: KontaState
   readonly #dataDir: string
   readonly #onChanged: () => void
@@ -107,16 +108,16 @@ export class StateKeeper {
 const POLL_MS = 250
 
 /**
- * One program at a time works in a data directory; the claim ends with the process, however that ends. `patienceMs`:
- * how long to wait for another one to end.
+ * Runs `work` with an exclusive lock on the data directory. The lock is released when the process exits for any
+ * reason. `lockWaitMs` is how long to wait for another holder.
  */
 export async function withClaim<Result>(
   dataDir: string,
   work: () => Promise<Result>,
-  patienceMs = 0,
+  lockWaitMs = 0,
 ): Promise<Result> {
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
-  const untilMs = performance.now() + patienceMs
+  const untilMs = performance.now() + lockWaitMs
   let release = await claimDirectory(dataDir)
   while (release === undefined && performance.now() < untilMs) {
     await new Promise(resolve => setTimeout(resolve, POLL_MS))

@@ -1,101 +1,104 @@
-/** What konta knows of this server: `state.json`. */
+/** konta's state for this server, stored in `state.json`. */
 export interface KontaState {
   readonly version: string
-  /** The newest commit that was looked at wholly. */
+  /** The newest commit that a sync has fully processed. */
   readonly last_commit: string | null
   readonly last_deploy_time: string | null
-  /** The same for each repository, by its name. */
+  /** The same, by repository name. */
   readonly commits?: Readonly<Record<string, string>>
-  /** Where the applications of each repository were read from, by its name. */
+  /** The location that each repository's applications were read from, by repository name. */
   readonly places?: Readonly<Record<string, string>>
-  /** Tells our containers from those of another konta on the same machine. */
+  /** Distinguishes our containers from those of another konta on the same machine. */
   readonly instance: string
   readonly checkedAt: string | null
-  /** Images that konta pulled or built, by id, and for which application. */
+  /** Maps the ID of each image that konta pulled or built to its application. */
   readonly images?: Readonly<Record<string, string>>
-  /** The names that konta gave them, by id: an image may have others, by somebody else. */
+  /** The names that konta gave each image, by ID. Users may have added other names. */
   readonly imageNames?: Readonly<Record<string, readonly string[]>>
-  /** Of repositories that are not followed now, by their names. */
+  /** The repositories that are currently not synced, by name. */
   readonly troubles?: Troubles
-  /** The hooks that each repository had when it was read last, by its name: they tell when it cannot be read. */
+  /** Each repository's hooks as of its last read, by name. They also run while it is unreadable. */
   readonly hooks?: Readonly<Record<string, string>>
   readonly told?: KnownFailures
-  readonly letters?: readonly Letter[]
+  readonly letters?: readonly PendingDelivery[]
   readonly apps: Readonly<Record<string, AppState>>
 }
 
-/** What people last heard to be wrong: applications, and repositories that could not be read. */
+/** The failures that were last reported: applications and unreadable repositories. */
 export interface KnownFailures {
   readonly ill: readonly string[]
   readonly unread: readonly string[]
 }
 
-/** What a webhook has not taken yet. */
-export interface Letter {
+/** A pending webhook delivery. */
+export interface PendingDelivery {
   readonly id: string
-  /** The id of its receiver: an address may be a secret. */
+  /** The receiver's ID. Its URL may be a secret. */
   readonly to: string
   readonly at: string
   readonly body: string
 }
 
-/** Content of an application: the same content is the same release, whatever commit it is in. */
+/** An application's content. The same content is the same release, in any commit. */
 export interface Release {
   readonly content: string
   readonly commit: string
-  /** Service → the id of the image that was healthy: what a rollback runs, whatever the tag means by then. */
+  /** The ID of each service's healthy image. A rollback runs it even if the tag has moved. */
   readonly images: Readonly<Record<string, string>>
-  /** The same services → the names by which they asked for these images. */
+  /** The image name that each of those services specified. */
   readonly names?: Readonly<Record<string, string>>
-  /** Services that had done their work and ended well by then: they are not missed. */
+  /** Services that had completed successfully. Their exit is not drift. */
   readonly done?: readonly string[]
-  /** An older konta noted none. */
+  /** An older konta did not store traits. */
   readonly traits?: Traits
 }
 
-/** What the compose file of a release says of each service that has containers. */
+/** What a release's Compose file declares about each service that has containers. */
 export type Traits = Readonly<Record<string, ServiceTraits>>
 
 export interface ServiceTraits {
-  /** Of its containers. */
+  /** The number of containers. */
   readonly count: number
-  /** `awaited`: others start when it has ended. `job`: it may end. `lasting`: it may not. Left out: nothing says. */
+  /**
+   * `awaited`: other services start after it exits. `job`: it may exit. `lasting`: it must keep running. Omitted if
+   * unknown.
+   */
   readonly role?: 'awaited' | 'job' | 'lasting'
-  /** Where a registry may have a newer image under the same name. */
+  /** Set if a registry may have a newer image under the same name. */
   readonly tag?: { readonly name: string; readonly isAlways: boolean; readonly platform?: string }
 }
 
 export interface AppState {
-  /** The name of the repository that it is from. */
+  /** The name of its repository. */
   readonly repository?: string
   readonly state: 'healthy' | 'deploying' | 'failed' | 'drifted' | 'blocked' | 'pinned'
   readonly reason: string
-  /** The last release that was healthy. */
+  /** The last healthy release. */
   readonly good: Release | null
-  /** Content that was brought up last; null while that is under way, or was cut off. */
+  /** The content that was started last. Null while a start is in progress or after an interruption. */
   readonly applied: string | null
-  /** Content, or content with newer images, that did not become healthy: it is not tried again by itself. */
+  /** Content, or content with newer images, that did not become healthy. It is not retried automatically. */
   readonly failed: string | null
-  /** Newer images that did not become healthy, kept while `failed` names a later commit. */
+  /** Newer images that did not become healthy. They are retained while `failed` names a later commit. */
   readonly rejected?: readonly string[]
-  /** Newer content that could not be brought up, perhaps for a reason that passes, is tried again later and later. */
-  readonly again?: Again | null
-  /** The same of the release that should run, while it is not well. */
-  readonly healing?: Again | null
-  /** Why it runs with older images than its .env on this server asks for; until that changes, or another try. */
+  /** Backoff for newer content that failed to start, possibly for a transient reason. */
+  readonly again?: Retry | null
+  /** Backoff for repairing the current release. */
+  readonly healing?: Retry | null
+  /** Why it runs older images than the server's .env specifies. Cleared by a change to that file or by a retry. */
   readonly envProblem?: string | null
-  /** Somebody asked for another try, and there was none since. */
+  /** Whether a user requested a retry that has not run yet. */
   readonly isRetried?: boolean
-  /** Somebody went back to this release, and it stays until they let go. */
+  /** The release that a user rolled back to. It stays until they unpin it. */
   readonly pin: Release | null
-  /** Since when somebody works on it by hand: nothing of it is touched until they resume it. */
+  /** When a user paused the application. konta does not touch it until they resume it. */
   readonly pausedAt?: string | null
-  /** The last request of central that steered it. */
+  /** The ID of the last control request from central, for idempotency. */
   readonly steered?: string
   readonly history: readonly HistoryEntry[]
 }
 
-export interface Again {
+export interface Retry {
   readonly content: string
   readonly times: number
   readonly at: string
@@ -112,7 +115,7 @@ export interface HistoryEntry {
 
 export type Reason = 'commit' | 'drift' | 'manual' | 'rollback' | 'image' | 'repository'
 
-/** Entries that an application keeps: as far as one can go back. */
+/** Number of history entries per application. It also limits how far a rollback can reach. */
 const HISTORY_MAX = 20
 
 export const NEW_APP: AppState = {
@@ -129,7 +132,7 @@ export function withEntry(app: AppState, entry: HistoryEntry): AppState {
   return { ...app, history: [entry, ...app.history].slice(0, HISTORY_MAX) }
 }
 
-/** Why a repository is not followed at the moment. */
+/** Why a repository is currently not synced. */
 export interface Trouble {
   readonly reason: string
   readonly since: string
@@ -137,7 +140,7 @@ export interface Trouble {
 
 export type Troubles = Readonly<Record<string, Trouble>>
 
-/** Troubles by the names of repositories; one that was there before keeps its beginning. */
+/** Returns the problems by repository name. An ongoing problem keeps its start time. */
 export function troublesWith(
   before: Troubles,
   reasons: Iterable<readonly [repository: string, reason: string]>,

@@ -4,14 +4,14 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { NEW_APP, troublesWith } from './state.ts'
 import { readState, writeState } from './state-file.ts'
 import { readStatus } from './status.ts'
-import { steerApp, takeAsked } from './steer-app.ts'
+import { controlApp, applyQueuedRequests } from './control-app.ts'
 
-/** Without containers nothing drifts, as no service is missed. */
-const standing = { content: 'c', commit: 'c'.repeat(40), images: {} }
-const HEALTHY = { ...NEW_APP, state: 'healthy', good: standing, applied: 'c' } as const
-const PINNED = { ...HEALTHY, state: 'pinned', pin: standing } as const
+/** A release without services cannot drift. */
+const release = { content: 'c', commit: 'c'.repeat(40), images: {} }
+const HEALTHY = { ...NEW_APP, state: 'healthy', good: release, applied: 'c' } as const
+const PINNED = { ...HEALTHY, state: 'pinned', pin: release } as const
 
-test('what runs from a repository that is not followed says so, and is blocked when that lasts', async t => {
+test('an application of an unsynced repository reports that, and becomes blocked if it lasts', async t => {
   const dataDir = tempDir(t)
   const repositories = ['one', 'two'].map(name => ({ name, url: name, branch: 'main', path: '' }))
   const statusSince = async (since: string) => {
@@ -32,27 +32,27 @@ test('what runs from a repository that is not followed says so, and is blocked w
   t.deepEqual(await statusSince(before), ['api healthy', `web blocked ${why(before)}`, 'old pinned'])
 })
 
-test('what is paused says so, though nothing of it runs', async t => {
+test('a paused application is reported as paused even if nothing runs', async t => {
   const dataDir = tempDir(t)
   await writeState(dataDir, { ...(await readState(dataDir)), apps: { web: HEALTHY } })
-  await steerApp(dataDir, { app: 'web', action: 'pause' })
-  await takeAsked(dataDir, 0)
+  await controlApp(dataDir, { app: 'web', action: 'pause' })
+  await applyQueuedRequests(dataDir, 0)
   const { apps } = await readStatus(dataDir, { repositories: [], intervalMs: 1 }, async () => [])
   t.is(apps[0]?.state, 'blocked')
   t.regex(apps[0]?.reason ?? '', /^paused since .*: run konta resume web$/)
 })
 
-test('while Docker does not answer nothing is called healthy', async t => {
+test('no application is reported healthy while Docker is unreachable', async t => {
   const dataDir = tempDir(t)
   await writeState(dataDir, { ...(await readState(dataDir)), apps: { web: HEALTHY } })
-  const away = async () => {
+  const unreachable = async () => {
     throw new KonorError('KONOR_APPS_ENGINE', 'docker does not answer: no socket')
   }
-  const { apps } = await readStatus(dataDir, { repositories: [], intervalMs: 1 }, away)
+  const { apps } = await readStatus(dataDir, { repositories: [], intervalMs: 1 }, unreachable)
   t.like(apps, [{ name: 'web', state: 'drifted', reason: 'docker does not answer: no socket' }])
 })
 
-test('a trouble that goes on keeps its beginning', t => {
+test('an ongoing problem keeps its start time', t => {
   const first = troublesWith({}, [['one', 'away']], 't1')
   t.deepEqual(troublesWith(first, [['one', 'refused']], 't2'), { one: { reason: 'refused', since: 't1' } })
   t.deepEqual(troublesWith(first, [], 't2'), {})

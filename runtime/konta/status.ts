@@ -7,25 +7,25 @@ import type { KontaSettings } from './settings.ts'
 import type { AppState, KontaState, Trouble } from './state.ts'
 import { readState } from './state-file.ts'
 
-/** A Git host that is away for a moment changes the state of no application; one that stays away does. */
-const PASSING_MS = 10 * 60_000
+/** A Git host must be unreachable for this long before it changes an application's state. */
+const TRANSIENT_MS = 10 * 60_000
 
 export interface KontaStatus {
   readonly commit: string | null
   readonly checkedAt: string | null
   readonly nextAt: string | null
-  /** Repositories that are not followed now, and why. */
+  /** The repositories that are currently not synced, with the reasons. */
   readonly troubles: readonly (Trouble & { readonly repository: string })[]
   readonly apps: readonly AppReport[]
 }
 
 interface Seen {
   readonly containers: readonly SeenContainer[]
-  /** Why nobody knows what runs. */
+  /** Why the containers could not be listed. */
   readonly problem?: string
 }
 
-/** What runs here, beside what is remembered. */
+/** Combines the running containers with the stored state. */
 export async function readStatus(
   dataDir: string,
   settings: Pick<KontaSettings, 'repositories' | 'intervalMs'>,
@@ -70,7 +70,7 @@ async function seenBy(
   }
 }
 
-/** What happened since the last pass shows at once. */
+/** Reflects changes since the last sync immediately. */
 function stateNow(
   name: string,
   { state, reason, good, pin, applied, pausedAt }: AppState,
@@ -80,20 +80,20 @@ function stateNow(
   if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: run konta resume ${name}` }
   const current = pin ?? good
   const drift = problem ?? (current === null ? undefined : driftOf(name, current, containers))
-  // Its reason says that the release before runs again, which may be so no longer.
+  // The stored reason claims that the previous release runs again, which may no longer be true.
   if (state === 'failed' && applied !== null && drift !== undefined)
     return { state, reason: `${reason}; now ${drift}` }
   if (state !== 'healthy' && state !== 'pinned') return { state, reason }
   if (drift !== undefined) return { state: 'drifted', reason: drift }
   if (trouble === undefined || state === 'pinned') return { state, reason }
-  const isLasting = Date.now() - Date.parse(trouble.since) > PASSING_MS
+  const isLasting = Date.now() - Date.parse(trouble.since) > TRANSIENT_MS
   return {
     state: isLasting ? 'blocked' : state,
     reason: `not synced since ${trouble.since}: ${trouble.reason}`,
   }
 }
 
-/** Not what is asked for: a rollback may be under way still. */
+/** Returns the running commit instead of the requested one, because a rollback may still be in progress. */
 function commitThatRuns({ applied, good, pin, history }: AppState): string | null {
   const releases = [pin, good, ...history.map(({ release }) => release)]
   return (releases.find(one => applied !== null && one?.content === applied) ?? good)?.commit ?? null

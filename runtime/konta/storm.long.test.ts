@@ -4,14 +4,14 @@ import { SeededRandom } from '../lib/ports/seeded-random.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { kontaServer, testWithDocker } from './server.test.kit.ts'
 
-/** `KONTA_STORM_MS=3600000` is the hour before a release. */
+/** Use `KONTA_STORM_MS=3600000` for the one-hour run before a release. */
 const STORM_MS = Number(process.env['KONTA_STORM_MS'] ?? 40_000)
-/** A command that restarts Docker, as `systemctl restart docker`; it is run in one round of fifty. */
+/** A command that restarts Docker, such as `systemctl restart docker`. It runs in one of fifty rounds. */
 const RESTART_DOCKER = process.env['KONTA_STORM_RESTART']
 const APPS = 4
 
 testWithDocker(
-  'after random commits, good and bad, and kill -9, what runs is what the last good ones say',
+  'after random good and bad commits and kill -9, the last good commits are running',
   async t => {
     t.timeout(STORM_MS + 8 * 60_000)
     const { app, write, commit, command, konta, served, status } = kontaServer(t)
@@ -44,7 +44,7 @@ testWithDocker(
       }
       if (RESTART_DOCKER !== undefined && random.fraction() < 0.02)
         execSync(RESTART_DOCKER, { stdio: 'ignore' })
-      // What was replaced before anybody looked was never tried, so only the last content of each counts.
+      // Content that was replaced before a sync was never tried, so only each application's last content counts.
       if (site.startsWith('ok')) {
         good.set(name, site)
         bad.delete(name)
@@ -56,7 +56,7 @@ testWithDocker(
         const found = await Promise.all(names.map(async one => (await status(one)).state))
         return names.every((one, index) => found[index] === (bad.has(one) ? 'failed' : 'healthy'))
       },
-      // Where a kill left Compose unable to go on, the next try is a minute later, or two.
+      // If a kill left Compose unable to continue, the next attempt is one or two minutes later.
       { timeoutMs: 5 * 60_000 },
     )
     for (const name of names) {

@@ -3,49 +3,46 @@ import { join } from 'node:path'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
 
-/** The exit codes that konta promises. */
+/** The exit codes that konta guarantees. */
 const FINE = 0
 const FAILED = 8
 const SERVICE = { image: IMAGE, network_mode: 'none', stop_grace_period: '1s' }
 
-testWithDocker(
-  'an application that is built is built anew when its sources change, and goes back',
-  async t => {
-    const { app, write, remove, commit, konta, containers } = kontaServer(t)
-    const name = app('built')
-    const { image: _, ...service } = SERVICE
-    const compose = JSON.stringify({ services: { main: { ...service, build: '.' } } })
-    const says = (text: string) => {
-      const dockerfile = `FROM ${IMAGE}\nCOPY word /word\n`
-      write(name, { files: { 'compose.yaml': compose, Dockerfile: dockerfile, word: `${text} ${name}` } })
-      return commit()
-    }
-    const word = () => docker('exec', containers(name), '/bin/busybox', 'cat', '/word')
-    const image = () => docker('inspect', '--format', '{{.Image}}', containers(name))
-    says('one')
-    t.is((await konta('run')).code, FINE)
-    says('two')
-    t.is((await konta('run')).code, FINE)
-    t.is(word(), `two ${name}`)
-    const second = image()
-    t.is((await konta('rollback', name)).code, FINE)
-    t.is(word(), `one ${name}`)
+testWithDocker('a built application is rebuilt when its sources change, and can roll back', async t => {
+  const { app, write, remove, commit, konta, containers } = kontaServer(t)
+  const name = app('built')
+  const { image: _, ...service } = SERVICE
+  const compose = JSON.stringify({ services: { main: { ...service, build: '.' } } })
+  const commitWord = (text: string) => {
+    const dockerfile = `FROM ${IMAGE}\nCOPY word /word\n`
+    write(name, { files: { 'compose.yaml': compose, Dockerfile: dockerfile, word: `${text} ${name}` } })
+    return commit()
+  }
+  const word = () => docker('exec', containers(name), '/bin/busybox', 'cat', '/word')
+  const image = () => docker('inspect', '--format', '{{.Image}}', containers(name))
+  commitWord('one')
+  t.is((await konta('run')).code, FINE)
+  commitWord('two')
+  t.is((await konta('run')).code, FINE)
+  t.is(word(), `two ${name}`)
+  const second = image()
+  t.is((await konta('rollback', name)).code, FINE)
+  t.is(word(), `one ${name}`)
 
-    // Images that it built go with the last release that needs them, and no others.
-    const built = [image(), second]
-    const left = () => docker('images', '--all', '--quiet', '--no-trunc').split('\n')
-    t.true(built.every(id => left().includes(id)))
-    t.is((await konta('unpin', name)).code, FINE)
-    remove(name)
-    write(app('other'))
-    commit()
-    t.is((await konta('run', '--prune')).code, FINE)
-    t.false(built.some(id => left().includes(id)))
-    t.not(docker('images', '--quiet', IMAGE), '')
-  },
-)
+  // Built images are removed with the last release that needs them. Other images stay.
+  const built = [image(), second]
+  const left = () => docker('images', '--all', '--quiet', '--no-trunc').split('\n')
+  t.true(built.every(id => left().includes(id)))
+  t.is((await konta('unpin', name)).code, FINE)
+  remove(name)
+  write(app('other'))
+  commit()
+  t.is((await konta('run', '--prune')).code, FINE)
+  t.false(built.some(id => left().includes(id)))
+  t.not(docker('images', '--quiet', IMAGE), '')
+})
 
-testWithDocker('an image of several names goes, unless somebody else has named it too', async t => {
+testWithDocker('an image with several names is removed unless a user has also tagged it', async t => {
   const { app, write, remove, commit, konta } = kontaServer(t)
   const [one, two, named] = [app('one'), app('two'), app('named')]
   const { image: _, ...service } = SERVICE
@@ -69,53 +66,53 @@ testWithDocker('an image of several names goes, unless somebody else has named i
   t.is(docker('image', 'inspect', '--format', '{{join .RepoTags " "}}', other), `${named}:mine`)
 })
 
+testWithDocker('a silent build times out as configured, and running containers are not touched', async t => {
+  const { app, write, commit, konta, config, repository, containers, status } = kontaServer(t)
+  const name = app('slow')
+  write(name)
+  commit()
+  t.is((await konta('run')).code, FINE)
+  const before = containers(name)
+  const { image: _, ...service } = SERVICE
+  const compose = JSON.stringify({ services: { main: { ...service, build: '.' } } })
+  const dockerfile = `FROM ${IMAGE}\nRUN ["/bin/busybox", "sleep", "60"]\n`
+  write(name, { files: { 'compose.yaml': compose, Dockerfile: dockerfile } })
+  commit()
+  writeFileSync(config, `repository: { url: ${repository} }\ndeploy: { build_timeout: 2 }\n`)
+  t.is((await konta('run')).code, FAILED)
+  t.regex(
+    (await status(name)).reason,
+    /no progress for 2 s while pulling or building images: see deploy.build_timeout/,
+  )
+  t.is(containers(name), before)
+})
+
 testWithDocker(
-  'a build may be silent for as long as the settings say, and what runs is not touched',
+  'an application that cannot be removed is reported once, and removed when possible',
   async t => {
-    const { app, write, commit, konta, config, repository, containers, status } = kontaServer(t)
-    const name = app('slow')
-    write(name)
+    const { app, write, remove, commit, konta, containers, hook, hooked, data } = kontaServer(t)
+    const [web, other] = [app('web'), app('other')]
+    for (const name of [web, other]) write(name)
+    hook('failure')
     commit()
     t.is((await konta('run')).code, FINE)
-    const before = containers(name)
-    const { image: _, ...service } = SERVICE
-    const compose = JSON.stringify({ services: { main: { ...service, build: '.' } } })
-    const dockerfile = `FROM ${IMAGE}\nRUN ["/bin/busybox", "sleep", "60"]\n`
-    write(name, { files: { 'compose.yaml': compose, Dockerfile: dockerfile } })
+    const foreign = docker('create', '--label', `com.docker.compose.project=${web}`, IMAGE)
+    const site = realpathSync(join(data, 'current', web, 'site'))
+    const byHand = docker('create', '--volume', `${site}:/site:ro`, IMAGE)
+    t.teardown(() => docker('rm', byHand))
+    remove(web)
     commit()
-    writeFileSync(config, `repository: { url: ${repository} }\ndeploy: { build_timeout: 2 }\n`)
-    t.is((await konta('run')).code, FAILED)
-    t.regex(
-      (await status(name)).reason,
-      /no progress for 2 s while pulling or building images: see deploy.build_timeout/,
-    )
-    t.is(containers(name), before)
+    for (let time = 0; time < 2; time++) t.is((await konta('run')).code, FAILED)
+    t.is(containers(web).split('\n').length, 2)
+    t.deepEqual(hooked('failure'), [`commit ${web}`])
+    docker('rm', foreign)
+    t.is((await konta('run')).code, FINE)
+    t.is(containers(web), '')
+    t.true(existsSync(site), 'somebody has files of it in a container')
   },
 )
 
-testWithDocker('an application that cannot be removed is told once, and removed when it can be', async t => {
-  const { app, write, remove, commit, konta, containers, hook, hooked, data } = kontaServer(t)
-  const [web, other] = [app('web'), app('other')]
-  for (const name of [web, other]) write(name)
-  hook('failure')
-  commit()
-  t.is((await konta('run')).code, FINE)
-  const stranger = docker('create', '--label', `com.docker.compose.project=${web}`, IMAGE)
-  const site = realpathSync(join(data, 'current', web, 'site'))
-  const byHand = docker('create', '--volume', `${site}:/site:ro`, IMAGE)
-  t.teardown(() => docker('rm', byHand))
-  remove(web)
-  commit()
-  for (let time = 0; time < 2; time++) t.is((await konta('run')).code, FAILED)
-  t.is(containers(web).split('\n').length, 2)
-  t.deepEqual(hooked('failure'), [`commit ${web}`])
-  docker('rm', stranger)
-  t.is((await konta('run')).code, FINE)
-  t.is(containers(web), '')
-  t.true(existsSync(site), 'somebody has files of it in a container')
-})
-
-testWithDocker('one goes back while the repository is away, and what drifts there is put right', async t => {
+testWithDocker('rollback and drift repair work while the repository is unreachable', async t => {
   const { app, write, commit, konta, repository, served, status, containers } = kontaServer(t)
   const [web, api] = [app('web'), app('api')]
   for (const name of [web, api]) write(name, { site: 'ok 1' })
@@ -132,7 +129,7 @@ testWithDocker('one goes back while the repository is away, and what drifts ther
   t.is((await konta('run')).code, 6)
   t.is(served(api), 'ok 1')
 
-  // What ran until then is what a fix that fails goes back to.
+  // A failing fix rolls back to the release that ran before it.
   renameSync(`${repository}.away`, repository)
   write(web, { site: 'ill' })
   commit()
@@ -140,7 +137,7 @@ testWithDocker('one goes back while the repository is away, and what drifts ther
   t.is(served(web), 'ok 1')
 })
 
-testWithDocker('an image that cannot be had is tried again, and nothing that runs is touched', async t => {
+testWithDocker('an unavailable image is retried, and running containers are not touched', async t => {
   const { app, write, commit, konta, containers, status, hook, hooked } = kontaServer(t)
   const name = app('web')
   write(name)
@@ -148,7 +145,7 @@ testWithDocker('an image that cannot be had is tried again, and nothing that run
   commit()
   t.is((await konta('run')).code, FINE)
   const before = containers(name)
-  // Nobody listens there.
+  // Nothing listens on this address.
   const image = `127.0.0.1:9/${name}:1`
   write(name, { files: { 'compose.yaml': JSON.stringify({ services: { main: { ...SERVICE, image } } }) } })
   commit()
@@ -162,7 +159,7 @@ testWithDocker('an image that cannot be had is tried again, and nothing that run
   t.not(containers(name), before)
 })
 
-testWithDocker('an application stays while the one that takes its place does not run', async t => {
+testWithDocker('an application stays while its replacement does not run', async t => {
   const { app, write, remove, commit, konta, containers, status, config, repository } = kontaServer(t)
   const [web, site] = [app('web'), app('site')]
   write(web)
@@ -170,7 +167,7 @@ testWithDocker('an application stays while the one that takes its place does not
   t.is((await konta('run')).code, FINE)
   const before = containers(web)
   remove(web)
-  // Nobody listens there.
+  // Nothing listens on this address.
   const image = `127.0.0.1:9/${site}:1`
   write(site, { files: { 'compose.yaml': JSON.stringify({ services: { main: { ...SERVICE, image } } }) } })
   commit()
@@ -182,7 +179,7 @@ testWithDocker('an application stays while the one that takes its place does not
   t.is((await konta('run')).code, FINE)
   t.is(containers(web), '')
 
-  // The folder of another server.
+  // Another server's folder.
   mkdirSync(join(repository, 'vps1'))
   cpSync(join(repository, 'apps'), join(repository, 'vps1/apps'), { recursive: true })
   renameSync(join(repository, 'vps1/apps', site), join(repository, 'vps1/apps', app('other')))
@@ -192,7 +189,7 @@ testWithDocker('an application stays while the one that takes its place does not
   t.not(containers(site), '')
 })
 
-testWithDocker('a service that others wait for and that is not healthy fails at the first try', async t => {
+testWithDocker('an unhealthy dependency fails the release on the first attempt', async t => {
   const { app, write, commit, konta, status } = kontaServer(t)
   const name = app('web')
   const ill = { test: ['CMD', '/bin/busybox', 'false'], interval: '1s', retries: 1 }
@@ -205,7 +202,7 @@ testWithDocker('a service that others wait for and that is not healthy fails at 
   t.regex((await konta('run', '--dry-run')).stdout, /konta retry to try again/)
 })
 
-testWithDocker('what was stopped runs again, and what is unhealthy is restarted', async t => {
+testWithDocker('a stopped container is started again, and an unhealthy one is restarted', async t => {
   const { app, write, commit, konta, containers, status } = kontaServer(t)
   const [stopped, ill] = [app('stopped'), app('ill')]
   const command = ['/bin/busybox', 'sh', '-c', 'trap "exit 0" TERM; rm -f /ill; sleep 100000 & wait']
@@ -227,24 +224,27 @@ testWithDocker('what was stopped runs again, and what is unhealthy is restarted'
   t.is(containers(stopped), after)
 })
 
-testWithDocker('a file that an application writes is a file, and outlives its releases', async t => {
-  const { app, write, commit, konta, containers, data } = kontaServer(t)
-  const name = app('proxy')
-  const mounts = ['./site:/site:ro', './acme.json:/acme.json']
-  write(name, { mounts })
-  commit()
-  t.is((await konta('run')).code, FINE)
-  const main = (...args: readonly string[]) => docker('exec', containers(name), '/bin/busybox', ...args)
-  main('sh', '-c', 'echo mine > /acme.json')
-  write(name, { site: 'ok 2', mounts })
-  commit()
-  t.is((await konta('run')).code, FINE)
-  t.is(main('cat', '/acme.json'), 'mine')
-  writeFileSync(join(data, 'shared', name, 'acme.json'), 'put there\n')
-  t.is(main('cat', '/acme.json'), 'put there')
-})
+testWithDocker(
+  'a mounted file that an application writes is a regular file and outlives its releases',
+  async t => {
+    const { app, write, commit, konta, containers, data } = kontaServer(t)
+    const name = app('proxy')
+    const mounts = ['./site:/site:ro', './acme.json:/acme.json']
+    write(name, { mounts })
+    commit()
+    t.is((await konta('run')).code, FINE)
+    const main = (...args: readonly string[]) => docker('exec', containers(name), '/bin/busybox', ...args)
+    main('sh', '-c', 'echo mine > /acme.json')
+    write(name, { site: 'ok 2', mounts })
+    commit()
+    t.is((await konta('run')).code, FINE)
+    t.is(main('cat', '/acme.json'), 'mine')
+    writeFileSync(join(data, 'shared', name, 'acme.json'), 'put there\n')
+    t.is(main('cat', '/acme.json'), 'put there')
+  },
+)
 
-testWithDocker('what is stopped for maintenance stays stopped until it is resumed', async t => {
+testWithDocker('an application paused for maintenance stays stopped until it is resumed', async t => {
   const { app, write, commit, konta, containers, served } = kontaServer(t)
   const [name, other] = [app('db'), app('web')]
   for (const one of [name, other]) write(one)

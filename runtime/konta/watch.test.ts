@@ -12,7 +12,7 @@ const SETTINGS = {
   hooks: {},
 } as const
 
-/** A data directory in which every pass fails: there is a file where a folder has to be made. */
+/** A data directory in which every sync fails, because a file is where a folder must be created. */
 function brokenServer(t: ExecutionContext, intervalMs: number) {
   const dataDir = tempDir(t)
   writeFileSync(join(dataDir, 'repositories'), '')
@@ -21,45 +21,45 @@ function brokenServer(t: ExecutionContext, intervalMs: number) {
   return { settings: () => settings, version: '1', dataDir, only: [] }
 }
 
-test('an error of the disk is a pass that failed, and the next one tries again', async t => {
+test('a disk error fails the sync, and the next sync retries', async t => {
   const server = brokenServer(t, 1)
   const { dataDir } = server
   const ending = new AbortController()
-  const said: string[] = []
+  const logged: string[] = []
   await watchRepository({
     ...server,
     signal: ending.signal,
-    say: line => {
-      said.push(line)
-      if (said.length === 2) ending.abort()
+    log: line => {
+      logged.push(line)
+      if (logged.length === 2) ending.abort()
     },
   })
-  t.is(said.length, 2)
-  for (const line of said) t.regex(line, /^the run failed: EEXIST/)
+  t.is(logged.length, 2)
+  for (const line of logged) t.regex(line, /^the run failed: EEXIST/)
 
-  // The name on its containers outlives the state.
+  // The instance ID outlives the state file.
   const { instance } = await readState(dataDir)
   rmSync(join(dataDir, 'state.json'))
   t.is((await readState(dataDir)).instance, instance)
 })
 
-test('while somebody else is at work nothing that rang is lost: it looks as soon as they have ended', async t => {
+test('no trigger is lost while another process holds the lock, and a sync follows its release', async t => {
   const server = brokenServer(t, 3_600_000)
   const ending = new AbortController()
-  const said: string[] = []
+  const logged: string[] = []
   let watching = Promise.resolve()
   await withClaim(server.dataDir, async () => {
     await new Promise<void>(resolve => {
-      const say = (line: string): void => {
-        said.push(line)
-        if (said.length === 2) ending.abort()
+      const log = (line: string): void => {
+        logged.push(line)
+        if (logged.length === 2) ending.abort()
         resolve()
       }
-      watching = watchRepository({ ...server, signal: ending.signal, say })
+      watching = watchRepository({ ...server, signal: ending.signal, log })
     })
   })
   setTimeout(() => ending.abort(), 5_000).unref()
   await watching
-  t.regex(said[0] ?? '', /another konta process is using.*waiting for it to finish/)
-  t.regex(said[1] ?? '', /^the run failed: EEXIST/)
+  t.regex(logged[0] ?? '', /another konta process is using.*waiting for it to finish/)
+  t.regex(logged[1] ?? '', /^the run failed: EEXIST/)
 })

@@ -5,48 +5,48 @@ import { type Delivery, deliveryOf } from '../lib/git/push-hook.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'
 
-/** How much longer the wait becomes after each look that failed. */
+/** Maximum factor by which consecutive failures lengthen the interval. */
 const BACKOFF_MAX = 8
-/** How soon it looks again after somebody else was at work: what rang is perhaps newer than what they looked at. */
+/** Retry delay while another process holds the lock. The trigger may be newer than what that process fetched. */
 const BUSY_PAUSE_MS = 500
-/** How long a step may go on that is under way at the end. What is cut off then, the next pass brings to its end. */
+/** How long the current step may continue at shutdown. The next sync finishes any interrupted work. */
 export const LEAVE_MS = 10_000
 
 export interface WatchOptions extends Omit<PassRequest, 'settings'> {
-  /** Asked for each pass and each webhook, since a reload may bring others. */
+  /** Called for each sync and each webhook, because a reload may change the settings. */
   readonly settings: () => KontaSettings
-  /** `HOST:PORT` for webhooks and metrics; left out: none. */
+  /** The address for webhooks and metrics. If omitted, there is no server. */
   readonly listen?: { readonly host: string; readonly port: number }
   readonly signal: AbortSignal
-  /** Rung by any part that has something new; left out: webhooks alone ring. */
-  readonly bell?: Bell
+  /** Lets other components trigger a sync. If omitted, only webhooks do. */
+  readonly trigger?: SyncTrigger
 }
 
-/** Looks again and again, and at once when something rings: a webhook, new values of a group, somebody who steers. */
+/** Syncs periodically, and immediately on a trigger: a webhook, new group values or a control request. */
 export async function watchRepository(options: WatchOptions): Promise<void> {
-  const { settings, signal, say, bell = new Bell() } = options
+  const { settings, signal, log, trigger = new SyncTrigger() } = options
   const tally = { passes: 0, failures: 0, lastGoodMs: 0 }
-  const server = options.listen && (await serve(options, bell, tally))
-  signal.addEventListener('abort', () => bell.ring())
+  const server = options.listen && (await serve(options, trigger, tally))
+  signal.addEventListener('abort', () => trigger.fire())
   let failures = 0
   let isBusy = false
   while (!signal.aborted) {
     try {
-      const { failed, notRead } = await runPass({ ...options, settings: settings(), isPatient: true })
+      const { failed, notRead } = await runPass({ ...options, settings: settings(), willRetry: true })
       if (notRead !== undefined) throw notRead
       tally.lastGoodMs = failed.length === 0 ? Date.now() : tally.lastGoodMs
       failures = 0
     } catch (thrown) {
       if (isKonorError(thrown, 'KONOR_APPS_BUSY')) {
-        if (!isBusy) say(`${thrown.message}: waiting for it to finish`)
+        if (!isBusy) log(`${thrown.message}: waiting for it to finish`)
         isBusy = true
-        await bell.wait(BUSY_PAUSE_MS)
+        await trigger.wait(BUSY_PAUSE_MS)
         continue
       }
-      // A full disk too is over some day, and until then there is nothing else that keeps the applications.
+      // Keep running after any error. Even a full disk is temporary, and nothing else manages the applications.
       failures++
       tally.failures++
-      say(
+      log(
         isKonorError(thrown)
           ? `${thrown.code}: ${thrown.message}`
           : `the run failed: ${(thrown as Error).message}`,
@@ -55,25 +55,25 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
     }
     isBusy = false
     tally.passes++
-    // A little of chance: many servers with one repository do not ask in the same second.
+    // Jitter, so that many servers with one repository do not poll at the same time.
     const waitMs = settings().intervalMs * Math.min(failures + 1, BACKOFF_MAX) * (0.9 + Math.random() * 0.2)
-    await bell.wait(waitMs)
+    await trigger.wait(waitMs)
   }
   server?.close()
 }
 
-/** A ring while somebody works is not lost: the next wait ends at once. */
-export class Bell {
-  #isRung = false
+/** A trigger that fires during a sync is not lost. The next wait returns immediately. */
+export class SyncTrigger {
+  #isFired = false
   #wake: () => void = () => undefined
 
-  ring(): void {
-    this.#isRung = true
+  fire(): void {
+    this.#isFired = true
     this.#wake()
   }
 
   async wait(ms: number): Promise<void> {
-    if (!this.#isRung)
+    if (!this.#isFired)
       await new Promise<void>(resolve => {
         const timer = setTimeout(resolve, ms)
         this.#wake = () => {
@@ -81,13 +81,13 @@ export class Bell {
           resolve()
         }
       })
-    this.#isRung = false
+    this.#isFired = false
   }
 }
 
 async function serve(
-  { listen, settings, say }: WatchOptions,
-  bell: Bell,
+  { listen, settings, log }: WatchOptions,
+  trigger: SyncTrigger,
   tally: { readonly passes: number; readonly failures: number; readonly lastGoodMs: number },
 ) {
   const server = createServer((request, response) => {
@@ -100,17 +100,17 @@ async function serve(
       const isOurs =
         ref === undefined || settings().repositories.some(one => ref === `refs/heads/${one.branch}`)
       if (!isOurs) return answer(response, 200, 'nothing to do\n')
-      bell.ring()
+      trigger.fire()
       return answer(response, 202, 'looking\n')
     }
-    // A client that breaks off has nobody left to answer.
+    // The client disconnected, so no response is possible.
     deliveryOf(request.headers, request, settings().webhookSecret).then(take, () => response.destroy())
     return undefined
   })
   server.listen(listen?.port, listen?.host)
   await once(server, 'listening')
   if (settings().webhookSecret === undefined)
-    say('webhooks are rejected because no secret is configured to verify them', 'warn')
+    log('webhooks are rejected because no secret is configured to verify them', 'warn')
   return server
 }
 

@@ -2,7 +2,7 @@
 import type { InputRefusal } from '../../actors/vocabulary/instruction.ts'
 import type { DocumentRule } from '../core/leader/module.ts'
 import { checkOwnedDocument, checkOffer } from '../core/leader/commands/owner-rights.ts'
-import { checkedByRoute, firstOf, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
+import { checkedByHandler, firstOf, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
 import { SYNC_KIND } from '../core/governance/synced.ts'
 import type { StateView } from '../core/kernel/kernel-state.ts'
 import type { Person } from '../core/governance/person.ts'
@@ -33,9 +33,9 @@ export const DOCUMENT_RULES: Readonly<Record<string, DocumentRule>> = {
   offer: (view, person, change) =>
     checkOwnedDocument(view, person, change, () => checkOffer(view, person, change.name)),
   // `checkOrder` authorizes a Deployment, and `checkSources` a Source. Only a Source writes its sync record.
-  deployment: checkedByRoute,
-  source: checkedByRoute,
-  [SYNC_KIND]: checkedByRoute,
+  deployment: checkedByHandler,
+  source: checkedByHandler,
+  [SYNC_KIND]: checkedByHandler,
 }
 
 export function checkDeclaration(
@@ -49,13 +49,13 @@ export function checkDeclaration(
   )
 }
 
-/** A namespace above may name a rule that lies below it. Then the admins below must not weaken that rule. */
+/** A parent Namespace may reference a rule below it. The admins of the child must not be able to weaken that rule. */
 function checkRule(view: StateView, person: Person, path: string): InputRefusal | undefined {
   const above = rulesAt(view, path).flatMap(({ rule, namespace }) => (rule === path ? [namespace] : []))
   return firstOf([path, ...above], at => checkAdmin(view, person, at))
 }
 
-/** A quota binds the admins of its namespace too, so it is set from the namespace above. */
+/** A quota also binds the admins of its Namespace, so only admins of a parent Namespace can set it. */
 function checkQuota(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
   if (kind !== 'namespace' || digestOf(quotaAt(view, name) ?? {}) === digestOf(declare?.spec['quota'] ?? {}))
     return undefined
@@ -65,7 +65,10 @@ function checkQuota(view: StateView, person: Person, { kind, name, declare }: Do
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } } as const
 }
 
-/** Rules read the labels of namespaces, so these are for the admins of every namespace above that names a rule. */
+/**
+ * Rules read Namespace labels, so a label change requires the admin role in every parent Namespace that references a
+ * rule.
+ */
 function checkLabels(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
   const before = contextAt(view, addressNamed('namespace', name))
   const labels = before === undefined || before.head.deleted ? {} : before.labels
@@ -74,8 +77,8 @@ function checkLabels(view: StateView, person: Person, { kind, name, declare }: D
   return refusal && { ...refusal, message: `rules depend on the labels of ${name}: ${refusal.message}` }
 }
 
-/** One wrong letter in a path must not lead past every quota and rule. */
-function checkPlace(view: StateView, person: Person, path: string): InputRefusal | undefined {
+/** A typo in a path must not bypass every quota and rule. */
+function checkInNamespace(view: StateView, person: Person, path: string): InputRefusal | undefined {
   const isFree = namespacesOf(view, path).length === 0 && view.get(stackAddress(path)) === undefined
   if (!isFree || person.isOperator) return undefined
   const hasLimits = (at: string): boolean => quotaAt(view, at) !== undefined || rulesAt(view, at).length > 0
@@ -84,7 +87,9 @@ function checkPlace(view: StateView, person: Person, path: string): InputRefusal
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path } }
 }
 
-/** Approvals are given later, to its plan. Its outputs add keys to the groups that it is for. */
+/**
+ * Authorizes a deployment operation, whose outputs add keys to its target groups. Approvals apply later, to its plan.
+ */
 export function checkOrder(
   view: StateView,
   person: Person,
@@ -102,14 +107,14 @@ export function checkOrder(
   const added = order.to === 'change' ? (order.spec.for ?? []).filter(group => !before.includes(group)) : []
   return (
     (order.isForgetting || isAdoption ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
-    checkPlace(view, person, path) ??
+    checkInNamespace(view, person, path) ??
     firstOf(added, group =>
       setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
     )
   )
 }
 
-export function checkSteerDeployment(
+export function checkControlDeployment(
   view: StateView,
   person: Person,
   { path, action }: { readonly path: string; readonly action: string },
@@ -137,14 +142,14 @@ export function checkUpgrade(
   return refusal && { ...refusal, message }
 }
 
-/** The dry run before it has authorized the whole order. This rule covers a role that was removed since. */
+/** The preceding dry run authorized the whole operation. This rule covers a role that was revoked since. */
 export function checkPreview(view: StateView, person: Person, { path }: { readonly path: string }) {
   return checkEditor(view, person, path)
 }
 
 /**
- * A Source reads files of central, and acts as an admin of its owner. So those admins may delete it and change its
- * branch and interval, but not its location.
+ * A Source reads files on central and acts as an admin of its owning Namespace. That Namespace's admins may delete it
+ * and change its branch and interval, but not its location.
  */
 export function ownsSourceChange(
   view: StateView,

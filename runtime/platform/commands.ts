@@ -1,11 +1,11 @@
 import type { Command } from '../core/leader/commands/commands.ts'
-import { checkReveal } from '../core/leader/commands/steering-rights.ts'
-import { checkPreview, checkSteerDeployment, checkUpgrade } from './access-rules.ts'
-import { previewRoute, pullStateRoute } from './deployments/audit-commands.ts'
-import { stackFactsRoute, steerStackRoute } from './deployments/commands.ts'
-import { syncRoute } from './sources/commands.ts'
-import { steerUpgradeRoute, upgradeStepRoute } from './deployments/upgrades/commands.ts'
-import type { Route } from '../core/kernel/input.ts'
+import { checkReveal } from '../core/leader/commands/control-rights.ts'
+import { checkPreview, checkControlDeployment, checkUpgrade } from './access-rules.ts'
+import { previewCommand, pullStateCommand } from './deployments/audit-commands.ts'
+import { stackFactsCommand, controlStackCommand } from './deployments/commands.ts'
+import { syncCommand } from './sources/commands.ts'
+import { controlUpgradeCommand, upgradeStepCommand } from './deployments/upgrades/commands.ts'
+import type { CommandHandler } from '../core/kernel/input.ts'
 
 export type PlatformCommand =
   | 'preview'
@@ -16,20 +16,20 @@ export type PlatformCommand =
   | 'sync'
   | 'upgrade-step'
 
-export function platformCommands(declare: Route): Readonly<Record<PlatformCommand, Command>> {
+export function platformCommands(declare: CommandHandler): Readonly<Record<PlatformCommand, Command>> {
   return {
-    preview: { scope: 'admin', authorize: checkPreview, apply: previewRoute },
-    'pull-state': { scope: 'admin', authorize: checkReveal, apply: pullStateRoute },
+    preview: { scope: 'admin', authorize: checkPreview, apply: previewCommand },
+    'pull-state': { scope: 'admin', authorize: checkReveal, apply: pullStateCommand },
     'steer-stack': {
       scope: 'admin',
-      authorize: checkSteerDeployment,
-      apply: steerStackRoute,
+      authorize: checkControlDeployment,
+      apply: controlStackCommand,
       isControl: true,
     },
-    'steer-upgrade': { scope: 'admin', authorize: checkUpgrade, apply: steerUpgradeRoute },
+    'steer-upgrade': { scope: 'admin', authorize: checkUpgrade, apply: controlUpgradeCommand },
 
-    'stack-facts': { scope: 'system', apply: stackFactsRoute(declare) },
-    sync: { scope: 'system', apply: syncRoute },
-    'upgrade-step': { scope: 'system', apply: upgradeStepRoute(declare) },
+    'stack-facts': { scope: 'system', apply: stackFactsCommand(declare) },
+    sync: { scope: 'system', apply: syncCommand },
+    'upgrade-step': { scope: 'system', apply: upgradeStepCommand(declare) },
   }
 }

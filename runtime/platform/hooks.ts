@@ -8,7 +8,7 @@ import { checkQuotas } from './deployments/quotas.ts'
 import { prepareDestroy } from './deployments/writes/deployment-writes.ts'
 import { refuseDenied } from './rules/rules.ts'
 import { checkSources, releaseDocuments } from './sources/commands.ts'
-import { refuseUnfitPolicies } from './deployments/upgrades/upgrade-policy.ts'
+import { refuseUnsuitablePolicies } from './deployments/upgrades/upgrade-policy.ts'
 import { deploymentWarnings } from './deployments/warnings.ts'
 import { withOfferFiles } from './offers/offer-files.ts'
 
@@ -31,7 +31,7 @@ export const applyHooks: ApplyHooks = {
   validate(preparation, { id, caller, action, options }, documents, edits) {
     const orders = ordersOf(preparation, { job: id, by: caller.principal }, documents, options.order)
     refuseDenied(preparation, orders, documents)
-    refuseUnfitPolicies(preparation.view, documents)
+    refuseUnsuitablePolicies(preparation.view, documents)
     if (!OUTPUT_ACTIONS.has(action) && action !== SEAL_ACTION)
       refuseEditedOutputs(preparation, documents, edits)
     return orders

@@ -1,6 +1,6 @@
 // Registers the platform with central. Start reading here.
-import { stackChart } from '../../actors/stack/chart.ts'
-import { upgradeChart } from '../../actors/upgrade/chart.ts'
+import { stackStatechart } from '../../actors/stack/statechart.ts'
+import { upgradeStatechart } from '../../actors/upgrade/statechart.ts'
 import type { ModuleReads } from '../core/contract/reads.ts'
 import type { SourceControl } from '../core/contract/source-views.ts'
 import type { ModuleWrites } from '../core/contract/writes.ts'
@@ -25,12 +25,12 @@ import { upgradeWrites } from './deployments/writes/upgrade-writes.ts'
 
 export const platform: ServerModule = {
   kinds: PLATFORM_KINDS,
-  statecharts: [stackChart, upgradeChart],
+  statecharts: [stackStatechart, upgradeStatechart],
   commands: platformCommands,
   fold: foldHooks,
   apply: applyHooks,
   jobSteps: ordersOfJob,
-  reads: ({ standing, blobs, now }): ModuleReads => ({
+  reads: ({ state: standing, blobs, now }): ModuleReads => ({
     ...createDeploymentReads(standing, blobs),
     ...createUpgradeReads(standing, now),
     ...createPlatformReads(standing),
@@ -53,8 +53,8 @@ export const platform: ServerModule = {
     ...sourceReads(follower),
     syncSource: refuse,
     wakeSources: refuse,
-    steerDeployment: refuse,
-    steerUpgrade: refuse,
+    controlDeployment: refuse,
+    controlUpgrade: refuse,
     validateOrders: refuse,
     forgetDeployment: refuse,
     pullState: refuse,
@@ -74,7 +74,9 @@ export function platformWrites(runners: PlanPreviews | undefined): LeadingModule
       withEnginePlans({ leader, runners }, caller, diff, apply),
     retryJob(context, id, caller) {
       const path = deploymentToRetry(context.leader.view, id)
-      return path === undefined ? undefined : deploymentWrites(context).steerDeployment(path, 'retry', caller)
+      return path === undefined
+        ? undefined
+        : deploymentWrites(context).controlDeployment(path, 'retry', caller)
     },
   }
 }

@@ -15,10 +15,10 @@ import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { startBench } from './benches/start.ts'
-import { wayBench } from './benches/way.ts'
+import { codePathBench } from './benches/code-path.ts'
 import { writesBench } from './benches/writes.ts'
 
-/** In the order in which they run: first what the machine can do at all. */
+/** In run order. The machine's baseline capabilities come first. */
 export const allBenches: readonly Bench[] = [
   diskBench,
   kernelBench,
@@ -40,5 +40,5 @@ export const allBenches: readonly Bench[] = [
   mapBench,
   deploymentsBench,
   languagesBench,
-  wayBench,
+  codePathBench,
 ]

@@ -6,10 +6,13 @@ import type { KonorClient } from '../../agent/sdk/konor-client.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { BenchContext } from './bench.ts'
 
-/** Names that are remembered although nobody has asked for them yet. */
+/** Maximum number of completed names to retain before they are awaited. */
 const NAMES_MAX = 10_000
 
-/** Tells when as many have reported the same name as are expected, also when they did so before it was asked. */
+/**
+ * A countdown latch per name. It completes when the expected number of parties have reported that name, even before it
+ * is awaited.
+ */
 export class Arrivals {
   readonly #expected: number
   readonly #counts = new Map<string, number>()
@@ -36,7 +39,7 @@ export class Arrivals {
     }
   }
 
-  /** Resolves with the time (of `performance.now()`) at which the last one reported `name`. */
+  /** Resolves with the `performance.now()` time at which the last party reported `name`. */
   all(name: string): Promise<number> {
     const atMs = this.#completeAtMs.get(name)
     this.#completeAtMs.delete(name)
@@ -45,13 +48,13 @@ export class Arrivals {
   }
 }
 
-/** Processes of one group, spread evenly over agents, that tell when all of them have swapped to a value of `key`. */
+/** Processes of one group, spread evenly over agents. `swapped` signals when all have a value of `key`. */
 export interface Processes {
   readonly swapped: Arrivals
   close(): Promise<void>
 }
 
-/** They live in this process, each with its own connection and its own name. */
+/** The clients run in this process, each with its own connection and name. */
 export async function connectProcesses(
   count: number,
   options: { readonly group: string; readonly sockets: readonly string[]; readonly prepare: boolean },
@@ -73,17 +76,17 @@ export async function connectProcesses(
   }
 }
 
-/** A value of 256 bytes that is unlike those of other turns, so none is stored as a difference. */
+/** Returns a 256-byte value that differs from those of other turns, so that none is stored as a delta. */
 export function valueOf(turn: number): string {
   return createHash('shake256', { outputLength: 128 }).update(String(turn)).digest('hex')
 }
 
 export interface Watchers {
-  /** Puts a new value; answers after how many milliseconds the last watcher had it. */
+  /** Puts a new value and returns the milliseconds until the last watcher received it. */
   change(): Promise<number>
 }
 
-/** Watchers of one key of etcd, as its Node client makes them. */
+/** Starts watchers of one etcd key with etcd's Node client. */
 export async function startWatchers(
   context: BenchContext,
   etcd: Etcd3,

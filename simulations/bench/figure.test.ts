@@ -8,12 +8,12 @@ const latency: Figure = {
   beside: { name: 'etcd', value: 4, p99: 9 },
 }
 
-test('a ratio is ours divided by what runs beside', t => {
+test('a ratio is our value divided by the baseline', t => {
   t.is(ratioOf(latency), 1.5)
   t.is(ratioOf({ name: 'a', unit: 'ms', ours: { value: 6 } }), undefined)
 })
 
-test('a figure meets its goals when every one of them holds', t => {
+test('a figure meets its goals only if all of them hold', t => {
   const withGoals = (goals: Figure['goals'] & object): Figure => ({ ...latency, goals })
   t.is(isMet(latency), undefined)
   t.true(isMet(withGoals([{ of: 'ratio', atMost: 2 }])))

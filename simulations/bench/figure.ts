@@ -1,6 +1,6 @@
 import { mean, quantile } from '../kit/statistics.test.kit.ts'
 
-/** What a goal speaks of: the main number, the 99th percentile, or the ratio to what runs beside. */
+/** The subject of a goal: the main value, the 99th percentile, or the ratio to the baseline. */
 export type GoalOf = 'value' | 'p99' | 'ratio'
 
 export interface Goal {
@@ -9,36 +9,36 @@ export interface Goal {
   readonly atMost?: number
 }
 
-/** One measured thing. For times `value` is the median, unless a note says otherwise; else the figure itself. */
+/** One measurement. For times, `value` is the median unless a note states otherwise. */
 export interface Measured {
   readonly value: number
   readonly p99?: number
 }
 
-/** A peer or a floor that was measured in the same run, on the same machine and file system. */
-export interface Beside extends Measured {
+/** A comparable system or a lower bound, measured in the same run on the same machine and file system. */
+export interface Baseline extends Measured {
   readonly name: string
 }
 
 export type Unit = '' | '/s' | 'B/s' | '×' | 'ms' | 'µs' | 'kB' | 'MB' | '%' | 'deaths' | 'packets'
 
-/** One row of the benchmark. */
+/** One row of a benchmark's results. */
 export interface Figure {
   readonly name: string
   readonly unit: Unit
   readonly ours: Measured
-  readonly beside?: Beside
+  readonly beside?: Baseline
   readonly goals?: readonly Goal[]
-  /** What a reader must know to judge the number. */
+  /** Context that a reader needs to interpret the number. */
   readonly note?: string
 }
 
-/** Ours divided by what runs beside; undefined when nothing does. */
+/** Returns our value divided by the baseline, or undefined without a baseline. */
 export function ratioOf({ ours, beside }: Figure): number | undefined {
   return beside === undefined ? undefined : ours.value / beside.value
 }
 
-/** Whether every goal is met; undefined when the figure has none. */
+/** Whether every goal is met. Undefined if the figure has no goals. */
 export function isMet(figure: Figure): boolean | undefined {
   const { goals } = figure
   if (goals === undefined || goals.length === 0) return undefined
@@ -53,7 +53,7 @@ export function spreadOf(values: readonly number[]): Measured & { readonly p99: 
   return { value: quantile(values, 0.5), p99: quantile(values, 0.99) }
 }
 
-/** Mean and 99th percentile, where a goal speaks of the mean. */
+/** Mean and 99th percentile, for goals that refer to the mean. */
 export function meanOf(values: readonly number[]): Measured & { readonly p99: number } {
   return { value: mean(values), p99: quantile(values, 0.99) }
 }

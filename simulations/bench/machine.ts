@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { cpus, loadavg, release, tmpdir, totalmem } from 'node:os'
 
-/** Where figures were measured: they mean nothing without it. */
+/** The machine that the results were measured on, which is needed to interpret them. */
 export interface Machine {
   readonly cpu: string
   readonly cores: number
@@ -10,11 +10,10 @@ export interface Machine {
   readonly node: string
   /** Type of the file system that holds every data directory of the run. */
   readonly fileSystem: string
-  /** Programs that wanted a processor in the minute before: over the number of cores, others disturbed the run. */
+  /** The one-minute load average before the run. Above the core count, other processes disturbed it. */
   readonly loadBefore: number
 }
 
-/** The machine in one line. */
 export function machineLine(machine: Machine): string {
   const { cpu, cores, memoryGiB, kernel, node, fileSystem, loadBefore } = machine
   const load = `load before ${loadBefore.toFixed(1)}`
@@ -34,7 +33,7 @@ export function describeMachine(): Machine {
   }
 }
 
-/** The file system whose mount point is the longest that holds the directory; Linux alone tells. */
+/** Returns the type of the file system with the longest mount point that contains the directory. Linux only. */
 function fileSystemOf(directory: string): string {
   try {
     const mounts = readFileSync('/proc/mounts', 'utf8')
@@ -44,7 +43,7 @@ function fileSystemOf(directory: string): string {
     const [best] = mounts.sort((a, b) => (b[1]?.length ?? 0) - (a[1]?.length ?? 0))
     return best?.[2] ?? 'unknown'
   } catch {
-    // No /proc: the figures are none the worse, their reader knows less.
+    // Without /proc the results are still valid.
     return 'unknown'
   }
 }

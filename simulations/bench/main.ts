@@ -7,18 +7,19 @@ import { renderMarkdown, renderTable } from './render-table.ts'
 import { withinScope } from './bench.ts'
 
 // npm run bench -- [NAME…] [--json FILE] [--markdown FILE]
-// Measures, prints tables on the standard output, and writes the same as JSON and as Markdown.
+//
+// Runs benchmarks, prints tables to standard output, and writes the results as JSON and Markdown.
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { json: { type: 'string' }, markdown: { type: 'string' }, help: { type: 'boolean', short: 'h' } },
 })
 const known = new Map(allBenches.map(bench => [bench.name, bench]))
-const strange = positionals.filter(name => !known.has(name))
+const unknownNames = positionals.filter(name => !known.has(name))
 
-if (values.help === true || strange.length > 0) {
+if (values.help === true || unknownNames.length > 0) {
   const lines = allBenches.map(({ name, about }) => `  ${name.padEnd(10)} ${about}`)
-  const wrong = strange.map(name => `Unknown benchmark ${name}.\n`).join('')
+  const wrong = unknownNames.map(name => `Unknown benchmark ${name}.\n`).join('')
   console.error(`${wrong}npm run bench -- [NAME…] [--json FILE] [--markdown FILE]\n${lines.join('\n')}`)
   process.exitCode = values.help === true ? 0 : 2
 } else {
@@ -40,7 +41,7 @@ async function measure(): Promise<void> {
     console.log(`\n${renderTable(bench.name, figures)}`)
     results.push({ bench: bench.name, figures: figures.map(complete) })
     sections.push(renderMarkdown(bench.name, figures))
-    // After each benchmark, so that one that fails later does not take the others along.
+    // Write after each benchmark, so that a later failure does not lose earlier results.
     if (values.json !== undefined)
       await writeFile(values.json, `${JSON.stringify({ machine, results }, null, 2)}\n`)
     if (values.markdown !== undefined) await writeFile(values.markdown, `${sections.join('\n\n')}\n`)

@@ -2,7 +2,7 @@ import { type Figure, type Goal, isMet, type Measured, ratioOf } from './figure.
 
 const HEADINGS = ['', 'ours', 'p99', 'unit', 'baseline', '', 'p99', 'ratio', 'goal', ''] as const
 
-/** The figures of one benchmark as aligned text, with the notes below. */
+/** Renders the figures of one benchmark as an aligned table, followed by the notes. */
 export function renderTable(title: string, figures: readonly Figure[]): string {
   const rows = figures.map(rowOf)
   const table: readonly (readonly string[])[] = [HEADINGS, ...rows]
@@ -19,7 +19,7 @@ export function renderTable(title: string, figures: readonly Figure[]): string {
   return [title, ...lines, ...notes].join('\n')
 }
 
-/** The same as a section of a Markdown page. */
+/** Renders the figures as a Markdown section. */
 export function renderMarkdown(title: string, figures: readonly Figure[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
   const rule = HEADINGS.map((_, column) => (isText(column) ? '---' : '---:'))
@@ -61,7 +61,7 @@ function formatGoal({ of, atLeast, atMost }: Goal, unit: string): string {
   return of === 'p99' ? `p99 ${bound} ${unit}` : `${bound} ${unit}`
 }
 
-/** Three significant digits, thousands set apart. */
+/** Formats with three significant digits and thousands separators. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '-'
   if (Math.abs(value) >= 100) return Math.round(value).toLocaleString('en')

@@ -6,28 +6,28 @@ import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
-/** A person at the inspector of a cluster: a real browser with a window of its own. */
-export class Person {
+/** A user of a cluster's inspector, with a separate context in a real browser. */
+export class InspectorUser {
   readonly context: BrowserContext
   readonly page: Page
   readonly url: string
-  /** What the browser complained of. */
-  readonly complaints: string[] = []
+  /** Uncaught page errors. */
+  readonly pageErrors: string[] = []
 
   private constructor(context: BrowserContext, page: Page, url: string) {
     this.context = context
     this.page = page
     this.url = url
-    page.on('pageerror', error => this.complaints.push(error.message))
+    page.on('pageerror', error => this.pageErrors.push(error.message))
   }
 
-  static async arrives(
+  static async signIn(
     browser: Browser,
     { control }: { readonly control: Pick<CrashCluster['control'], 'url' | 'apiKey'> },
     apiKey?: string,
-  ): Promise<Person> {
+  ): Promise<InspectorUser> {
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } })
-    const person = new Person(context, await context.newPage(), control.url)
+    const person = new InspectorUser(context, await context.newPage(), control.url)
     await person.goTo('/')
     await person.page.getByLabel('API key').fill(apiKey ?? control.apiKey())
     await person.page.getByRole('button', { name: 'Sign in' }).click()
@@ -38,30 +38,33 @@ export class Person {
   async goTo(path: string): Promise<void> {
     await this.page.goto(`${this.url}${path}`)
     await this.page.locator('h1').waitFor()
-    // Everything that was asked for is there.
+    // Wait until all requests have loaded.
     const asking = this.page.getByText('Loading…')
     while ((await asking.count()) > 0) await asking.first().waitFor({ state: 'detached' })
   }
 
-  /** Presses a button, reads what it is about to do, and agrees. */
-  async does(verb: string): Promise<string> {
-    await this.page.getByRole('button', { name: verb, exact: true }).click()
+  /** Clicks a button and confirms its dialog. Returns the dialog's text. */
+  async clickAndConfirm(label: string): Promise<string> {
+    await this.page.getByRole('button', { name: label, exact: true }).click()
     const dialog = this.page.getByRole('dialog')
-    // Some questions ask central first what would come of it.
-    const agree = dialog.getByRole('button', { name: new RegExp(`^${verb} `), disabled: false })
+    // Some dialogs first request a preview from central.
+    const agree = dialog.getByRole('button', { name: new RegExp(`^${label} `), disabled: false })
     await agree.waitFor()
-    const said = await dialog.innerText()
+    const text = await dialog.innerText()
     await agree.click()
     await dialog.waitFor({ state: 'detached' })
-    return said
+    return text
   }
 
   async sees(text: string | RegExp): Promise<void> {
     await this.page.getByText(text).first().waitFor()
   }
 
-  /** What automatic checks of accessibility find here. The policy of the page lets no other code in but this way. */
-  async barriers(rules?: readonly string[]): Promise<readonly string[]> {
+  /**
+   * Returns the page's accessibility violations. It injects axe through CDP, because the Content Security Policy
+   * blocks other ways.
+   */
+  async accessibilityViolations(rules?: readonly string[]): Promise<readonly string[]> {
     const session = await this.context.newCDPSession(this.page)
     const options = { resultTypes: ['violations'], ...(rules && { runOnly: rules }) }
     const run = `${AXE}; axe.run(document, ${JSON.stringify(options)}).then(({ violations }) =>
@@ -77,7 +80,7 @@ export class Person {
   }
 }
 
-/** Opens a browser that ends with the test. As root chromium has no sandbox of its own. */
+/** Opens a browser that closes with the test. Chromium's sandbox does not work as root. */
 export async function openBrowser(t: TeardownContext, executablePath: string): Promise<Browser> {
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] })
   t.teardown(() => browser.close())

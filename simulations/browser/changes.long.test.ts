@@ -2,11 +2,11 @@ import type { HistoryView, Page } from '../../runtime/core/contract/views.ts'
 import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { type Story, tellStories } from './tell-stories.test.kit.ts'
+import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')
 
-const foldsWhatStayed: Story = async (t, { ben, person, page }) => {
+const collapsesUnchangedLines: Scenario = async (t, { ben, person, page }) => {
   const hosts = Array.from({ length: 40 }, (_, at) => `host-${at}`)
   const file = (port: number): string => ['password: hunter2-abc', ...hosts, `port: ${port}`].join('\n')
   await ben(
@@ -22,10 +22,10 @@ const foldsWhatStayed: Story = async (t, { ben, person, page }) => {
   t.regex(await newest.innerText(), /"host-5"[^]*-\s+"host-20"\n\+\s+"other"/)
   await newest.getByText('38 unchanged lines', { exact: true }).waitFor()
   t.notRegex(await page.content(), /hunter2/)
-  t.deepEqual(await person.barriers(), [])
+  t.deepEqual(await person.accessibilityViolations(), [])
 }
 
-const keepsWhatWasTyped: Story = async (t, { ben, person, page }) => {
+const keepsWhatWasTyped: Scenario = async (t, { ben, person, page }) => {
   await ben('POST', 'apply', manifests('ConfigSet /kept { entries: { limit: 1, password: abcdef } }'))
   await person.goTo('/config/kept')
   for (const [key, text] of Object.entries({ limit: '250', password: 'hunter2-abc' })) {
@@ -37,7 +37,7 @@ const keepsWhatWasTyped: Story = async (t, { ben, person, page }) => {
   await page.getByRole('link', { name: '/kept' }).click()
   t.is(await page.getByLabel('Value of password', { exact: true }).inputValue(), 'hunter2-abc')
 
-  // A page of the same origin that is not the inspector sees what was stored.
+  // Read the storage from a same-origin page that is not the inspector.
   await page.goto(`${person.url}/health`)
   const stored = await page.evaluate<string>('JSON.stringify([{ ...sessionStorage }, { ...localStorage }])')
   t.regex(stored, /250/)
@@ -46,20 +46,20 @@ const keepsWhatWasTyped: Story = async (t, { ben, person, page }) => {
   t.is(await page.getByLabel('Value of limit').inputValue(), '250')
   await person.sees('Your edit of password was discarded')
   await page.getByLabel('Message').fill('for the sale – 50 %')
-  await person.does('Apply')
+  await person.clickAndConfirm('Apply')
   await person.goTo('/jobs')
   const row = page.getByRole('row', { name: /\/kept: set limit/ })
   t.regex(await row.innerText(), /^\/kept: set limit for the sale – 50 %\s+key\/ana[^]*\d+[sm] ago/)
   t.regex((await row.locator('time').getAttribute('title')) ?? '', /\d{4}.*\d\d:\d\d:\d\d/)
 }
 
-const tellsWhoChangedAValue: Story = async (t, { ben, person, page }) => {
+const showsWhoChangedAValue: Scenario = async (t, { ben, person, page }) => {
   for (let at = 0; at < 22; at++) await ben('PUT', 'config/kept/other', { value: at })
   await person.goTo('/config/kept')
   await page.getByRole('link', { name: 'History of limit' }).click()
   const newest = page.getByRole('region', { name: 'History of limit' }).getByRole('listitem').first()
   t.regex(await newest.innerText(), /Version 2 by key\/ana[^]*job\s+for the sale – 50 %[^]*1\s+250/)
-  t.deepEqual(await person.barriers(), [])
+  t.deepEqual(await person.accessibilityViolations(), [])
   await ben('DELETE', 'config/kept/limit')
   await ben('PUT', 'config/kept/other', { value: 'between' })
   await ben('PUT', 'config/kept/limit', { value: 250 })
@@ -68,7 +68,7 @@ const tellsWhoChangedAValue: Story = async (t, { ben, person, page }) => {
   t.deepEqual(told, ['27 added', '25 removed', '2 changed', '1 added'])
 }
 
-const provesWhatRan: Story = async (t, { ben, person, page }) => {
+const showsWhatRan: Scenario = async (t, { ben, person, page }) => {
   const group = 'Group ran { sets: [/ran], policy: eventual }'
   await ben('POST', 'apply', manifests('ConfigSet /ran { entries: { colour: blue } }', group), {
     prefer: 'wait=30',
@@ -85,9 +85,14 @@ const provesWhatRan: Story = async (t, { ben, person, page }) => {
   await person.sees('ran ran revision 1')
   await page.reload()
   await page.getByRole('row', { name: 'colour blue' }).waitFor()
-  t.deepEqual(await person.barriers(), [])
+  t.deepEqual(await person.accessibilityViolations(), [])
 }
 
-testInBrowser('what changed, who changed it, and what ran before', (t, chromium) =>
-  tellStories(t, chromium, [foldsWhatStayed, keepsWhatWasTyped, tellsWhoChangedAValue, provesWhatRan]),
+testInBrowser('the inspector shows what changed, who changed it, and what ran before', (t, chromium) =>
+  runScenarios(t, chromium, [
+    collapsesUnchangedLines,
+    keepsWhatWasTyped,
+    showsWhoChangedAValue,
+    showsWhatRan,
+  ]),
 )

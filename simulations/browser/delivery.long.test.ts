@@ -2,7 +2,7 @@ import { FILE, startArgoCluster, startDelivery } from '../end-to-end/deliver.tes
 import { DB } from '../end-to-end/platform.test.kit.ts'
 import { missingForKubernetes } from '../kit/kubernetes-api.test.kit.ts'
 import { testWith, testWithout } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const HANG_MS = 120_000
 const missing = missingForKubernetes()
@@ -10,14 +10,16 @@ const testInBrowser: Awaited<ReturnType<typeof testWith>> =
   missing === undefined ? await testWith('chromium') : testWithout(missing)
 
 testInBrowser(
-  'the page of a delivery has its commit, the word of Argo CD, and a conflict',
+  "a delivery's page shows its commit, the Argo CD status and a conflict",
   async (t, chromium) => {
     const { repository, order, ended, url, key } = await startDelivery(t, await startArgoCluster(t))
     await ended(await order('small'))
     const commit = repository.head()
     repository.edit({ [FILE]: 'mine\n' })
     await ended(await order('large'))
-    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    const person = await InspectorUser.signIn(await openBrowser(t, chromium), {
+      control: { url, apiKey: key },
+    })
     person.page.setDefaultTimeout(HANG_MS)
     await person.goTo(`/deployments${DB}`)
     const panel = person.page.getByRole('region', { name: 'GitOps delivery' })
@@ -26,6 +28,6 @@ testInBrowser(
       new RegExp(`team\\.git[^]*${commit}[^]*as Synced at \\w+ and Healthy\\. Last seen: \\w`),
     )
     await person.page.getByRole('region', { name: 'Errors' }).getByText(FILE).waitFor()
-    t.deepEqual(await person.barriers(), [])
+    t.deepEqual(await person.accessibilityViolations(), [])
   },
 )

@@ -1,7 +1,7 @@
 import { PASSWORD } from '../../agent/engines/modules.test.kit.ts'
 import { DB, startPlatform } from '../end-to-end/platform.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const FORM = {
   required: ['world'],
@@ -16,27 +16,29 @@ const HANG_MS = 120_000
 const testInBrowser = await testWith('chromium')
 
 testInBrowser(
-  'somebody orders by the form, and promotes the replacement that they read',
+  'a user deploys from the form, then reviews and promotes a replacement',
   async (t, chromium) => {
     const platform = await startPlatform(t, 'script')
     const { world, url, key } = platform
     await platform.apply('Offer', { name: 'postgres' }, { ...platform.offer, form: FORM })
     await platform.runner('r1', 'runners')
-    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    const person = await InspectorUser.signIn(await openBrowser(t, chromium), {
+      control: { url, apiKey: key },
+    })
     const { page } = person
     page.setDefaultTimeout(HANG_MS)
     const field = (name: string) => page.getByLabel(name, { exact: true })
     const button = (name: string) => page.getByRole('button', { name, exact: true })
 
-    // A refusal stands at its fields.
+    // Validation errors appear at their fields.
     await person.goTo('/catalog')
     await page.getByRole('link', { name: 'postgres' }).click()
     await field('Path').fill(DB)
     await field('replicas').fill('0')
-    await person.does('Deploy')
+    await person.clickAndConfirm('Deploy')
     for (const name of ['world', 'replicas'])
       await field(name).and(page.locator('[aria-invalid=true]')).waitFor()
-    t.deepEqual(await person.barriers(), [])
+    t.deepEqual(await person.accessibilityViolations(), [])
 
     await field('world').fill(world.folder)
     await field('replicas').fill('2')
@@ -46,41 +48,41 @@ testInBrowser(
     await person.sees(`konor deploy postgres ${DB} world=${world.folder} replicas=2 --for shop`)
     t.deepEqual(world.effects(), [])
     world.set('hold')
-    await person.does('Deploy')
+    await person.clickAndConfirm('Deploy')
     await page.getByRole('region', { name: 'Log' }).getByText('making db').waitFor()
     world.unset('hold')
     await person.sees('small.db.example')
     await platform.inState('ready')
 
-    // A new order at its path does not take its place.
+    // A new deployment cannot replace one at the same path.
     await person.goTo('/catalog/postgres')
     await field('Path').fill(DB)
     await page.getByRole('button', { name: `unavailable, ${DB} already exists` }).waitFor()
     await page.getByRole('link', { name: 'edit that deployment' }).click()
     await field('size').selectOption({ label: 'large' })
-    await person.does('Deploy')
+    await person.clickAndConfirm('Deploy')
     const paused = await platform.inState('paused')
     t.deepEqual([paused.with, paused.for], [{ world: world.folder, size: 'large', replicas: 2 }, ['shop']])
 
     await person.goTo(`/jobs/${paused.job}`)
     await page.getByRole('region', { name: 'Deployments' }).getByRole('link', { name: DB }).waitFor()
     await person.goTo('/')
-    // The question on the overview shows the plan as well.
+    // The confirmation dialog on the overview also shows the plan.
     await button('Promote').click()
     await page.getByRole('dialog').getByText('This plan destroys or replaces 1 resource').waitFor()
     await button('Cancel').click()
     await page.getByRole('region', { name: 'Needs attention' }).getByRole('link', { name: DB }).click()
     await person.sees('This plan destroys or replaces 1 resource')
-    t.deepEqual(await person.barriers(), [])
-    const [asked, said] = await Promise.all([
+    t.deepEqual(await person.accessibilityViolations(), [])
+    const [asked, text] = await Promise.all([
       page.waitForRequest('**/rollout/promote'),
-      person.does('Promote'),
+      person.clickAndConfirm('Promote'),
     ])
-    t.regex(said, /replace db: size cannot be changed in place/)
+    t.regex(text, /replace db: size cannot be changed in place/)
     t.deepEqual(asked.postDataJSON(), { plan: paused.planDigest })
     await person.sees('large.db.example')
     t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
     t.false((await page.content()).includes(PASSWORD))
-    t.deepEqual(person.complaints, [])
+    t.deepEqual(person.pageErrors, [])
   },
 )

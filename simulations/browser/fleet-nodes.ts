@@ -3,78 +3,78 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { GroupReport, ProgressPhase } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { decodeToken, type Token } from '../../actors/vocabulary/token.ts'
-import { groupWishOf, shareOf } from '../../runtime/server/central/link-host/desire-of.ts'
+import { groupDesiredStateOf, shareOf } from '../../runtime/server/central/link-host/desired-state.ts'
 import { livenessInput, redeemInput, reportInput } from '../../runtime/server/central/link-host/inputs.ts'
 import { inputOf } from '../../runtime/core/leader/input-of.ts'
 import type { Leader } from '../../runtime/core/leader/leader.ts'
 
 const ZONES = ['eu-1', 'eu-2', 'us-1', 'us-2', 'ap-1', 'ap-2'] as const
-/** What the program of a node says when it refuses. */
+/** The rejection reason of a node's process. */
 export const REFUSAL = 'rate-limit 250 is more than the pool of 200 connections allows'
-/** Nodes that join or answer at once. */
+/** Maximum number of nodes that join or report concurrently. */
 export const NODES_AT_ONCE_MAX = 250
-const LOOK_INTERVAL_MS = 40
+const POLL_INTERVAL_MS = 40
 
-export interface NodeHabits {
-  /** Whether a node refuses a candidate, by how many nodes were offered it before. Left out: none does. */
+export interface NodeBehavior {
+  /** Whether a node rejects a candidate, given how many nodes were offered it before. By default none does. */
   readonly refuses?: (turn: number) => boolean
   /** How long the slowest node takes for each step of a rollout. */
   readonly stepMs?: number
 }
 
-interface PlayedNode {
+interface SimulatedNode {
   readonly name: string
   /** Its share of `stepMs`. */
   readonly slowness: number
   runs: Generation | null
-  heard: number
+  seenRevision: number
   reports: number
-  /** What it is going to say, in this order. */
+  /** Its upcoming reports, in order. */
   next: { readonly dueMs: number; readonly of: Generation; readonly phase: ProgressPhase }[]
 }
 
 /**
- * The nodes of one group, each with the program `billing`. They hand central the inputs that its links would make of
- * agents' messages: 10,000 encrypted links with their heartbeats take minutes to open.
+ * The simulated nodes of one group, each with the process `billing`. They submit inputs directly to the leader, as
+ * central's links would, because 10,000 encrypted links with heartbeats take minutes to open.
  */
 export class FleetNodes {
-  /** The nodes that have refused something. */
+  /** The nodes that have rejected a revision. */
   readonly refusing: string[] = []
   readonly #leader: Leader
   readonly #group: string
-  readonly #habits: NodeHabits
-  readonly #nodes = new Map<string, PlayedNode>()
-  /** Revision → how many nodes were offered it. */
+  readonly #behavior: NodeBehavior
+  readonly #nodes = new Map<string, SimulatedNode>()
+  /** The number of nodes that were offered each revision. */
   readonly #turns = new Map<number, number>()
   #timer: NodeJS.Timeout | undefined
-  #looking: Promise<void> | undefined
+  #polling: Promise<void> | undefined
   #seenSeq = 0
 
-  constructor(leader: Leader, group: string, habits: NodeHabits) {
+  constructor(leader: Leader, group: string, behavior: NodeBehavior) {
     this.#leader = leader
     this.#group = group
-    this.#habits = habits
+    this.#behavior = behavior
   }
 
-  /** So many more nodes join by a token, and run what is committed. */
+  /** Joins `count` more nodes with a token. They run the committed revision. */
   async join(token: string, count: number): Promise<void> {
     const first = this.#nodes.size
     await Promise.all(Array.from({ length: count }, (_, at) => this.#joinOne(decodeToken(token), first + at)))
   }
 
-  /** From now on the nodes follow what central wants of them. */
+  /** Makes the nodes follow their desired state from now on. */
   start(): void {
     this.#timer = setInterval(() => {
-      this.#looking ??= this.#look().finally(() => (this.#looking = undefined))
-    }, LOOK_INTERVAL_MS)
+      this.#polling ??= this.#poll().finally(() => (this.#polling = undefined))
+    }, POLL_INTERVAL_MS)
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#timer)
-    await this.#looking
+    await this.#polling
   }
 
-  /** These nodes go offline, and say nothing any more. */
+  /** Takes these nodes offline and stops their reports. */
   async lose(names: readonly string[]): Promise<void> {
     for (const name of names) this.#nodes.delete(name)
     await this.#leader.submitFact(livenessInput(names.map(node => ({ node, to: 'offline' }))))
@@ -85,41 +85,41 @@ export class FleetNodes {
     const name = `${zone}-web-${Math.floor(index / ZONES.length) + 1}`
     const key = digestOfBytes(Buffer.from(name))
     const slowness = (1 + ((index * 37) % 100)) / 100
-    const node: PlayedNode = { name, slowness, runs: null, heard: 0, reports: 0, next: [] }
+    const node: SimulatedNode = { name, slowness, runs: null, seenRevision: 0, reports: 0, next: [] }
     this.#nodes.set(name, node)
     await this.#leader.submitFact(redeemInput({ t: 'redeem', token: id, secret, name }, key))
     const labels = { zone, tier: index % 5 === 0 ? 'edge' : 'core' }
     const hello = { key, labels, platform: {}, version: index % 7 === 6 ? '0.9.0' : '1.0.0' }
     await this.#leader.submitFact(inputOf({ principal: `node/${name}`, scopes: ['node'] }, 'hello', hello))
-    const { committed } = groupWishOf(this.#leader.view, this.#group)
-    node.heard = committed?.revision ?? 0
-    if (committed !== null) await this.#say(node, committed, 'applied')
+    const { committed } = groupDesiredStateOf(this.#leader.view, this.#group)
+    node.seenRevision = committed?.revision ?? 0
+    if (committed !== null) await this.#report(node, committed, 'applied')
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { position } = this.#leader
-    if (position.seq !== this.#seenSeq) this.#hear()
+    if (position.seq !== this.#seenSeq) this.#readDesiredState()
     this.#seenSeq = position.seq
     const nowMs = performance.now()
     const due = [...this.#nodes.values()].filter(({ next }) => (next[0]?.dueMs ?? Infinity) <= nowMs)
     await Promise.all(
       due.slice(0, NODES_AT_ONCE_MAX).flatMap(node => {
         const step = node.next.shift()
-        return step === undefined ? [] : [this.#say(node, step.of, step.phase)]
+        return step === undefined ? [] : [this.#report(node, step.of, step.phase)]
       }),
     )
   }
 
-  #hear(): void {
+  #readDesiredState(): void {
     const { view } = this.#leader
-    const { refuses, stepMs = 300 } = this.#habits
-    const wish = groupWishOf(view, this.#group)
+    const { refuses, stepMs = 300 } = this.#behavior
+    const wish = groupDesiredStateOf(view, this.#group)
     for (const node of this.#nodes.values()) {
       const record = view.get(subscriptionAddress(this.#group, node.name))
       const { candidate, committed } = shareOf(wish, record, null)
       const of = candidate ?? committed
-      if (of === null || of.revision <= node.heard) continue
-      node.heard = of.revision
+      if (of === null || of.revision <= node.seenRevision) continue
+      node.seenRevision = of.revision
       const turn = this.#turns.get(of.revision) ?? 0
       this.#turns.set(of.revision, turn + 1)
       const isRefusing = candidate !== null && refuses?.(turn) === true
@@ -130,7 +130,7 @@ export class FleetNodes {
     }
   }
 
-  async #say(node: PlayedNode, of: Generation, phase: ProgressPhase): Promise<void> {
+  async #report(node: SimulatedNode, of: Generation, phase: ProgressPhase): Promise<void> {
     if (phase === 'applied') node.runs = of
     const served = phase === 'activated' ? of : node.runs
     const isRefused = phase === 'rejected'

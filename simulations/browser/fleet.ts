@@ -15,41 +15,41 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { createWorkerRehearser } from '../commands/rehearse/worker-rehearser.ts'
-import { FleetNodes, type NodeHabits, NODES_AT_ONCE_MAX } from './fleet-nodes.ts'
+import { FleetNodes, type NodeBehavior, NODES_AT_ONCE_MAX } from './fleet-nodes.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
 export { REFUSAL } from './fleet-nodes.ts'
 
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 const DAY_MS = 86_400_000
 
-export interface FleetOptions extends NodeHabits {
+export interface FleetOptions extends NodeBehavior {
   readonly nodes: number
-  /** Options of the policy `careful`, which is `gradual`; they replace those of the same name. */
+  /** Option overrides for the policy `careful`, which uses `gradual`. */
   readonly policy?: object
 }
 
-/** A central with the group `checkout`, whose nodes each run the program `billing`. */
+/** A central with the group `checkout`, whose nodes each run the process `billing`. */
 export interface Fleet {
-  /** For `Person.arrives`. */
+  /** For `InspectorUser.signIn`. */
   readonly control: { readonly url: string; apiKey(): string }
-  /** Asks below `/api/v1/` as the admin `ana`; throws what central refuses. */
-  ask<Answer>(method: string, path: string, body?: object): Promise<Answer>
-  /** Changes `rate-limit`; resolves with the group when its rollout waits for a person, or is over. */
+  /** Calls a path under `/api/v1/` as the admin `ana`. Throws on an error response. */
+  request<Answer>(method: string, path: string, body?: object): Promise<Answer>
+  /** Changes `rate-limit`. Resolves with the group when its rollout waits for a user or has finished. */
   change(limit: number): Promise<GroupView>
-  /** Lets the next wave begin, and resolves as `change` does. */
+  /** Starts the next wave, and resolves as `change` does. */
   promote(): Promise<GroupView>
-  /** These nodes go offline. */
+  /** Takes these nodes offline. */
   lose(...names: readonly string[]): Promise<void>
-  /** The nodes that have refused something. */
+  /** The nodes that have rejected a revision. */
   readonly refusing: readonly string[]
 }
 
-/** A real central in this process, with its journal in memory, and so many nodes that are played. */
+/** Starts a real in-process central with an in-memory journal, and simulated nodes. */
 export async function startFleet(t: TeardownContext, options: FleetOptions): Promise<Fleet> {
   const { url, apiKey: first, leader, control } = await startCentral(t)
-  const { key } = await askerOf(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
-  const ask = askerOf(url, key)
+  const { key } = await requesterOf(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
+  const ask = requesterOf(url, key)
   const policy = { waves: [1, '10%', '50%', '100%'], bake: '2s', promote: 'manual', ...options.policy }
   const entries = { 'rate-limit': 100, currency: 'EUR' }
   for (const document of [
@@ -63,7 +63,7 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
       const group = control.group('checkout')
       return holds(group) && group
     }
-    return pollUntil(what, check, { timeoutMs: PATIENCE_MS })
+    return pollUntil(what, check, { timeoutMs: TIMEOUT_MS })
   }
   await groupWhen('the group has its first revision', ({ committed }) => committed !== null)
   const nodes = new FleetNodes(leader, 'checkout', options)
@@ -77,7 +77,7 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
   const rests = ({ rollout }: GroupView): boolean => rollout === undefined || rollout.needsPerson === true
   return {
     control: { url, apiKey: () => key },
-    ask,
+    request: ask,
     refusing: nodes.refusing,
     lose: (...names) => nodes.lose(names),
     async change(value) {
@@ -117,7 +117,7 @@ async function startCentral(t: TeardownContext) {
   return { url, apiKey, leader, control }
 }
 
-function askerOf(url: string, apiKey: string): Fleet['ask'] {
+function requesterOf(url: string, apiKey: string): Fleet['request'] {
   return async (method, path, body) => {
     const response = await fetch(`${url}/api/v1/${path}`, {
       method,

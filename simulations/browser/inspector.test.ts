@@ -2,7 +2,7 @@ import type { JobView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const GROUPS = [
   {
@@ -32,8 +32,8 @@ const PAGES = [
   '/audit',
 ]
 
-/** How the browser draws what is typed in the first field of a form: as it is, or each character as a disc. */
-const COVER = `getComputedStyle(document.querySelector('textarea')).getPropertyValue('-webkit-text-security')`
+/** Evaluates to how the browser renders the first text field: as plain text, or masked with discs. */
+const TEXT_SECURITY = `getComputedStyle(document.querySelector('textarea')).getPropertyValue('-webkit-text-security')`
 
 const SECRET_TOKEN = `
 apiVersion: konorkestra/v1
@@ -63,31 +63,31 @@ async function newestRecord({ control }: CrashCluster): Promise<number> {
 const testInBrowser = await testWith('chromium')
 
 testInBrowser(
-  'an admin steers a rollout, looks into the past, and loses nothing when central dies',
+  'an admin controls a rollout, views past state, and loses nothing when central crashes',
   async (t, chromium) => {
     t.timeout(4 * 60_000)
     const cluster = await CrashCluster.start(t, { groups: GROUPS, processesPerNode: 1 })
     const { control, central } = cluster
     const browser = await openBrowser(t, chromium)
-    const person = await Person.arrives(browser, cluster)
+    const person = await InspectorUser.signIn(browser, cluster)
     const { page } = person
 
-    // A change waits after its first node; somebody promotes it.
+    // A change waits after its first node until a user promotes it.
     const first = control.put('web/limit', 1)
     await person.goTo('/groups/web')
     await person.sees(/to start the next wave, run konor rollout promote web/)
-    t.regex(await person.does('Promote'), /konor rollout promote web/)
+    t.regex(await person.clickAndConfirm('Promote'), /konor rollout promote web/)
     t.is((await first)?.state, 'succeeded')
     await person.sees('steady')
     const promoted = await control.group('web')
 
-    // The next one is paused, and then given up; the button says whom that reaches.
+    // The next change is paused and then aborted. The dialog shows how many nodes that affects.
     const second = control.put('web/limit', 2)
     await person.sees('wave 1/2')
-    await person.does('Pause')
+    await person.clickAndConfirm('Pause')
     await person.sees('paused')
     t.regex(
-      await person.does('Abort'),
+      await person.clickAndConfirm('Abort'),
       /stops\. The group rolls back to revision \d+, which affects up to 1 node/,
     )
     const given = (await second)?.id ?? ''
@@ -97,14 +97,14 @@ testInBrowser(
     })
     await person.sees('steady')
 
-    // A job is given up from its own page as well.
+    // A job can also be canceled from its own page.
     const cancelled = control.put('web/limit', 2)
     const job = await pollUntil('it rolls out', async () => (await control.group('web')).rollout?.job)
     await person.goTo(`/jobs/${job}`)
-    t.regex(await person.does('Cancel'), /konor job cancel \S+ --abort/)
+    t.regex(await person.clickAndConfirm('Cancel'), /konor job cancel \S+ --abort/)
     t.is((await cancelled)?.state, 'failed')
 
-    // What was given up is no longer rolled out, and not forgotten either; the way there and back needs no mouse.
+    // The aborted change is no longer rolling out but is still shown. Navigation works with only the keyboard.
     for (const key of ['g', 'o']) await page.keyboard.press(key)
     await page.getByRole('heading', { name: 'Overview' }).waitFor()
     await person.sees(/Version \d+ of \/web was rolled back\. Nodes run version \d+/)
@@ -114,7 +114,7 @@ testInBrowser(
     await page.keyboard.press('Enter')
     await page.getByRole('button', { name: 'Retry', exact: true }).waitFor()
 
-    // Somebody else was faster: a decision about another revision than the one that was seen is refused.
+    // Another user was faster. An action on a revision other than the displayed one is rejected.
     await page.getByRole('button', { name: 'Roll back', exact: true }).click()
     const third = control.put('web/limit', 3)
     await pollUntil(
@@ -127,10 +127,10 @@ testInBrowser(
       .click()
     await person.sees(/is now at revision \d+, not \d+/)
     await page.getByRole('button', { name: 'Cancel' }).click()
-    await person.does('Promote')
+    await person.clickAndConfirm('Promote')
     t.is((await third)?.state, 'succeeded')
 
-    // The past, as its address says it.
+    // The URL selects a past state.
     const seq = await newestRecord(cluster)
     await person.goTo(`/groups/web?at=${seq}`)
     await person.sees(`the state at journal record ${seq}`)
@@ -140,22 +140,22 @@ testInBrowser(
       .waitFor()
     t.truthy(promoted.committed)
 
-    // Two tabs share one stream; central dies and comes back, and both go on.
+    // Two tabs share one event stream, and both continue after central restarts.
     await person.goTo('/groups/web')
     const other = await person.context.newPage()
     await other.goto(`${person.url}/`)
     await central.restart()
     const fourth = control.put('web/limit', 4)
     await person.sees('wave 1/2')
-    await person.does('Promote')
+    await person.clickAndConfirm('Promote')
     t.is((await fourth)?.state, 'succeeded')
     await other.bringToFront()
     await other.getByText('1 group is steady.').waitFor()
-    // A page that opens just when central goes away stays signed in, and is there when central is.
+    // A page that loads while central is unreachable stays signed in and recovers.
     await other.route('**/api/v1/session', route => route.abort(), { times: 1 })
     await other.reload()
     await other.getByText('1 group is steady.').waitFor()
-    // Signing out in one tab signs the other out as soon as its stream ends, with no word of central being away.
+    // Signing out in one tab signs out the other when its stream ends, without reporting central as unreachable.
     await other.getByRole('button', { name: 'Sign out' }).click()
     await other.getByRole('heading', { name: 'Sign in' }).waitFor()
     const fifth = control.put('web/limit', 5)
@@ -163,12 +163,12 @@ testInBrowser(
     await page.getByRole('heading', { name: 'Sign in' }).waitFor()
     await control.send('POST', '/api/v1/groups/web/rollout/abort')
     await fifth
-    t.deepEqual(person.complaints, [])
+    t.deepEqual(person.pageErrors, [])
   },
 )
 
 testInBrowser(
-  'every page is open to everybody, in light and in dark, and a viewer changes nothing',
+  'every page is accessible in the light and dark themes, and a viewer can change nothing',
   async (t, chromium) => {
     t.timeout(4 * 60_000)
     const cluster = await CrashCluster.start(t, { groups: GROUPS, nodes: 1, processesPerNode: 0 })
@@ -177,14 +177,14 @@ testInBrowser(
       readOnly: true,
     })
     const browser = await openBrowser(t, chromium)
-    const viewer = await Person.arrives(browser, cluster, body.key)
+    const viewer = await InspectorUser.signIn(browser, cluster, body.key)
     const barriers: string[] = []
     for (const path of PAGES) {
       await viewer.goTo(path)
-      // The themes differ in their colours alone.
+      // The themes differ only in their colors.
       for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
         await viewer.page.emulateMedia({ colorScheme })
-        const found = await viewer.barriers(rules)
+        const found = await viewer.accessibilityViolations(rules)
         barriers.push(...found.map(one => `${path} in ${colorScheme}: ${one}`))
       }
     }
@@ -201,7 +201,7 @@ testInBrowser(
     await viewer.goTo('/config/web')
     t.is(await viewer.page.getByRole('button', { name: /^Edit/ }).count(), 0)
 
-    // Of a long list one finds any, by parts of its name or page by page, and the way back leads to the same ones.
+    // A long list can be filtered and paged, and the back button restores the filter.
     const type = { 'Content-Type': 'application/yaml' }
     await cluster.control.send('POST', '/api/v1/apply', manyConfigSets(120), type)
     await viewer.goTo('/config')
@@ -215,7 +215,7 @@ testInBrowser(
     await viewer.page.goBack()
     await viewer.sees('1 match in 121')
 
-    // What looks like a secret is covered wherever its value stands, until somebody asks for it.
+    // A value that looks like a secret is masked everywhere until the user reveals it.
     await cluster.control.put('team/119/db-password', 'battery staple')
     await viewer.goTo('/config/team/119')
     await viewer.sees(/^hidden$/)
@@ -224,9 +224,9 @@ testInBrowser(
     await viewer.page.getByRole('button', { name: 'Show db-password' }).first().click()
     await viewer.sees('battery staple')
 
-    // A secret is covered while it is typed, also where its key is new, and nothing else on the page tells it.
+    // A secret is masked while it is typed, even for a new key, and appears nowhere else on the page.
     await cluster.control.send('POST', '/api/v1/apply', SECRET_TOKEN, type)
-    const { page } = await Person.arrives(browser, cluster)
+    const { page } = await InspectorUser.signIn(browser, cluster)
     await page.goto(`${viewer.url}/config/web`)
     await page.getByLabel('New key').fill('token')
     await page.keyboard.press('Enter')
@@ -234,10 +234,10 @@ testInBrowser(
     await page.getByRole('button', { name: 'Show the new value of token' }).waitFor()
     await page.keyboard.type('correct horse')
     t.is(await field.inputValue(), 'correct horse')
-    t.is(await page.evaluate(COVER), 'disc')
+    t.is(await page.evaluate(TEXT_SECURITY), 'disc')
     await page.getByRole('heading', { name: 'Review changes' }).waitFor()
     t.notRegex(await page.locator('body').innerText(), /correct/)
     await page.getByRole('button', { name: 'Show the new value of token' }).click()
-    t.is(await page.evaluate(COVER), 'none')
+    t.is(await page.evaluate(TEXT_SECURITY), 'none')
   },
 )

@@ -1,7 +1,7 @@
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const KEEP = 'Keep the running version'
 const testInBrowser = await testWith('chromium')
@@ -14,7 +14,7 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
   const failed = await control.put('pay/behave', 'reject n2-a')
   t.is(failed?.state, 'failed')
   const { committed } = await control.group('pay')
-  const person = await Person.arrives(await openBrowser(t, chromium), cluster)
+  const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   const { page } = person
   const weightOf = (name: string) =>
     page
@@ -23,7 +23,7 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
   for (const path of ['/', `/jobs/${failed?.id}`, '/groups/pay']) {
     await person.goTo(path)
     t.true((await weightOf(KEEP)) > (await weightOf('Retry')), path)
-    t.deepEqual(await person.barriers(), [], path)
+    t.deepEqual(await person.accessibilityViolations(), [], path)
   }
   await page.getByRole('button', { name: KEEP, exact: true }).click()
   await person.sees('konor rollout keep pay')
@@ -39,7 +39,7 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
   t.deepEqual([after.held, after.committed?.digest], [[], committed?.digest])
   await person.goTo('/')
   await person.sees('Nothing needs attention')
-  t.deepEqual(person.complaints, [])
+  t.deepEqual(person.pageErrors, [])
 })
 
 testInBrowser('the page of a queued job shows the command that ends its wait', async (t, chromium) => {
@@ -49,8 +49,8 @@ testInBrowser('the page of a queued job shows the command that ends its wait', a
   const put = (body: string) => cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body })
   await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 1 } }))
   const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 2 } }))
-  const person = await Person.arrives(await openBrowser(t, chromium), cluster)
+  const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   await person.goTo(`/jobs/${queued}`)
   await person.sees('to end the wait, run konor rollout abort web')
-  t.deepEqual(person.complaints, [])
+  t.deepEqual(person.pageErrors, [])
 })

@@ -3,7 +3,7 @@ import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { paste } from '../kit/paste-line.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 import { type Fleet, REFUSAL, startFleet } from './fleet.ts'
 
 const testInBrowser = await testWith('chromium')
@@ -11,12 +11,12 @@ const testInBrowser = await testWith('chromium')
 interface Scene {
   readonly page: Page
   readonly fleet: Fleet
-  /** Clicks, and counts it. */
+  /** Clicks an element and counts the click. */
   click(role: 'link' | 'button', name: string | RegExp, within?: Locator): Promise<void>
   paste(line: string): void
 }
 
-/** Each begins at the overview. The guide has these numbers. */
+/** Each task starts at the overview page. The guide quotes these click counts. */
 const TASKS: readonly (readonly [
   title: string,
   clicksMax: number,
@@ -64,7 +64,7 @@ const TASKS: readonly (readonly [
       await click('button', /^Roll back /, page.getByRole('dialog'))
       await pollUntil(
         'it has gone back',
-        async () => (await fleet.ask<GroupView>('GET', 'groups/checkout')).rollout === undefined,
+        async () => (await fleet.request<GroupView>('GET', 'groups/checkout')).rollout === undefined,
       )
     },
   ],
@@ -82,7 +82,7 @@ const TASKS: readonly (readonly [
   ],
 ]
 
-testInBrowser('six tasks of somebody on call take few clicks', async (t, chromium) => {
+testInBrowser('six on-call tasks stay within their click budgets', async (t, chromium) => {
   t.timeout(10 * 60_000)
   const fleet = await startFleet(t, {
     nodes: 200,
@@ -90,13 +90,13 @@ testInBrowser('six tasks of somebody on call take few clicks', async (t, chromiu
     refuses: turn => turn === 7,
     policy: { bake: '1s' },
   })
-  const person = await Person.arrives(await openBrowser(t, chromium), fleet)
+  const person = await InspectorUser.signIn(await openBrowser(t, chromium), fleet)
   const { page } = person
-  // The journal of a test has no yesterday: the moment before the change stands for it.
+  // A test journal has no history from yesterday, so the lookup uses the moment before the change.
   const noon = Math.ceil(Date.now() / 1_000) * 1_000
   await pollUntil('that moment is over', () => Date.now() > noon + 1_000)
   await fleet.change(250)
-  const proves = async ({ click }: Scene): Promise<void> => {
+  const lookUpPastValue = async ({ click }: Scene): Promise<void> => {
     await click('link', 'Groups', page.getByRole('navigation', { name: 'Main' }))
     await click('link', 'checkout')
     await click('link', 'Point-in-time lookup')
@@ -106,7 +106,10 @@ testInBrowser('six tasks of somebody on call take few clicks', async (t, chromiu
     await page.getByRole('row', { name: /rate-limit\s+100/ }).waitFor()
     await person.sees('Processes had applied it on 200 nodes.')
   }
-  for (const [title, clicksMax, task] of [...TASKS, ['prove what ran at noon', 4, proves] as const]) {
+  for (const [title, clicksMax, task] of [
+    ...TASKS,
+    ['prove what ran at noon', 4, lookUpPastValue] as const,
+  ]) {
     let clicks = 0
     await person.goTo('/')
     await task({
@@ -121,5 +124,5 @@ testInBrowser('six tasks of somebody on call take few clicks', async (t, chromiu
     t.log(`${title}: ${clicks} clicks`)
     t.true(clicks <= clicksMax, title)
   }
-  t.deepEqual(person.complaints, [])
+  t.deepEqual(person.pageErrors, [])
 })

@@ -3,7 +3,7 @@ import { governed } from '../../runtime/core/governance/central.test.kit.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const GROUPS = [
   { name: 'web', uses: 'gradual', with: { waves: [1, '100%'], bake: '1s', promote: 'manual' } },
@@ -12,17 +12,17 @@ const GROUPS = [
 
 const testInBrowser = await testWith('chromium')
 
-testInBrowser('the overview names each cause once, and its buttons end it', async (t, chromium) => {
+testInBrowser('the overview lists each cause once, and its buttons resolve it', async (t, chromium) => {
   t.timeout(5 * 60_000)
   const cluster = await CrashCluster.start(t, { groups: GROUPS, nodes: 2, processesPerNode: 1 })
   const { control } = cluster
-  const person = await Person.arrives(await openBrowser(t, chromium), cluster)
+  const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   const { page } = person
   const needs = page.getByRole('region', { name: 'Needs attention' })
   await person.sees('Nothing needs attention')
   await person.sees('2 groups are steady. 2 nodes are alive.')
 
-  // A refusal and a waiting wave raise alerts as well, which are no further items.
+  // A rejection and a waiting wave also raise alerts. The alerts must not appear as extra items.
   await control.put('pay/behave', 'reject n2-a')
   const waiting = control.put('web/limit', 250)
   await pollUntil('both alerts are raised', async () => {
@@ -40,19 +40,22 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
   await needs.getByText('limit added: 250').waitFor()
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
-    t.deepEqual(await person.barriers(), [])
+    t.deepEqual(await person.accessibilityViolations(), [])
   }
 
-  // A list is narrowed by its address, and a sentence there has the button too.
+  // The URL holds the list's filter, and the filtered row also has the action button.
   await person.goTo('/jobs')
   await page.getByRole('link', { name: 'needs action 1' }).click()
   await page.waitForURL(/\?state=waits\+for\+a\+person$/)
-  const [asked] = await Promise.all([page.waitForRequest('**/rollout/promote'), person.does('Promote')])
-  t.is(asked.headers()['if-match'], `"${items[0]?.cases[0]?.revision}"`)
+  const [request] = await Promise.all([
+    page.waitForRequest('**/rollout/promote'),
+    person.clickAndConfirm('Promote'),
+  ])
+  t.is(request.headers()['if-match'], `"${items[0]?.cases[0]?.revision}"`)
   t.is((await waiting)?.state, 'succeeded')
   await person.sees('No rows in state “needs action”.')
 
-  // The search, without a mouse.
+  // Search works with only the keyboard.
   await page.keyboard.press('/')
   await page.keyboard.type('no-such-thing')
   await person.sees('No results for “no-such-thing”')
@@ -61,7 +64,7 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: '/web' }).waitFor()
 
-  // A window of 1440 by 900 at 200 %, and a telephone.
+  // A 1440x900 window at 200% zoom, and a phone.
   for (const size of [
     { width: 720, height: 450 },
     { width: 375, height: 667 },
@@ -74,26 +77,29 @@ testInBrowser('the overview names each cause once, and its buttons end it', asyn
   }
   await page.getByRole('button', { name: 'Menu' }).click()
   await page.getByRole('button', { name: 'Sign out' }).waitFor()
-  t.deepEqual(person.complaints, [])
+  t.deepEqual(person.pageErrors, [])
 })
 
-testInBrowser('an empty cluster leads to the beginning, and one change is one item', async (t, chromium) => {
-  t.timeout(5 * 60_000)
-  const browser = await openBrowser(t, chromium)
-  const { first, url } = await governed(t)
-  const { body } = await first('POST', 'keys', { name: 'ana' })
-  const newcomer = await Person.arrives(browser, { control: { url, apiKey: () => body.key } })
-  await newcomer.page.getByRole('main').getByRole('link', { name: 'Get started' }).click()
-  await newcomer.page.waitForURL('**/begin')
+testInBrowser(
+  'an empty cluster links to Get started, and one change appears as one item',
+  async (t, chromium) => {
+    t.timeout(5 * 60_000)
+    const browser = await openBrowser(t, chromium)
+    const { first, url } = await governed(t)
+    const { body } = await first('POST', 'keys', { name: 'ana' })
+    const newcomer = await InspectorUser.signIn(browser, { control: { url, apiKey: () => body.key } })
+    await newcomer.page.getByRole('main').getByRole('link', { name: 'Get started' }).click()
+    await newcomer.page.waitForURL('**/begin')
 
-  const groups = Array.from({ length: 6 }, (_, at) => ({ ...GROUPS[0], name: `g${at}` }))
-  const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 0 })
-  const sets = groups.map(({ name }) => manifest('ConfigSet', { path: `/${name}` }, { entries: { a: 1 } }))
-  await cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body: sets.join('') })
-  const person = await Person.arrives(browser, cluster)
-  await person.sees('6 rollouts are waiting to be promoted or resumed')
-  await person.sees('1 item needs attention')
-  t.deepEqual(await person.barriers(), [])
-  await person.page.getByRole('link', { name: '6 rollouts are waiting to be promoted or resumed' }).click()
-  await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
-})
+    const groups = Array.from({ length: 6 }, (_, at) => ({ ...GROUPS[0], name: `g${at}` }))
+    const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 0 })
+    const sets = groups.map(({ name }) => manifest('ConfigSet', { path: `/${name}` }, { entries: { a: 1 } }))
+    await cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body: sets.join('') })
+    const person = await InspectorUser.signIn(browser, cluster)
+    await person.sees('6 rollouts are waiting to be promoted or resumed')
+    await person.sees('1 item needs attention')
+    t.deepEqual(await person.accessibilityViolations(), [])
+    await person.page.getByRole('link', { name: '6 rollouts are waiting to be promoted or resumed' }).click()
+    await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
+  },
+)

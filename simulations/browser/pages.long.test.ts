@@ -1,12 +1,12 @@
 import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { type Story, tellStories } from './tell-stories.test.kit.ts'
+import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')
 
-/** A difference far inside a long value is seen, and one of types alone. */
-const showsWhereValuesDiffer: Story = async (t, { ben, person, page }) => {
+/** The diff shows a change deep inside a long value, and a change of type only. */
+const showsWhereValuesDiffer: Scenario = async (t, { ben, person, page }) => {
   const entries = (last: number): string => JSON.stringify({ limit: last, long: `${'x'.repeat(400)}${last}` })
   await ben('POST', 'apply', manifests(`ConfigSet /long { entries: ${entries(1)} }`))
   await ben('PATCH', 'config/long/', { set: { limit: '1', long: `${'x'.repeat(400)}2` } })
@@ -24,8 +24,8 @@ const showsWhereValuesDiffer: Story = async (t, { ben, person, page }) => {
   t.regex(await lines.innerText(), /^Show 1 unchanged line\n b\n c\n d\n-listen 80;\n\+listen 8080;\n e/)
 }
 
-/** The audit goes back as far as there is something. */
-const looksBackInTheAudit: Story = async (t, { ben, person, page }) => {
+/** The audit page can page through the whole audit log. */
+const pagesThroughAuditLog: Scenario = async (t, { ben, person, page }) => {
   await ben('POST', 'apply', manifests('ConfigSet /audited { entries: { limit: 0 } }'))
   const changes = Array.from({ length: 101 }, (_, at) => ben('PUT', `config/audited/${at}`, { value: at }))
   await Promise.all(changes)
@@ -42,8 +42,8 @@ const looksBackInTheAudit: Story = async (t, { ben, person, page }) => {
   t.regex(page.url(), /from=2001-02-0\dT\d\d%3A\d\d%3A00.000Z/)
 }
 
-/** Nodes that apply a change after its rollout are seen to. */
-const seesSlowNodesArrive: Story = async (_, { ben, person, page }) => {
+/** The page updates when nodes apply a change after its rollout has finished. */
+const updatesForSlowNodes: Scenario = async (_, { ben, person, page }) => {
   await ben(
     'POST',
     'apply',
@@ -66,7 +66,7 @@ const seesSlowNodesArrive: Story = async (_, { ben, person, page }) => {
   await page.clock.fastForward(5_000)
   await person.sees(/on 5 of 5 nodes/)
 
-  // All was well when the page was opened; of a rollout since only its beginning is an event.
+  // The group was healthy at page load. A later rollout emits an event only when it starts.
   Object.assign(group, { state: 'rolling' })
   node.progress = { revision: 1, phase: 'staging' }
   await ben('PUT', 'config/other/a', { value: 1 })
@@ -76,8 +76,8 @@ const seesSlowNodesArrive: Story = async (_, { ben, person, page }) => {
   await page.getByRole('cell', { name: 'delivered' }).waitFor()
 }
 
-/** Where one group went back, a change starts from the version that is chosen. */
-const startsFromTheVersionThatIsChosen: Story = async (t, { ben, person, page }) => {
+/** After one group rolls back, an edit starts from the base version that the user selects. */
+const editsFromSelectedVersion: Scenario = async (t, { ben, person, page }) => {
   const groups = ['one', 'other'].map(name => `Group ${name} { sets: [/layered], policy: eventual }`)
   await ben('POST', 'apply', manifests('ConfigSet /layered { entries: { a: 1, b: 1 } }', ...groups))
   await ben('PUT', 'config/layered/a', { value: 2 })
@@ -91,7 +91,7 @@ const startsFromTheVersionThatIsChosen: Story = async (t, { ben, person, page })
     const unclear = page.getByRole('button', { name: /unavailable, groups run different versions/ })
     await unclear.first().waitFor()
     await page.getByLabel('Base version').selectOption('version 1: other')
-    // Nothing else hinders it: that `a` was 2 in the other version is no change by others.
+    // No blocker remains. `a` is 2 in the other version, but that is not a concurrent change.
     await page
       .getByRole('button', { name: /unavailable/ })
       .first()
@@ -99,17 +99,17 @@ const startsFromTheVersionThatIsChosen: Story = async (t, { ben, person, page })
     await page.locator('.review', { hasText: /a\s*1\s*3/ }).waitFor()
   }
   await begin()
-  t.regex(await person.does('Request'), /konor request create \/layered a=3 b=3 --from 1 --submit/)
+  t.regex(await person.clickAndConfirm('Request'), /konor request create \/layered a=3 b=3 --from 1 --submit/)
   await person.sees(/^Changes$/)
   const [request] = (await ben('GET', 'requests')).body.items
   t.deepEqual(request.changes, [{ path: '/layered', set: { a: 3, b: 3 }, remove: [], from: 1 }])
   await begin()
-  t.regex(await person.does('Apply'), /konor config set \/layered a=3 b=3 --from 1/)
+  t.regex(await person.clickAndConfirm('Apply'), /konor config set \/layered a=3 b=3 --from 1/)
   for (const key of ['a', 'b']) t.is((await ben('GET', `config/layered/${key}`)).body.value, 3)
 }
 
-/** What was wrong first, what to do about it, and of many what matters. */
-const showsWhatMatters: Story = async (t, { person, page }) => {
+/** Pages show the first failure, the remedy, and only the relevant rows of a long list. */
+const showsCauseAndRemedy: Scenario = async (t, { person, page }) => {
   const answer = (path: string, json: object) =>
     page.route(`**/api/v1/${path}`, route => route.fulfill({ json }))
   const refused = { group: 'web', revision: 4, undone: 3, outcome: 'rolled-back' }
@@ -139,13 +139,16 @@ const showsWhatMatters: Story = async (t, { person, page }) => {
   await person.goTo('/groups/web')
   const trouble = page.getByRole('table', { name: 'Nodes in progress or with problems' })
   t.is(await trouble.getByRole('row').count(), 2)
-  const asked = page.waitForRequest('**/rollout/retry')
-  await person.does('Retry')
-  t.is((await asked).headers()['if-match'], undefined)
+  const retryRequest = page.waitForRequest('**/rollout/retry')
+  await person.clickAndConfirm('Retry')
+  t.is((await retryRequest).headers()['if-match'], undefined)
 }
 
-/** A page that shows the past stays there; after a quiet night a page knows that it was up to date until now. */
-const tellsPastFromPresent: Story = async (t, { person, page }) => {
+/**
+ * A point-in-time view survives navigation. A page that was idle overnight still counts as current until it
+ * disconnects.
+ */
+const separatesPastFromPresent: Scenario = async (t, { person, page }) => {
   await page.route('**/api/v1/groups?*at=4*', route => route.abort(), { times: 1 })
   await person.goTo('/jobs?at=4')
   await page.getByRole('link', { name: 'Groups', exact: true }).click()
@@ -160,9 +163,9 @@ const tellsPastFromPresent: Story = async (t, { person, page }) => {
   const first = page.waitForResponse('**/session/tickets')
   await person.goTo('/')
   await first
-  const asked = page.waitForResponse('**/session/tickets')
+  const retryRequest = page.waitForResponse('**/session/tickets')
   await page.clock.fastForward('05:00:00')
-  await (await asked).finished()
+  await (await retryRequest).finished()
   await person.context.setOffline(true)
   await page.clock.fastForward(2_000)
   const said = await page.getByText(/Central is unreachable. This page was last updated/).innerText()
@@ -170,13 +173,15 @@ const tellsPastFromPresent: Story = async (t, { person, page }) => {
   await person.context.setOffline(false)
 }
 
-const STORIES = [
+const SCENARIOS = [
   showsWhereValuesDiffer,
-  looksBackInTheAudit,
-  seesSlowNodesArrive,
-  startsFromTheVersionThatIsChosen,
-  showsWhatMatters,
-  tellsPastFromPresent,
+  pagesThroughAuditLog,
+  updatesForSlowNodes,
+  editsFromSelectedVersion,
+  showsCauseAndRemedy,
+  separatesPastFromPresent,
 ]
 
-testInBrowser('pages show what is, and keep up', (t, chromium) => tellStories(t, chromium, STORIES))
+testInBrowser('pages show the current state and stay up to date', (t, chromium) =>
+  runScenarios(t, chromium, SCENARIOS),
+)

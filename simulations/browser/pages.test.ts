@@ -1,11 +1,11 @@
 import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { type Story, tellStories } from './tell-stories.test.kit.ts'
+import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')
 
-/** An edit does not undo unseen what somebody else changed meanwhile. */
-const asksBeforeAnEditUndoesAnother: Story = async (t, { ben, person, page }) => {
+/** An edit does not silently overwrite a concurrent change. */
+const confirmsBeforeOverwrite: Scenario = async (t, { ben, person, page }) => {
   await ben('POST', 'apply', manifests('ConfigSet /edited { entries: { limits: { a: 1, b: 1 }, on: true } }'))
   await person.goTo('/config/edited')
   await page.getByRole('button', { name: 'Edit limits' }).click()
@@ -17,31 +17,31 @@ const asksBeforeAnEditUndoesAnother: Story = async (t, { ben, person, page }) =>
     2,
   )
   await page.getByRole('button', { name: 'Overwrite' }).click()
-  await person.does('Apply')
+  await person.clickAndConfirm('Apply')
   t.deepEqual((await ben('GET', 'config/edited/limits')).body.value, { a: 2, b: 1 })
 }
 
-/** What is previewed of an undo is what comes back, also where that is not the revision before. */
-const undoesWhatItShows: Story = async (t, { ben, person, page }) => {
+/** A rollback restores the previewed content, even if that is not the previous revision. */
+const rollsBackToPreview: Scenario = async (t, { ben, person, page }) => {
   const group = 'Group undone { sets: [/undone], policy: eventual }'
   await ben('POST', 'apply', manifests('ConfigSet /undone { entries: { a: 1 } }', group))
   for (const value of [2, 3]) await ben('PUT', 'config/undone/a', { value })
   await page.route('**/api/v1/groups/undone/undo', route => route.fulfill({ json: { to: 1 } }))
   await person.goTo('/groups/undone')
-  const said = await person.does('Roll back')
-  t.regex(said, /content of revision 1/)
+  const dialogText = await person.clickAndConfirm('Roll back')
+  t.regex(dialogText, /content of revision 1/)
   t.is((await ben('GET', 'config/undone/a')).body.running[0].value, 1)
 
-  // An older central cannot say beforehand what comes back, and undoes all the same.
+  // An older central has no rollback preview, but the rollback still works.
   await page.route('**/api/v1/groups/undone/undo', route => route.fulfill({ status: 404, json: {} }))
   await person.goTo('/groups/undone')
   const rollback = page.waitForRequest('**/groups/undone/rollback')
-  const [asked] = await Promise.all([rollback, person.does('Roll back')])
-  t.is(asked.postData(), null)
+  const [observed] = await Promise.all([rollback, person.clickAndConfirm('Roll back')])
+  t.is(observed.postData(), null)
 }
 
-/** Tabs share a session: another one is taken up, and its end is told. */
-const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) => {
+/** Tabs share a session. A tab adopts a new session and reports when the session ends. */
+const sharesSessionAcrossTabs: Scenario = async (_, { ben, person, page }) => {
   await page.clock.install()
   await person.goTo('/')
   const other = await person.context.newPage()
@@ -49,17 +49,17 @@ const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) =>
   await other.goto(`${person.url}/#code=${body.code}`)
   await other.getByText('admin', { exact: true }).waitFor()
   await page.bringToFront()
-  // The page writes by itself every half minute. That must not make it the admin's before ana has been told.
-  const asked = page.waitForResponse('**/api/v1/session')
+  // The page makes a background write every 30 seconds. It must not switch to admin's session before it notifies ana.
+  const observed = page.waitForResponse('**/api/v1/session')
   await page.clock.fastForward(30_000)
-  await (await asked).finished()
+  await (await observed).finished()
   await page.getByRole('button', { name: 'Freeze' }).click()
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
   await person.sees('the signed-in user changed from ana to admin')
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
   await person.sees('The cluster is frozen')
 
-  // It ends while somebody types: nothing of that is lost, and signing in at one tab lets the other go on.
+  // The session expires during an edit. The input is preserved, and signing in on one tab unblocks the other.
   await ben('POST', 'thaw')
   await person.goTo('/config/edited')
   await page.getByRole('button', { name: 'Edit on' }).click()
@@ -71,7 +71,7 @@ const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) =>
   await other.goto('about:blank')
   await other.goto(`${person.url}/#code=${again.body.code}`)
   await page.getByText('Your session has expired.').waitFor({ state: 'detached' })
-  await person.does('Apply')
+  await person.clickAndConfirm('Apply')
 
   await person.context.clearCookies()
   await ben('PUT', 'config/other/a', { value: 3 })
@@ -80,8 +80,8 @@ const takesUpTheSessionOfTheBrowser: Story = async (_, { ben, person, page }) =>
   await other.getByRole('heading', { name: 'Sign in' }).waitFor()
 }
 
-/** Whether a policy keeps its promises is asked from its page; where it does not, the page tells the story. */
-const tellsHowAPolicyBreaks: Story = async (t, { ben, person, page }) => {
+/** The policy page runs a policy check, and shows the counterexample if a guarantee fails. */
+const showsPolicyCounterexample: Scenario = async (t, { ben, person, page }) => {
   const undone = '{ target: undone, actions: { type: rollback, params: { reason: aborted } } }'
   const states = `
       begin: { on: { ABORT: ${undone} }, after: { 10m: { target: settled, actions: commit } } }
@@ -100,11 +100,11 @@ spec:
   const verified = async (name: string): Promise<string> => {
     await person.goTo(`/policies/${name}`)
     await page.getByRole('button', { name: 'Check' }).click()
-    const promises = page.getByRole('region', { name: 'Guarantees' })
-    await promises.getByRole('status').waitFor()
-    return promises.innerText()
+    const guarantees = page.getByRole('region', { name: 'Guarantees' })
+    await guarantees.getByRole('status').waitFor()
+    return guarantees.innerText()
   }
-  // One that comes with the product, too.
+  // The check also works for a built-in policy.
   const eventual = await verified('eventual')
   t.regex(eventual, /The policy meets every guarantee/)
   t.notRegex(eventual, /refuted/)
@@ -114,14 +114,15 @@ spec:
   )
 }
 
-const STORIES = [
-  asksBeforeAnEditUndoesAnother,
-  undoesWhatItShows,
-  tellsHowAPolicyBreaks,
-  // It ends signed out.
-  takesUpTheSessionOfTheBrowser,
+const SCENARIOS = [
+  confirmsBeforeOverwrite,
+  rollsBackToPreview,
+  showsPolicyCounterexample,
+  // Must run last, because it signs out.
+  sharesSessionAcrossTabs,
 ]
 
-testInBrowser('pages ask before they undo, and act as nobody else', (t, chromium) =>
-  tellStories(t, chromium, STORIES),
+testInBrowser(
+  'pages confirm before overwriting or rolling back, and never act as another user',
+  (t, chromium) => runScenarios(t, chromium, SCENARIOS),
 )

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { DB, startPlatform } from '../end-to-end/platform.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const NETWORK = '/platform/network'
 const HANG_MS = 120_000
@@ -12,7 +12,7 @@ const RULE = { expression: 'deployment.path != "/shop/forbidden"', message: 'Ask
 const testInBrowser = await testWith('chromium')
 
 testInBrowser(
-  'somebody orders with a reference, hears of rule and quota, and follows the graph',
+  'a user deploys with a reference, sees rule and quota errors, and follows the graph',
   async (t, chromium) => {
     const platform = await startPlatform(t, 'script')
     const { world, url, key, apply } = platform
@@ -28,7 +28,9 @@ testInBrowser(
     )
     await platform.runner('r1', 'runners')
     await platform.ended(await apply('Deployment', { path: NETWORK }, { uses: 'postgres' }))
-    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    const person = await InspectorUser.signIn(await openBrowser(t, chromium), {
+      control: { url, apiKey: key },
+    })
     const { page } = person
     page.setDefaultTimeout(HANG_MS)
     const field = (name: string) => page.getByLabel(name, { exact: true })
@@ -40,18 +42,18 @@ testInBrowser(
     await person.goTo('/catalog/postgres')
     await field('Path').fill('/shop/forbidden')
     await person.sees('Quota for postgres in /shop: 0 of 1')
-    await person.does('Deploy')
+    await person.clickAndConfirm('Deploy')
     await page.getByRole('alert').getByText(RULE.message).waitFor()
     await field('Path').fill(DB)
     await field('Use a deployment output: note').click()
     await field('note').fill(`${NETWORK}#nothing`)
-    await person.does('Deploy')
+    await person.clickAndConfirm('Deploy')
     await person.sees('has no output nothing')
     await field('note').fill(`${NETWORK}#host`)
     await field('shop').check()
     await person.sees(`--from 'note=${NETWORK}#host'`)
-    t.deepEqual(await person.barriers(), [])
-    await person.does('Deploy')
+    t.deepEqual(await person.accessibilityViolations(), [])
+    await person.clickAndConfirm('Deploy')
     await platform.inState('ready')
 
     await link(`${NETWORK}#host`).click()
@@ -61,14 +63,14 @@ testInBrowser(
     await person.sees('may receive new values: shop')
     const box = page.getByRole('group', { name: 'Dependency graph' }).getByRole('link', { name: DB })
     await box.getByText('ready').waitFor()
-    t.deepEqual(await person.barriers(), [])
+    t.deepEqual(await person.accessibilityViolations(), [])
     await box.click()
     await person.sees(`Depends on: ${NETWORK}`)
 
     await person.goTo('/catalog/postgres')
     await field('Path').fill('/shop/second')
     await person.sees('1 of 1 full')
-    await person.does('Deploy')
+    await person.clickAndConfirm('Deploy')
     await page.getByRole('alert').getByText('the quota of /shop has no room').waitFor()
 
     await person.goTo('/deployments')
@@ -80,7 +82,7 @@ testInBrowser(
     t.is(new URL(page.url()).search, '?below=%2Fplatform&find=orders')
     await person.goTo('/deployments?state=ready&below=/shop')
     t.deepEqual(await page.locator('tbody td:first-child').allInnerTexts(), [DB])
-    t.deepEqual(await person.barriers(), [])
+    t.deepEqual(await person.accessibilityViolations(), [])
 
     const folder = join(tempDir(t), 'catalog')
     mkdirSync(folder)
@@ -92,17 +94,17 @@ testInBrowser(
     await person.goTo('/sources')
     await link('platform').click()
     await person.sees('bad.yaml:3')
-    t.deepEqual(await person.barriers(), [])
-    const mended = {
+    t.deepEqual(await person.accessibilityViolations(), [])
+    const fixed = {
       apiVersion: 'konorkestra/v1',
       kind: 'Rule',
       metadata: { path: '/rules/more' },
       spec: RULE,
     }
-    writeFileSync(join(folder, 'bad.yaml'), JSON.stringify(mended))
-    await person.does('Sync')
+    writeFileSync(join(folder, 'bad.yaml'), JSON.stringify(fixed))
+    await person.clickAndConfirm('Sync')
     await person.sees('The sync added rule/rules/more')
     await page.getByRole('region', { name: 'Invalid files' }).waitFor({ state: 'detached' })
-    t.deepEqual(person.complaints, [])
+    t.deepEqual(person.pageErrors, [])
   },
 )

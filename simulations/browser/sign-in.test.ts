@@ -8,7 +8,7 @@ import { openBrowser } from './browse.ts'
 const testInBrowser = await testWith('chromium')
 
 testInBrowser(
-  'somebody signs in at the identity provider, and comes back to where they were',
+  'a user signs in at the identity provider and returns to the original page',
   async (t, chromium) => {
     const provider = await TestOidcProvider.start(t)
     const settings = { ...CLIENT, nameClaim: 'email', scopes: ['openid'], audiences: [CLIENT.clientId] }

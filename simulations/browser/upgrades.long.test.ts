@@ -1,24 +1,26 @@
 import { startUpgrades } from '../end-to-end/upgrades.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser, Person } from './browse.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
 
 const testInBrowser = await testWith('chromium')
 
 testInBrowser(
-  "the owner follows an upgrade on the offer's page, promotes it, and takes it back",
+  "the owner follows an upgrade on the offer's page, promotes it, and rolls it back",
   async (t, chromium) => {
     const policy = { waves: ['100%'], bake: '1s', promote: 'manual' }
     const { url, key, release } = await startUpgrades(t, policy, ['first', 'other'])
-    const person = await Person.arrives(await openBrowser(t, chromium), { control: { url, apiKey: key } })
+    const person = await InspectorUser.signIn(await openBrowser(t, chromium), {
+      control: { url, apiKey: key },
+    })
     person.page.setDefaultTimeout(120_000)
     await person.goTo('/catalog/db')
     await release(2)
     await person.sees('wave 1 of 2 is complete')
     await person.sees('waiting for its wave')
-    t.deepEqual(await person.barriers(), [])
-    await person.does('Promote')
+    t.deepEqual(await person.accessibilityViolations(), [])
+    await person.clickAndConfirm('Promote')
     await person.sees('2 upgraded')
-    await person.does('Roll back')
+    await person.clickAndConfirm('Roll back')
     await person.sees('2 rolled-back')
   },
 )

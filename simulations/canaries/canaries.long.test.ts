@@ -7,16 +7,16 @@ import { firstFailureOf } from './run-test-file.ts'
 
 const ROOT = findProjectRoot()
 const PLANT = new URL('plant.js', import.meta.url).href
-/** Bounds a hang. */
+/** Limits how long a hung test can run. */
 const TIMEOUT_MS = 120_000
 
-/** One for each test file that must notice, unless all are asked for. */
+/** One canary per detecting test file, or all canaries with `KONOR_TEST=full`. */
 const PLANTED =
   process.env['KONOR_TEST'] === 'full'
     ? CANARIES
     : [...new Map(CANARIES.toReversed().map(canary => [canary.noticedBy, canary])).values()]
 
-// One at a time: each keeps a core busy.
+// Run serially, because each canary saturates a core.
 for (const { name, harm, file, before, noticedBy, title = '*' } of PLANTED)
   test.serial(`${name}: ${harm}`, async t => {
     const places = readFileSync(join(ROOT, 'build', `${file}.js`), 'utf8').split(before).length - 1

@@ -1,18 +1,18 @@
-/** One seeded fault: a small mistake that a review in a hurry would pass. Nothing of it ships. */
+/** A seeded fault for mutation testing: a small mistake that a hurried review would miss. Canaries never ship. */
 export interface Canary {
   readonly name: string
-  /** What comes of it. */
+  /** The consequence of the fault. */
   readonly harm: string
-  /** The number of the promise that it breaks, in the table of `docs/architecture.md`. */
+  /** Number of the guarantee that the fault violates, from the table in `docs/architecture.md`. */
   readonly promise: number
-  /** A module, without its ending. */
+  /** Path of the module, without its extension. */
   readonly file: string
-  /** Stands exactly once in the compiled module. */
+  /** Text to replace. It must occur exactly once in the compiled module. */
   readonly before: string
   readonly after: string
-  /** The test file that must notice, without its ending. */
+  /** Path of the test file that must detect the fault, without its extension. */
   readonly noticedBy: string
-  /** The title of the one test that does, where the others take long. */
+  /** Title of the test that detects the fault. Set it if the other tests in the file are slow. */
   readonly title?: string
 }
 
@@ -46,7 +46,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/core/kernel/deadlines',
   },
   {
-    name: 'the audit believes that all went well',
+    name: 'a rejected input is audited as accepted',
     harm: 'a retry of a rejected request reports success',
     promise: 11,
     file: 'runtime/core/kernel/fold',
@@ -55,17 +55,17 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/core/kernel/fold',
   },
   {
-    name: 'an actor looks at the clock',
+    name: 'an actor reads the clock',
     harm: 'the state after a restart differs from the state before it',
     promise: 6,
-    file: 'actors/job/chart',
+    file: 'actors/job/statechart',
     before: 'createdAtMs: at.wallMs,',
     after: 'createdAtMs: Math.floor(performance.now() * 1_000),',
     noticedBy: 'runtime/core/leader/replay',
   },
   // journal
   {
-    name: 'the epoch before may write',
+    name: 'the previous epoch may append',
     harm: 'a deposed leader still appends to the journal',
     promise: 8,
     file: 'runtime/journal/check-append',
@@ -74,7 +74,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/journal/memory-journal',
   },
   {
-    name: 'a record is not held against its hash',
+    name: 'a record hash is not verified',
     harm: 'the journal returns a corrupted record as valid',
     promise: 11,
     file: 'runtime/journal/record-hash',
@@ -84,7 +84,7 @@ export const CANARIES: readonly Canary[] = [
   },
   // scheduler
   {
-    name: 'the answer is before the append',
+    name: 'the response precedes the append',
     harm: 'an acknowledged job is lost in a crash',
     promise: 1,
     file: 'runtime/core/leader/create-leader',
@@ -96,11 +96,11 @@ export const CANARIES: readonly Canary[] = [
     name: 'a held lock is given away',
     harm: 'two jobs that conflict run at once',
     promise: 9,
-    file: 'actors/lock/chart',
+    file: 'actors/lock/statechart',
     before: "ACQUIRE: { actions: 'enqueue' },",
     after: "ACQUIRE: { actions: ['hold', 'grant'] },",
-    noticedBy: 'runtime/core/leader/engine',
-    title: 'jobs on one group wait for each other and a rollback does not',
+    noticedBy: 'runtime/core/leader/leader',
+    title: 'jobs on one group queue for its lock, but a rollback does not',
   },
   {
     name: 'both of two racing writes pass',
@@ -113,16 +113,16 @@ export const CANARIES: readonly Canary[] = [
   },
   // step runner
   {
-    name: 'a new leader does not look first',
+    name: 'a new leader does not observe effects first',
     harm: 'a new leader repeats the work of the previous leader',
     promise: 7,
     file: 'runtime/core/leader/step-runner',
-    before: 'this.#takeUp(true)',
-    after: 'this.#takeUp(false)',
+    before: 'this.#scanOutbox(true)',
+    after: 'this.#scanOutbox(false)',
     noticedBy: 'runtime/core/leader/step-runner',
   },
   {
-    name: 'unknown is taken for absent',
+    name: 'an unknown result counts as absent',
     harm: 'an effect with an unknown result runs again',
     promise: 7,
     file: 'runtime/core/leader/step-runner',
@@ -132,13 +132,13 @@ export const CANARIES: readonly Canary[] = [
   },
   // rollout
   {
-    name: 'what is staged is run',
+    name: 'a staged revision is activated',
     harm: '`strong` is not two-phase any more',
     promise: 2,
-    file: 'runtime/server/central/link-host/desire-of',
+    file: 'runtime/server/central/link-host/desired-state',
     before: 'activate: rollout.activate && !rollout.paused',
     after: 'activate: rollout.stage && !rollout.paused',
-    noticedBy: 'runtime/server/central/link-host/desire-of',
+    noticedBy: 'runtime/server/central/link-host/desired-state',
   },
   {
     name: 'another revision is counted',
@@ -160,7 +160,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'policies/vocabulary/guards.laws',
   },
   {
-    name: 'the dead have applied',
+    name: 'offline nodes count as applied',
     harm: 'nodes that a value crashed count toward its commit',
     promise: 3,
     file: 'actors/vocabulary/counts',
@@ -170,7 +170,7 @@ export const CANARIES: readonly Canary[] = [
   },
   // agent store
   {
-    name: 'a word is given before it is durable',
+    name: 'the agent reports before its state is durable',
     harm: 'after a power cut, a node runs an older revision than it reported',
     promise: 4,
     file: 'agent/store/agent-store',
@@ -179,7 +179,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'agent/store/agent-store',
   },
   {
-    name: 'the newest copy is written over',
+    name: 'the newest state file is overwritten',
     harm: 'a torn write takes the only state that an agent has',
     promise: 12,
     file: 'agent/store/sealed-files',
@@ -204,7 +204,7 @@ export const CANARIES: readonly Canary[] = [
     before: 'if (against < 0)',
     after: 'if (against < -1)',
     noticedBy: 'agent/agent',
-    title: 'a central of an older epoch commands nothing, also after a restart',
+    title: 'a central with an older epoch is fenced, also after a restart',
   },
   {
     name: 'a fallback is not reported',
@@ -217,11 +217,11 @@ export const CANARIES: readonly Canary[] = [
   },
   // socket
   {
-    name: 'silence is consent',
+    name: 'a timeout counts as an acknowledgement',
     harm: 'processes that never acknowledged count as applied',
     promise: 3,
     file: 'agent/groups/round',
-    before: "result: { ok: false, reason: bounded([...all.slice(0, NAMED_MAX), ...more].join('; ')) },",
+    before: "result: { ok: false, reason: clipReason([...all.slice(0, NAMED_MAX), ...more].join('; ')) },",
     after: 'result: { ok: true },',
     noticedBy: 'agent/groups/group-core',
   },
@@ -236,7 +236,7 @@ export const CANARIES: readonly Canary[] = [
   },
   // link
   {
-    name: 'a new link begins with silence',
+    name: 'a new link sends no reports',
     harm: 'changes during the outage are never detected',
     promise: 5,
     file: 'agent/central-link/reporter',
@@ -245,7 +245,7 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'agent/central-link/reporter',
   },
   {
-    name: 'a bundle is believed by its size',
+    name: 'a bundle is verified only by size',
     harm: 'damaged configuration reaches the store',
     promise: 12,
     file: 'runtime/network/links/blob-transfer',
@@ -255,7 +255,7 @@ export const CANARIES: readonly Canary[] = [
   },
   // gossip
   {
-    name: 'an objection does not outrank',
+    name: 'a refutation keeps its incarnation',
     harm: 'a live member cannot refute a suspicion, and is declared dead',
     promise: 10,
     file: 'runtime/network/gossip/core/own-record',
@@ -277,13 +277,13 @@ export const CANARIES: readonly Canary[] = [
     harm: 'a node that speaks with central is declared dead',
     promise: 10,
     file: 'runtime/server/central/membership/judge-liveness',
-    before: 'if (speaksSince(link, gossip.doubtedAtMs))',
+    before: 'if (isActiveSince(link, gossip.suspectedAtMs))',
     after: 'if (false)',
     noticedBy: 'runtime/server/central/membership/judge-liveness',
   },
   // centrals
   {
-    name: 'a deposed leader does not look',
+    name: 'a deposed leader ignores the new epoch',
     harm: 'two centrals command the same agents',
     promise: 8,
     file: 'runtime/core/leader/lease',

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { register } from 'node:module'
 import { CANARIES } from './canaries.ts'
 
-// node --import plant.js …, with KONOR_CANARY=NAME: whatever runs then meets that fault. It is put into the module as
-// that is loaded, so nothing on the disk is ever broken, and programs that are started inherit it.
+// Injects a canary's fault. Run `node --import plant.js …` with `KONOR_CANARY=NAME`. A loader hook patches the module
+// in memory, so files on disk never change. Child processes inherit the fault.
 const canary = CANARIES.find(({ name }) => name === process.env['KONOR_CANARY'])
 if (canary !== undefined) {
   const url = new URL(`../../${canary.file}.js`, import.meta.url)

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** What AVA starts its workers with (`lib/fork.js`), so far as it is used here. */
+/** The part of AVA's worker launcher (`lib/fork.js`) that this module uses. */
 type Fork = (
   file: string,
   options: object,
@@ -21,8 +21,8 @@ interface StateChange {
 const FAILURES = ['test-failed', 'hook-failed', 'uncaught-exception', 'unhandled-rejection', 'worker-failed']
 
 /**
- * Runs one test file in a process of its own until something fails, and answers what that was; undefined when nothing
- * did. It is AVA's own worker without the command line around it, which takes longer to start than most tests run.
+ * Runs a test file in a separate process and returns its first failure, or undefined if it passes. Uses AVA's worker
+ * directly, because AVA's CLI takes longer to start than most tests take to run.
  */
 export async function firstFailureOf(
   projectDir: string,
@@ -50,7 +50,7 @@ export async function firstFailureOf(
     failure = `${type}: ${test || (err?.message ?? '')}`
     worker.exit()
   })
-  // A check that never ends has noticed, too.
+  // A hang also counts as detection.
   const timer = setTimeout(() => {
     failure ??= 'timed out'
     worker.exit()

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Deed } from '../workload/deed.ts'
+import type { AdminOperation } from '../workload/admin-operation.ts'
 import { acceptedJobsEnd } from './accepted-jobs-end.ts'
 import { evidenceOf, journalOf, type Output, wireOf } from './evidence.test.kit.ts'
 
@@ -8,14 +8,14 @@ const audit: Output = ['audit', { outcome: 'accepted', detail: { job: 'j1' } }]
 const ended = ['job.ended', { job: 'j1' }] as const
 const job = (state: string, reason?: string) => ({ id: 'j1', state, reason }) as never
 
-test('a job that was accepted with its audit and ended is right; so is one that is paused and says why', t => {
+test('accepts an audited job that ends, and a job that is paused with a reason', t => {
   const whole = journalOf([[], [audit, accepted]], [[], [ended]])
   t.deepEqual(acceptedJobsEnd(evidenceOf({ records: whole, jobs: [job('succeeded')] })), [])
   const paused = journalOf([[], [audit, accepted]])
   t.deepEqual(acceptedJobsEnd(evidenceOf({ records: paused, jobs: [job('paused', 'by an admin')] })), [])
 })
 
-test('a job that never ends, ends twice, is or is accepted twice, is found', t => {
+test('detects a job that never ends, ends twice or is accepted twice', t => {
   const wrong = [
     { records: journalOf([[], [audit, accepted]]), jobs: [job('running')] },
     { records: journalOf([[], [audit, accepted]], [[], [ended, ended]]), jobs: [job('failed')] },
@@ -24,31 +24,32 @@ test('a job that never ends, ends twice, is or is accepted twice, is found', t =
   for (const evidence of wrong) t.is(acceptedJobsEnd(evidenceOf(evidence)).length > 0, true)
 })
 
-test('a job that an admin was told of and the journal has not is lost', t => {
-  const deed = { id: 'd1' } as Deed
-  const answers = [{ deed, askedAtMs: 0, answeredAtMs: 1, job: 'j9' }]
+test('detects an acknowledged job that is missing from the journal', t => {
+  const operation = { id: 'd1' } as AdminOperation
+  const answers = [{ deed: operation, askedAtMs: 0, answeredAtMs: 1, job: 'j9' }]
   t.deepEqual(
     acceptedJobsEnd(evidenceOf({ answers })).map(({ promise }) => promise),
     [1],
   )
 })
 
-test('what an operator chose to lose was accepted all the same; nothing else is forgiven', t => {
-  const deed = { id: 'd1' } as Deed
+test('allows a missing job only if a restore discarded it', t => {
+  const operation = { id: 'd1' } as AdminOperation
   const restores = [{ atMs: 9_000, keptMs: 500, keptSeq: 0, lost: journalOf([[], [audit, accepted]]) }]
-  const judge = (told: string) =>
-    acceptedJobsEnd(evidenceOf({ restores, answers: [{ deed, askedAtMs: 0, answeredAtMs: 1, job: told }] }))
-      .length
+  const judge = (reported: string) =>
+    acceptedJobsEnd(
+      evidenceOf({ restores, answers: [{ deed: operation, askedAtMs: 0, answeredAtMs: 1, job: reported }] }),
+    ).length
   t.is(judge('j1'), 0)
   t.is(judge('j9'), 1)
 })
 
-test('nobody hears of a job or a revision before it is durable, nor after a restore took it away', t => {
+test('detects a job or revision reported before it is durable or after a restore discarded it', t => {
   const records = journalOf([[], [['job.accepted', { job: 'j1' }], ended]])
-  const told = (atMs: number, restores: object[] = []) =>
+  const reported = (atMs: number, restores: object[] = []) =>
     acceptedJobsEnd(evidenceOf({ records, restores, replies: [{ atMs, job: 'j1' }] } as never)).length
-  t.is(told(1_000), 0)
-  t.is(told(999), 1)
+  t.is(reported(1_000), 0)
+  t.is(reported(999), 1)
   const desire = { group: 'web', committed: { revision: 4 } }
   const wire = [wireOf(500, 'sent', ['central', 'n1'], { t: 'desire', desire })]
   const lost = journalOf([[], [['group.committed', { group: 'web', revision: 4 }]]])

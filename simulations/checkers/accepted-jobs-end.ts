@@ -2,14 +2,19 @@ import { STALE_MACHINE } from '../cluster/stale-central.ts'
 import { type Evidence, jobsIn, type ReadRecord, revisionsIn, type Violation } from './evidence.ts'
 
 /**
- * Promise 1: an accepted job is in the journal and ends, once, or is paused and says why; and nobody hears of a
- * job or a revision before its record is durable, nor after a restore has taken that record away.
+ * Checks guarantee 1. An accepted job is in the journal, and either ends exactly once or is paused with a reason.
+ * Central never reports a job or revision before its record is durable, or after a restore has discarded that record.
  */
 export function acceptedJobsEnd(evidence: Evidence): Violation[] {
-  return [...lost(evidence), ...endings(evidence), ...hasty(evidence)].map(what => ({ promise: 1, what }))
+  return [...lost(evidence), ...badEndings(evidence), ...reportedBeforeDurable(evidence)].map(what => ({
+    promise: 1,
+    what,
+  }))
 }
 
-/** Of what an admin was told that it is accepted. What an operator chose to lose was accepted all the same. */
+/**
+ * Finds jobs that central acknowledged but the journal lacks. Jobs that a restore deliberately discarded do not count.
+ */
 function lost({ records, restores, answers }: Evidence): string[] {
   const known = new Set([...records, ...restores.flatMap(one => one.lost)].flatMap(jobsIn))
   return answers
@@ -17,7 +22,7 @@ function lost({ records, restores, answers }: Evidence): string[] {
     .map(({ deed, job }) => `${deed.id} was accepted as job ${job}, but the journal has no such job`)
 }
 
-function endings({ records, jobs }: Evidence): string[] {
+function badEndings({ records, jobs }: Evidence): string[] {
   const outputs = records.flatMap(one => one.outputs)
   const count = (type: string, job: string): number =>
     outputs.filter(one => one.type === type && one.data['job'] === job).length
@@ -36,7 +41,7 @@ interface Durable {
   readonly untilMs: number
 }
 
-function hasty({ records, restores, replies, wire }: Evidence): string[] {
+function reportedBeforeDurable({ records, restores, replies, wire }: Evidence): string[] {
   const durable = new Map<string, Durable[]>()
   const note = (read: ReadRecord, untilMs: number): void => {
     for (const name of [...jobsIn(read).map(job => `job ${job}`), ...revisionsIn(read)])
@@ -45,7 +50,7 @@ function hasty({ records, restores, replies, wire }: Evidence): string[] {
   for (const read of records) note(read, Infinity)
   for (const { atMs, lost: gone } of restores) for (const read of gone) note(read, atMs)
   const desired = wire.flatMap(({ t, isSent, from, atMs, body }) => {
-    // A central that was deposed says old words.
+    // Ignore the deposed central, which replays old messages.
     if (t !== 'desire' || !isSent || from === STALE_MACHINE) return []
     const { group, candidate, committed } = body['desire'] as unknown as Desire
     return [candidate, committed].flatMap(one => (one ? [{ atMs, name: `${group}@${one.revision}` }] : []))

@@ -2,7 +2,7 @@ import test from 'ava'
 import type { Sighting } from '../cluster/simulated-process.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import { allowedRevisions } from './allowed-revisions.ts'
-import { announcedReturns } from './announced-returns.ts'
+import { announcedRollbacks } from './announced-rollbacks.ts'
 import { evidenceOf, journalOf, type Output, wireOf } from './evidence.test.kit.ts'
 
 const seen = (revision: number, activation: number, values: object = { left: 1, right: 1 }, atMs = 9_000) =>
@@ -19,16 +19,16 @@ const group = (uses: 'strong' | 'eventual'): GroupPlan => ({
   sets: [],
   policy: { uses, with: {} },
 })
-/** What is seen of revisions is judged by two promises. */
-const judge = (uses: 'strong' | 'eventual', told: Output[], sightings: Sighting[], more = {}) => {
+/** Guarantees 2 and 4 both apply to the revisions that processes see. */
+const judge = (uses: 'strong' | 'eventual', outputs: Output[], sightings: Sighting[], more = {}) => {
   const topology = { groups: [group(uses)], nodes: [] }
-  const evidence = evidenceOf({ topology, records: journalOf([[], told]), sightings, ...more })
-  return [...allowedRevisions(evidence), ...announcedReturns(evidence)].map(({ promise }) => promise)
+  const evidence = evidenceOf({ topology, records: journalOf([[], outputs]), sightings, ...more })
+  return [...allowedRevisions(evidence), ...announcedRollbacks(evidence)].map(({ promise }) => promise)
 }
 
 const both = [committed(1), committed(2)]
 
-test('whole revisions in rising order are right; so is a step back that the node told of', t => {
+test('accepts complete revisions in increasing order, and a fallback that the node reported', t => {
   t.deepEqual(judge('strong', both, [seen(1, 1), seen(2, 2)]), [])
   const fallbacks = [{ node: 'n1', group: 'web', activation: 3 }]
   t.deepEqual(judge('strong', both, [seen(2, 2), seen(1, 3)], { fallbacks }), [])
@@ -37,19 +37,19 @@ test('whole revisions in rising order are right; so is a step back that the node
   t.deepEqual(judge('strong', both, [seen(2, 9, undefined, 7_000), seen(1, 1)], { rebuilt }), [])
 })
 
-test('a mix, and one revision with two contents, are found', t => {
+test('detects a mixed snapshot, and a revision with two contents', t => {
   t.deepEqual(judge('strong', both, [seen(1, 1, { left: 1, right: 2 })]), [2])
   t.deepEqual(judge('strong', both, [seen(1, 1), seen(1, 1, { left: 3, right: 3 })]), [2])
 })
 
-test('a revision that is not committed is found under strong, one that nobody began under eventual', t => {
+test('detects an uncommitted revision under strong, and one with no rollout under eventual', t => {
   t.deepEqual(judge('strong', [started(1)], [seen(1, 1)]), [2])
   t.deepEqual(judge('eventual', [started(1)], [seen(1, 1)]), [])
   t.deepEqual(judge('eventual', [started(2)], [seen(1, 1)]), [2])
   t.deepEqual(judge('strong', [committed(1)], [seen(1, 1, undefined, 500)]), [2])
 })
 
-test('a step back that nobody told of, an activation that falls or changes its revision, are found', t => {
+test('detects an unreported fallback, and an activation that decreases or changes its revision', t => {
   t.deepEqual(judge('strong', both, [seen(2, 2), seen(1, 3)]), [4])
   t.deepEqual(judge('strong', both, [seen(1, 2), seen(2, 1)]), [4])
   const fallbacks = [{ node: 'n1', group: 'web', activation: 2 }]
@@ -57,7 +57,7 @@ test('a step back that nobody told of, an activation that falls or changes its r
   t.deepEqual(judge('strong', both, [seen(1, 2), seen(2, 2)]), [4])
 })
 
-test('a number that a restore forgot may name another content, and its content was allowed', t => {
+test('allows a revision number that a restore discarded to be reused for other content', t => {
   const lost = journalOf([[], [committed(2)]])
   const restores = [{ atMs: 5_000, keptMs: 500, keptSeq: 0, lost }]
   const other = (revision: number, activation: number) => {
@@ -76,7 +76,7 @@ test('a number that a restore forgot may name another content, and its content w
   t.deepEqual(judge('strong', both, again, { restores, wire: [left(3_500)] }), [4])
 })
 
-test('a rollout that begins while the cluster is frozen is found; a rollback is none', t => {
+test('detects a rollout that starts during a freeze, but allows a rollback', t => {
   const frozen: Output = ['cluster.frozen', {}]
   t.deepEqual(judge('strong', [frozen, started(1)], []), [2])
   t.deepEqual(

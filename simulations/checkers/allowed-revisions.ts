@@ -3,16 +3,18 @@ import type { Sighting } from '../cluster/simulated-process.ts'
 import { everWritten, type Evidence, revisionsIn, type Violation } from './evidence.ts'
 
 /**
- * Promise 2: whatever a process sees is one revision as a whole, and one that its policy allowed by then. While the
- * cluster is frozen no rollout begins.
+ * Checks guarantee 2. Every snapshot that a process sees is one complete revision that its policy had already allowed.
+ * No rollout starts during a freeze.
  */
 export function allowedRevisions(evidence: Evidence): Violation[] {
-  return [...mixed(evidence), ...forbidden(evidence), ...thawed(evidence)].map(what => ({ promise: 2, what }))
+  return [...mixedSnapshots(evidence), ...forbiddenRevisions(evidence), ...startedWhileFrozen(evidence)].map(
+    what => ({ promise: 2, what }),
+  )
 }
 
-/** A revision has one content, everywhere; and two keys that are written together are read together. */
-function mixed({ sightings, restores }: Evidence): string[] {
-  // Numbers that a restore forgot are given out again: there the digest tells the two apart.
+/** Checks that a revision has the same content everywhere, and that two keys written together are read together. */
+function mixedSnapshots({ sightings, restores }: Evidence): string[] {
+  // Central reuses revision numbers that a restore discarded, so the digest distinguishes those revisions.
   const forgotten = new Set(restores.flatMap(({ lost }) => lost.flatMap(revisionsIn)))
   const first = new Map<string, Sighting['snapshot']>()
   return sightings.flatMap(sighting => {
@@ -24,14 +26,17 @@ function mixed({ sightings, restores }: Evidence): string[] {
     const known = first.get(key) ?? snapshot
     first.set(key, known)
     if (values['left'] !== values['right'])
-      return [`${toldOf(sighting)}: ${String(values['left'])} and ${String(values['right'])}`]
+      return [`${describeSighting(sighting)}: ${String(values['left'])} and ${String(values['right'])}`]
     const isSame = known.digest === digest && isDeepStrictEqual(known.values, values)
-    return isSame ? [] : [`${toldOf(sighting)}: another process saw different content`]
+    return isSame ? [] : [`${describeSighting(sighting)}: another process saw different content`]
   })
 }
 
-/** Under `strong` nobody runs what is not committed; under any policy, nobody what no rollout was begun for. */
-function forbidden({ topology, sightings, ...evidence }: Evidence): string[] {
+/**
+ * Checks that processes run only committed revisions under `strong`. Under other policies, the revision's rollout must
+ * have started.
+ */
+function forbiddenRevisions({ topology, sightings, ...evidence }: Evidence): string[] {
   const sinceMs = new Map<string, number>()
   const strong = new Set(
     topology.groups.filter(({ policy }) => policy.uses === 'strong').map(({ name }) => name),
@@ -47,11 +52,11 @@ function forbidden({ topology, sightings, ...evidence }: Evidence): string[] {
       const allowedMs = sinceMs.get(`${group}@${revision}`) ?? Infinity
       return activation > 0 && revision > 0 && allowedMs > atMs
     })
-    .map(sighting => `${toldOf(sighting)}, which its policy had not allowed`)
+    .map(sighting => `${describeSighting(sighting)}, which its policy had not allowed`)
 }
 
-/** What was begun goes on, and the way back stays open: a rollback and a restore need no leave. */
-function thawed({ records }: Evidence): string[] {
+/** Finds changes that start during a freeze. Running rollouts continue, and rollbacks and restores are exempt. */
+function startedWhileFrozen({ records }: Evidence): string[] {
   let frozenSeq = 0
   return records.flatMap(({ record, outputs }) =>
     outputs.flatMap(({ type, data }) => {
@@ -64,8 +69,8 @@ function thawed({ records }: Evidence): string[] {
   )
 }
 
-/** Which process saw what, in words. */
-export function toldOf({ atMs, node, process, snapshot }: Sighting): string {
+/** Describes a sighting for a violation message. */
+export function describeSighting({ atMs, node, process, snapshot }: Sighting): string {
   const { group, revision, activation } = snapshot
   return `${node}/${process} saw ${group}@${revision} (activation ${activation}) at ${atMs} ms`
 }

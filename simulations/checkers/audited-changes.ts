@@ -1,12 +1,12 @@
 import type { Evidence, ReadRecord, Violation } from './evidence.ts'
 
-/** Inputs of people that say something without asking for a change. */
-const SILENT: ReadonlySet<string> = new Set(['barrier'])
+/** User commands that request no change. */
+const READ_ONLY_COMMANDS: ReadonlySet<string> = new Set(['barrier'])
 
 /**
- * Promise 11: each thing that a person asks for has exactly one audit entry, in the record that decides it and in its
- * name; a repetition under the same idempotency key has none, for it changes nothing. What nobody asked for has none
- * either. And a token lets in no more keys than it has uses, and nobody once it was revoked.
+ * Checks guarantee 11. Each user request has exactly one audit entry, under the caller's name, in the record that
+ * decides it. A retry with the same idempotency key changes nothing and has no entry. No entry exists without a
+ * request. A token admits no more keys than it has uses, and none after its revocation.
  */
 export function auditedChanges(evidence: Evidence): Violation[] {
   return [...audits(evidence), ...tokens(evidence)]
@@ -15,39 +15,43 @@ export function auditedChanges(evidence: Evidence): Violation[] {
 function audits({ records }: Evidence): Violation[] {
   const settled = new Set<string>()
   return records.flatMap(read => {
-    const people = read.inputs.filter(
-      ({ by, route }) => (by.startsWith('key/') || route === 'redeem') && !SILENT.has(route),
+    const userInputs = read.inputs.filter(
+      ({ by, route }) => (by.startsWith('key/') || route === 'redeem') && !READ_ONLY_COMMANDS.has(route),
     )
-    const fresh = people.filter(input => !settled.has(keyOf(input)))
+    const fresh = userInputs.filter(input => !settled.has(keyOf(input)))
     const audits = read.outputs.filter(({ type, data }) => type === 'audit' && data['actor'] !== 'system')
-    // What was refused is not remembered: it may be asked again.
+    // Central does not store rejected requests, so a retry counts as a new request.
     if (audits.some(({ data }) => data['outcome'] === 'accepted'))
       for (const input of fresh) if (keyOf(input) !== '') settled.add(keyOf(input))
-    return [...asked(read, fresh, audits), ...unheard(read, fresh, audits), ...changes(read)]
+    return [
+      ...unauditedRequests(read, fresh, audits),
+      ...unrequestedAudits(read, fresh, audits),
+      ...changes(read),
+    ]
   })
 }
 
 type Inputs = ReadRecord['inputs']
 type Outputs = ReadRecord['outputs']
 
-/** Everything that was asked for is in the audit. One token redeemed again by the same key is a repetition. */
-function asked({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violation[] {
-  const asks = tally(fresh.filter(({ route }) => route !== 'redeem').map(({ by }) => by))
-  const heard = tally(audits.map(({ data }) => String(data['actor'])))
-  return [...asks]
-    .filter(([by, times]) => (heard.get(by) ?? 0) !== times)
+/** Checks that every request has an audit entry. A repeated redemption of a token by the same key is a retry. */
+function unauditedRequests({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violation[] {
+  const requests = tally(fresh.filter(({ route }) => route !== 'redeem').map(({ by }) => by))
+  const audited = tally(audits.map(({ data }) => String(data['actor'])))
+  return [...requests]
+    .filter(([by, times]) => (audited.get(by) ?? 0) !== times)
     .map(([by, times]) => ({
       promise: 11,
-      what: `${by} made ${times} requests in record ${record.seq}, but the audit log has ${heard.get(by) ?? 0}`,
+      what: `${by} made ${times} requests in record ${record.seq}, but the audit log has ${audited.get(by) ?? 0}`,
     }))
 }
 
-/** Nothing is in the audit that nobody asked for. */
-function unheard({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violation[] {
-  const asks = new Set(fresh.map(({ by }) => by))
+/** Checks that every audit entry has a request. */
+function unrequestedAudits({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violation[] {
+  const requests = new Set(fresh.map(({ by }) => by))
   return audits
     .map(({ data }) => String(data['actor']))
-    .filter(actor => !asks.has(actor) && !actor.startsWith('node/'))
+    .filter(actor => !requests.has(actor) && !actor.startsWith('node/'))
     .map(actor => ({
       promise: 11,
       what: `record ${record.seq} has an audit entry for ${actor}, who made no request`,
@@ -69,7 +73,7 @@ const CHANGES: ReadonlySet<string> = new Set([
   'cluster.thawed',
 ])
 
-/** No change is without one that was accepted, also where central makes an edit anew for a job that waited. */
+/** Checks that every change has an `accepted` audit entry, even when central recomputes the edit of a queued job. */
 function changes({ record, outputs }: ReadRecord): Violation[] {
   const first = outputs.find(({ type }) => CHANGES.has(type))
   const isAccepted = outputs.some(({ type, data }) => type === 'audit' && data['outcome'] === 'accepted')
@@ -77,7 +81,7 @@ function changes({ record, outputs }: ReadRecord): Violation[] {
   return [{ promise: 11, what: `${first.type} in record ${record.seq} has no audit entry that accepted it` }]
 }
 
-/** Its idempotency key; empty when it has none. */
+/** Returns the input's idempotency key, or an empty string if it has none. */
 function keyOf({ body }: Inputs[number]): string {
   return ((body['idempotency'] ?? {}) as { readonly key?: string }).key ?? ''
 }
@@ -98,9 +102,9 @@ function tokens({ records }: Evidence): Violation[] {
       const [id, token, key] = [String(body['id']), String(body['token']), String(body['key'])]
       if (route === 'create-token' && has('token.created', id)) uses.set(id, Number(body['uses']))
       if (route === 'revoke-token' && has('token.revoked', id)) uses.set(id, 0)
-      // Of several simultaneous requests, it cannot be seen from outside which one was let in.
-      const isAlone = route === 'redeem' && inputs.length === 1
-      if (!isAlone || !outputs.some(({ data }) => isLetIn(data, token))) return []
+      // If a record has several inputs, its outputs do not show which one was admitted.
+      const isOnlyInput = route === 'redeem' && inputs.length === 1
+      if (!isOnlyInput || !outputs.some(({ data }) => isAdmitted(data, token))) return []
       const known = (keys.get(token) ?? new Set()).add(key)
       keys.set(token, known)
       return known.size <= (uses.get(token) ?? 0)
@@ -115,7 +119,7 @@ function tokens({ records }: Evidence): Violation[] {
   })
 }
 
-function isLetIn(data: Outputs[number]['data'], token: string): boolean {
+function isAdmitted(data: Outputs[number]['data'], token: string): boolean {
   return (
     data['action'] === 'token.redeem' &&
     data['outcome'] === 'accepted' &&

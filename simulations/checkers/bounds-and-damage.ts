@@ -1,6 +1,6 @@
-import { RECEIPTS_PER_CALLER_MAX } from '../../actors/caller/chart.ts'
-import { JOBS_KEPT_MAX } from '../../actors/job/chart.ts'
-import { ROLLOUTS_KEPT_MAX } from '../../actors/rollout/chart.ts'
+import { RECEIPTS_PER_CALLER_MAX } from '../../actors/caller/statechart.ts'
+import { JOBS_KEPT_MAX } from '../../actors/job/statechart.ts'
+import { ROLLOUTS_KEPT_MAX } from '../../actors/rollout/statechart.ts'
 import { JOBS_OPEN_MAX } from '../../runtime/core/leader/commands/declare.ts'
 import { TOKENS_MAX } from '../../runtime/core/leader/commands/tokens.ts'
 import { GENESIS, linkProblem } from '../../runtime/journal/record-hash.ts'
@@ -8,15 +8,15 @@ import { OUTBOX_MAX } from '../../runtime/core/kernel/fold.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import type { Evidence, Violation } from './evidence.ts'
 
-/** Promise 12: each record follows from the one before. */
-export function wholeChain({ records }: Evidence): Violation[] {
+/** Checks guarantee 12: each record continues the hash chain. */
+export function intactHashChain({ records }: Evidence): Violation[] {
   return records.flatMap(({ record }, index) => {
     const problem = linkProblem(records[index - 1]?.record ?? GENESIS, record)
     return problem === undefined ? [] : [{ promise: 12, what: problem }]
   })
 }
 
-/** Promise 12: no central stumbled over what it read. */
+/** Checks guarantee 12: no central failed to start because of a corrupt journal or a kernel error. */
 export function noDamageUsed({ failures }: Evidence): Violation[] {
   return failures
     .filter(({ code = 'KONOR_KERNEL' }) => code.startsWith('KONOR_KERNEL') || code === CORRUPT)
@@ -25,8 +25,8 @@ export function noDamageUsed({ failures }: Evidence): Violation[] {
 
 const CORRUPT = 'KONOR_JOURNAL_CORRUPT'
 
-/** What of a state is beyond its named bound; asked each second. */
-export function beyondBounds(view: StateView): Violation[] {
+/** Checks the state against its size limits. The simulator calls this every second. */
+export function exceededLimits(view: StateView): Violation[] {
   const open = view.count('job') - view.ended('job').length
   const callers = Math.max(1, view.count('caller'))
   const bounds: readonly (readonly [what: string, count: number, max: number])[] = [

@@ -1,21 +1,21 @@
 import type { Evidence, Violation } from './evidence.ts'
 
 /**
- * Promise 9, as the journal shows it: a group rolls out the change of one job at a time. That a job goes on only
- * while it holds its locks is asked of each state (`same-fold.ts`).
+ * Checks guarantee 9 against the journal: a group rolls out one job's change at a time. `same-fold.ts` checks in each
+ * state that a job proceeds only while it holds its locks.
  */
 export function conflictsWait({ records }: Evidence): Violation[] {
   const rolling = new Map<string, string>()
   return records.flatMap(({ record, outputs }) =>
     outputs.flatMap(({ type, data }) => {
       const [group, job] = [String(data['group']), String(data['job'])]
-      // What a job is done with in one group it gives back, though it goes on in others.
+      // A job releases a group when it finishes there, even if it continues in other groups.
       if (type === 'group.committed' || type === 'rollout.undone') rolling.delete(group)
       if (type === 'job.ended') for (const [name, one] of rolling) if (one === job) rolling.delete(name)
       if (type !== 'rollout.started') return []
       const other = rolling.get(group) ?? job
       rolling.set(group, job)
-      // A rollback takes the place of what rolls: it is a control, and waits for nobody.
+      // A rollback is a control command. It supersedes the running rollout without waiting.
       if (other === job || data['policy'] === null) return []
       return [
         {

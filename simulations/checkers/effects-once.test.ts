@@ -4,27 +4,27 @@ import { evidenceOf, journalOf } from './evidence.test.kit.ts'
 
 const settled = (key: string, event: object) => ['effect', { key, event }] as const
 
-test('an effect may be settled again with the same result, and with no other', t => {
-  const told = (...results: object[]) => {
+test('an effect may settle again only with the same result', t => {
+  const violations = (...results: object[]) => {
     const records = journalOf(...results.map(result => [[settled('e1', result)], []] as const))
     return effectsOnce(evidenceOf({ records })).length
   }
-  t.is(told({ ok: 1 }, { ok: 1 }), 0)
-  t.is(told({ ok: 1 }, { ok: 2 }), 1)
+  t.is(violations({ ok: 1 }, { ok: 1 }), 0)
+  t.is(violations({ ok: 1 }, { ok: 2 }), 1)
 })
 
-test('a delivery comes again only after somebody looked for it in vain, and with the same words', t => {
-  const comes = (absences: readonly string[], ...words: string[]) => {
-    const received = words.map(body => ({ atMs: 0, delivery: 'd', body }))
+test('a delivery may repeat only after a lookup finds it absent, and only with the same body', t => {
+  const deliver = (absences: readonly string[], ...bodies: string[]) => {
+    const received = bodies.map(body => ({ atMs: 0, delivery: 'd', body }))
     return effectsOnce(evidenceOf({ received, absences })).length
   }
-  t.is(comes([], 'x'), 0)
-  t.is(comes([], 'x', 'x'), 1)
-  t.is(comes(['d'], 'x', 'x'), 0)
-  t.is(comes(['d'], 'x', 'y'), 1)
+  t.is(deliver([], 'x'), 0)
+  t.is(deliver([], 'x', 'x'), 1)
+  t.is(deliver(['d'], 'x', 'x'), 0)
+  t.is(deliver(['d'], 'x', 'y'), 1)
 })
 
-test('one request becomes one job, and keeps others out of its key', t => {
+test('a request creates one job, and a different request cannot reuse its idempotency key', t => {
   const judge = (jobs: (string | undefined)[], other: string | undefined) =>
     effectsOnce(evidenceOf({ repetitions: [{ deed: 'd1', jobs, refusals: [], other }] })).length
   t.is(judge(['j1', 'j1'], 'KONOR_ENGINE_IDEMPOTENCY_REUSED'), 0)
@@ -33,7 +33,7 @@ test('one request becomes one job, and keeps others out of its key', t => {
   t.is(judge(['j1', undefined], undefined), 1)
 })
 
-test('a request whose job a restore took away may become another one; two that are there may not', t => {
+test('a retried request may create a second job only if a restore discarded the first', t => {
   const lost = journalOf([[], [['job.accepted', { job: 'j1' }]]])
   const restores = [{ atMs: 30, keptMs: 5, keptSeq: 0, lost }]
   const judge = (jobs: string[], other: string | undefined) =>

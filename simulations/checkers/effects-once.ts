@@ -2,8 +2,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Evidence, jobsIn, type Violation } from './evidence.ts'
 
 /**
- * Promise 7: an effect takes effect once. It is settled with one result; a delivery comes again only after somebody
- * looked for it in vain, and with the same words; and a request that is sent twice under one key becomes one job.
+ * Checks guarantee 7: each effect happens exactly once and settles with one result. Central repeats a delivery only
+ * after a lookup finds it absent, and with the same body. A request sent twice with one idempotency key creates one
+ * job.
  */
 export function effectsOnce(evidence: Evidence): Violation[] {
   return [...settledTwice(evidence), ...deliveredAgain(evidence), ...requestedTwice(evidence)].map(what => ({
@@ -31,10 +32,10 @@ function deliveredAgain({ received, absences, restores }: Evidence): string[] {
   const bodies = new Map<string, string[]>()
   for (const { delivery, body } of received) bodies.set(delivery, [...(bodies.get(delivery) ?? []), body])
   return [...bodies].flatMap(([delivery, [first, ...more]]) => {
-    // Central does not know of what it did in the records that a restore took away.
+    // After a restore, central cannot know which deliveries the discarded records made.
     if (restores.length > 0) return []
-    const looks = absences.filter(one => one === delivery).length
-    if (more.length > looks)
+    const absentCount = absences.filter(one => one === delivery).length
+    if (more.length > absentCount)
       return [`delivery ${delivery} arrived ${more.length + 1} times without a reason to retry`]
     return more.every(body => body === first)
       ? []
@@ -42,15 +43,15 @@ function deliveredAgain({ received, absences, restores }: Evidence): string[] {
   })
 }
 
-/** What was let through once also keeps another request under its key out. */
+/** Also checks that central rejects a different request under the idempotency key of an accepted one. */
 function requestedTwice({ repetitions, restores }: Evidence): string[] {
   const lost = new Set(restores.flatMap(restore => restore.lost.flatMap(jobsIn)))
-  return repetitions.flatMap(({ deed, jobs, other }) => {
+  return repetitions.flatMap(({ deed: operation, jobs, other }) => {
     const made = [...new Set(jobs.filter(job => job !== undefined))]
     if (made.some(job => lost.has(job)) || made.length === 0) return []
-    if (made.length > 1) return [`${deed}, sent twice, became ${made.join(' and ')}`]
+    if (made.length > 1) return [`${operation}, sent twice, became ${made.join(' and ')}`]
     return other === undefined
-      ? [`a different request was accepted under the idempotency key of ${deed}`]
+      ? [`a different request was accepted under the idempotency key of ${operation}`]
       : []
   })
 }

@@ -4,7 +4,7 @@ import { chainRecords, GENESIS } from '../../runtime/journal/record-hash.ts'
 import type { Evidence, ReadRecord } from './evidence.ts'
 import type { WireEntry } from './wire-history.ts'
 
-/** Evidence of a run in which nothing happened but what is given. */
+/** Returns empty evidence with the given overrides. */
 export function evidenceOf(given: Partial<Evidence>): Evidence {
   const admins = { answers: [], replies: [], operations: [], repetitions: [], jobs: [] }
   const nodes = { wire: [], rebuilt: [], sightings: [], fallbacks: [], gossip: { lives: [], sightings: [] } }
@@ -20,17 +20,17 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
   return { topology: { groups: [], nodes: [] }, ...journal, ...admins, ...nodes, ...world, ...given }
 }
 
-/** `[type, data]` of an output, `[route, body, by]` of an input. */
+/** An output is `[type, data]`. An input is `[route, body, by]`. */
 export type Output = readonly [string, object]
 export type Input = readonly [string, object, string?]
 
-/** A journal of these records, each `[inputs, outputs]`, whole and of epoch 1, a second apart. */
+/** Builds a valid journal in epoch 1 from `[inputs, outputs]` pairs. The records are one second apart. */
 export function journalOf(
   ...contents: readonly (readonly [readonly Input[], readonly Output[]])[]
 ): ReadRecord[] {
-  const read = contents.map(([said, told]) => ({
-    inputs: said.map(([route, body, by = 'system']) => ({ route, by, body })),
-    outputs: told.map(([type, data]) => ({ type, address: 'test', data })),
+  const read = contents.map(([inputTuples, outputTuples]) => ({
+    inputs: inputTuples.map(([route, body, by = 'system']) => ({ route, by, body })),
+    outputs: outputTuples.map(([type, data]) => ({ type, address: 'test', data })),
   }))
   const drafts = read.map(({ inputs, outputs }, index) => ({
     timeline: 1,
@@ -47,7 +47,7 @@ export function journalOf(
   })
 }
 
-/** One message of a link, as its sender sent it (`'sent'`) or its receiver got it. */
+/** Builds a link message as its sender (`'sent'`) or its receiver (`'got'`) saw it. */
 export function wireOf(
   atMs: number,
   how: 'sent' | 'got',

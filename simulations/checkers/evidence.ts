@@ -10,78 +10,78 @@ import type { Sighting } from '../cluster/simulated-process.ts'
 import type { Received } from '../cluster/simulated-receiver.ts'
 import type { Topology } from '../cluster/topology.ts'
 import type { FaultSpan } from '../faults/fault.ts'
-import type { Answer } from '../workload/admins.ts'
-import type { Repetition } from '../workload/odd-deeds.ts'
+import type { OperationResult } from '../workload/admins.ts'
+import type { Repetition } from '../workload/edge-operations.ts'
 import type { KeyOperation } from '../workload/register-race.ts'
 import type { ProgramLife } from '../world/program.ts'
-import type { StateSeen } from './same-fold.ts'
+import type { StateSample } from './same-fold.ts'
 import type { WireEntry } from './wire-history.ts'
 
 type Fields = { readonly [key: string]: CborValue }
 
-/** A record of the journal, with what came in and what was told. */
+/** A journal record with its decoded inputs and outputs. */
 export interface ReadRecord {
   readonly record: JournalRecord
-  /** True time at which it became durable. */
+  /** True time at which the record became durable. */
   readonly atMs: number
-  /** The program that appended it; left out where that was not noted. */
+  /** The program that appended the record, if known. */
   readonly writer?: ProgramLife | undefined
   readonly inputs: readonly { readonly route: string; readonly by: string; readonly body: Fields }[]
   readonly outputs: readonly { readonly type: string; readonly address: string; readonly data: Fields }[]
 }
 
-/** A restore of a backup that lacked what came after it. */
+/** A restore from an older backup, which discarded later records. */
 export interface Restore {
-  /** True time of the restore, and of the backup. */
+  /** True times of the restore and of the backup. */
   readonly atMs: number
   readonly keptMs: number
-  /** The last record that the backup held. */
+  /** Sequence number of the last record in the backup. */
   readonly keptSeq: number
   readonly lost: readonly ReadRecord[]
 }
 
-/** What a run leaves for the checkers. */
+/** The data that a run collects for the checkers. */
 export interface Evidence {
   readonly topology: Topology
   readonly records: readonly ReadRecord[]
-  /** What was durable once, and an operator chose to lose: one entry of each restore of an older backup. */
+  /** One entry per restore of an older backup, with the durable records that it discarded. */
   readonly restores: readonly Restore[]
-  /** What centrals held in memory now and then. */
-  readonly states: readonly StateSeen[]
-  /** Where folding the journal again may begin; undefined: with its first record. */
+  /** Periodic samples of each central's in-memory state. */
+  readonly states: readonly StateSample[]
+  /** Checkpoint that a replay may start from. Undefined means the first record. */
   readonly foldsFrom: Checkpoint | undefined
-  readonly answers: readonly Answer[]
-  /** What central answered, as it left. */
+  readonly answers: readonly OperationResult[]
+  /** Central's replies, recorded when sent. */
   readonly replies: readonly CentralReply[]
-  /** What the receiver of alerts got, and which deliveries it said that it has not. */
+  /** Deliveries that the alert receiver accepted, and deliveries that it reported as absent. */
   readonly received: readonly Received[]
   readonly absences: readonly string[]
   readonly operations: readonly KeyOperation[]
   readonly repetitions: readonly Repetition[]
-  /** What went over the links. */
+  /** Messages on the links. */
   readonly wire: readonly WireEntry[]
-  /** Machines that began anew, with nothing on their disks. */
+  /** Machines that restarted with an empty disk. */
   readonly rebuilt: readonly { readonly node: string; readonly atMs: number }[]
   readonly sightings: readonly Sighting[]
   readonly fallbacks: readonly Fallback[]
-  /** What members of gossip told of one another, and when every program ran, in true time. */
+  /** Gossip members' lifetimes and their observations of each other, in true time. */
   readonly gossip: { readonly lives: readonly MemberLife[]; readonly sightings: readonly GossipSighting[] }
   readonly programs: readonly ProgramLife[]
   readonly spans: readonly FaultSpan[]
-  /** Lives of central that never led, and why. */
+  /** Failed starts of central, with their causes. */
   readonly failures: readonly FailedStart[]
   readonly endMs: number
-  /** As admins see them at the end. */
+  /** The jobs as admins see them at the end of the run. */
   readonly jobs: readonly JobView[]
 }
 
-/** A promise that was broken, by its number in the list of promises, and how. */
+/** A violated guarantee. `promise` is its number in the list of guarantees. */
 export interface Violation {
   readonly promise: number
   readonly what: string
 }
 
-/** What others than the cluster itself wrote down. */
+/** Evidence that is recorded outside the cluster. */
 export type Notes = Pick<
   Evidence,
   'answers' | 'operations' | 'repetitions' | 'wire' | 'jobs' | 'spans' | 'states' | 'foldsFrom'
@@ -117,7 +117,7 @@ export function readRestores({ central: { store, log } }: Cluster): readonly Res
   })
 }
 
-/** Nodes whose keys central knows no more, since a restore took them away; until a token lets them in again. */
+/** Returns the nodes whose keys a restore discarded and that have not rejoined with a token. */
 export function forgottenNodes(cluster: Cluster): ReadonlySet<string> {
   const restores = readRestores(cluster)
   if (restores.length === 0) return new Set()
@@ -132,7 +132,7 @@ export function forgottenNodes(cluster: Cluster): ReadonlySet<string> {
   return new Set(forgotten)
 }
 
-/** Which node was let in under which key. */
+/** Returns each admitted node with its key. */
 function keysOf(records: readonly ReadRecord[]): (readonly [node: string, key: string])[] {
   return records.flatMap(({ inputs, outputs }) => {
     const accepted = new Set(
@@ -147,7 +147,7 @@ function keysOf(records: readonly ReadRecord[]): (readonly [node: string, key: s
   })
 }
 
-/** Records never change, and several ask for them. */
+/** Caches decoded records, which are immutable and have several readers. */
 const read = new WeakMap<JournalRecord, Pick<ReadRecord, 'inputs' | 'outputs'>>()
 
 function readAll(
@@ -167,14 +167,14 @@ function readAll(
 
 type Written = Pick<Evidence, 'records' | 'restores'>
 
-/** From one restore that lost records to the next: the whole journal as it stood at the end of that time. */
+/** The period between two restores that lost records, with the whole journal as of the end of that period. */
 export interface JournalAge {
   readonly fromMs: number
   readonly untilMs: number
   readonly records: readonly ReadRecord[]
 }
 
-/** The ages of a journal, the earliest first; one, where nothing was ever lost. */
+/** Returns the journal's ages, oldest first. A journal that never lost records has one age. */
 export function journalAges({ records, restores }: Written): readonly JournalAge[] {
   const ages: JournalAge[] = []
   let [known, untilMs] = [records, Infinity]
@@ -186,7 +186,7 @@ export function journalAges({ records, restores }: Written): readonly JournalAge
   return [{ fromMs: 0, untilMs, records: known }, ...ages]
 }
 
-/** All that was ever durable, in the order in which it became so: also what restores took away. */
+/** Returns every record that was ever durable, in write order, including records that restores discarded. */
 export function everWritten({ records, restores }: Written): readonly ReadRecord[] {
   if (restores.length === 0) return records
   return [...records, ...restores.flatMap(({ lost }) => lost)].toSorted((a, b) => a.atMs - b.atMs)
@@ -194,7 +194,7 @@ export function everWritten({ records, restores }: Written): readonly ReadRecord
 
 type Outputs = Pick<ReadRecord, 'outputs'>
 
-/** `GROUP@REVISION` of each revision that a record begins to roll out or commits. */
+/** Returns `GROUP@REVISION` for each revision that a record commits or starts to roll out. */
 export function revisionsIn({ outputs }: Outputs): readonly string[] {
   return outputs.flatMap(({ type, data }) =>
     type === 'rollout.started' || type === 'group.committed'
@@ -203,7 +203,7 @@ export function revisionsIn({ outputs }: Outputs): readonly string[] {
   )
 }
 
-/** Ids of the jobs that a record accepts. */
+/** Returns the IDs of the jobs that a record accepts. */
 export function jobsIn({ outputs }: Outputs): readonly string[] {
   return outputs.flatMap(({ type, data }) => (type === 'job.accepted' ? [String(data['job'])] : []))
 }

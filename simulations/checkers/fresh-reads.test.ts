@@ -10,19 +10,19 @@ const write = (key: string, at: number, value: string) =>
 const swap = (key: string, at: number, expected: string | null, value: string) =>
   ({ key, ...during(at), did: { kind: 'swap', expected, value, isDone: true } }) as const
 
-test('keys are judged each by itself', t => {
+test('checks each key independently', t => {
   const operations = [write('a', 1, 'x'), write('b', 3, 'y'), read('a', 5, 'x', 1), read('b', 7, 'y', 2)]
   t.deepEqual(freshReads(evidenceOf({ operations })), [])
 })
 
-test('a stale read, and a version with two values, are found', t => {
+test('detects a stale read, and a version with two values', t => {
   const stale = [write('a', 1, 'x'), write('a', 3, 'y'), read('a', 5, 'x', 1)]
   t.is(freshReads(evidenceOf({ operations: stale })).length, 1)
   const twice = [write('a', 1, 'x'), read('a', 3, 'x', 1), write('a', 5, 'y'), read('a', 7, 'y', 1)]
   t.is(freshReads(evidenceOf({ operations: twice })).length, 1)
 })
 
-test('what a restore took away is not read any more; nothing that nobody wrote is', t => {
+test('allows a restore to lose writes, but detects stale reads and values that were never written', t => {
   const restores = [{ atMs: 30, keptMs: 5, keptSeq: 0, lost: [] }]
   const lost = [swap('a', 1, null, 'x'), read('a', 4, 'none', 0)].map(one =>
     one.did.kind === 'read' ? { ...one, did: { kind: 'read', value: null } as const } : one,

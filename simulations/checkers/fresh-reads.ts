@@ -4,8 +4,8 @@ import type { Evidence, Violation } from './evidence.ts'
 type Operations = Evidence['operations']
 
 /**
- * Reads that are offered as fresh, and writes, of each key on its own are linearizable; and a version of a key has one
- * value only. A restore that loses records ends an age: the next one begins with any value that the key may have had.
+ * Checks that the writes and fresh reads of each key are linearizable, and that each version of a key has one value. A
+ * restore that loses records ends an age. The next age may start with any value that the key could have had.
  */
 export function freshReads({ operations, restores }: Evidence): Violation[] {
   const ends = [...restores.map(({ atMs }) => atMs), Infinity]
@@ -23,7 +23,10 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
   })
 }
 
-/** What was asked for and answered in one age; of what reaches into it from before, or beyond it, nothing is known. */
+/**
+ * Returns the operations that start and finish within one age. A swap that crosses the age's boundary has an unknown
+ * outcome.
+ */
 function ofAge(operations: Operations, fromMs: number, untilMs: number): Operations {
   return operations.flatMap(one => {
     if (one.fromMs >= untilMs) return []

@@ -1,14 +1,14 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Violation } from './evidence.ts'
 
-/** So long after its agent has ended a process may take to notice: its connection is closed at once. */
+/** Time that a process may take to notice that its agent exited. Its connection closes immediately. */
 const NOTICED_MS = 2_000
 
 /**
- * Promise 5, as a process sees it: what nobody keeps up to date is called stale. While there is no agent, nobody does.
- * Asked each second.
+ * Checks guarantee 5 on the process side: a process without an agent must report its snapshot as stale. The simulator
+ * calls this every second.
  */
-export function unknownStaleness({ processes, agents, world }: Cluster): Violation[] {
+export function unreportedStaleness({ processes, agents, world }: Cluster): Violation[] {
   const sinceMs = world.nowMs - NOTICED_MS
   const busy = new Set(
     world.lives
@@ -18,7 +18,7 @@ export function unknownStaleness({ processes, agents, world }: Cluster): Violati
   return [...processes].flatMap(([name, { program, snapshot, machine, options }]) => {
     if (program === undefined || snapshot === undefined || snapshot.stale) return []
     if (busy.has(machine.name) || agents.get(machine.name)?.program !== undefined) return []
-    const { fromMs, stands } = program.life
+    const { fromMs, suspensions: stands } = program.life
     const hadTime = fromMs <= sinceMs && stands.every(({ toMs = Infinity }) => toMs < sinceMs)
     return hadTime ? [{ promise: 5, what: `${name} reports ${options.group} as fresh without an agent` }] : []
   })

@@ -21,35 +21,35 @@ const swap = (
   isDone: boolean | undefined,
 ): Operation => ({ startedAt, endedAt, did: { kind: 'swap', expected, value, isDone } })
 
-test('writes at the same time may be read in either order, by readers who agree', t => {
+test('accepts concurrent writes in either order if the readers agree', t => {
   t.true(isLinearizable([write(1, 6, 'a'), write(2, 5, 'b'), read(3, 4, 'b'), read(7, 8, 'a')]))
   t.true(isLinearizable([write(1, 6, 'a'), write(2, 5, 'b'), read(7, 8, 'b'), read(9, 10, 'b')]))
 })
 
-test('a read of what was overwritten before it began is rejected', t => {
+test('rejects a read of a value that was overwritten before the read started', t => {
   t.false(isLinearizable([write(1, 2, 'a'), write(3, 4, 'b'), read(5, 6, 'a')]))
   t.false(isLinearizable([write(1, 2, 'a'), read(3, 4, null)]))
 })
 
-test('readers who disagree on the order of two writes are rejected', t => {
+test('rejects readers that disagree on the order of two writes', t => {
   const writes = [write(1, 4, 'a'), write(2, 3, 'b')]
   t.false(isLinearizable([...writes, read(5, 6, 'a'), read(7, 8, 'b')]))
 })
 
-test('of two swaps of one value one is done; both is a lost update', t => {
+test('accepts one of two competing swaps, and rejects both as a lost update', t => {
   t.true(isLinearizable([swap(1, 4, null, 'a', true), swap(2, 3, null, 'b', false), read(5, 6, 'a')]))
   t.false(isLinearizable([swap(1, 4, null, 'a', true), swap(2, 3, null, 'b', true)]))
   t.false(isLinearizable([swap(1, 2, null, 'a', false)]))
 })
 
-test('what nobody answered may have happened late or never, but not twice', t => {
+test('a call without a response may take effect late or never, but not twice', t => {
   const open = swap(1, Infinity, null, 'a', undefined)
   t.true(isLinearizable([open, read(2, 3, null), read(4, 5, 'a')]))
   t.true(isLinearizable([open, read(2, 3, null), write(4, 5, 'b'), read(6, 7, 'b')]))
   t.false(isLinearizable([open, read(2, 3, 'a'), read(4, 5, null)]))
 })
 
-test('the operation that cannot be explained is named, also at the end of a long history', t => {
+test('returns the impossible operation, even at the end of a long history', t => {
   const swaps = Array.from({ length: 1_000 }, (_, at) => swap(at * 10, at * 10 + 25, at, at + 1, true))
   t.is(findImpossible(swaps, 0), undefined)
   const [lostWrite, staleRead] = [swap(60_000, 60_001, 7, 'b', true), read(60_000, 60_001, 7)]
@@ -61,7 +61,7 @@ test('the operation that cannot be explained is named, also at the end of a long
   t.is(findImpossible([early, write(5, 20, 'a')]), undefined)
 })
 
-test('whatever a register really did is accepted, however long the calls took', t => {
+test('accepts any history of a real register, whatever the call latencies', t => {
   const steps = fc.array(
     fc.record({ kind: fc.constantFrom('read', 'write', 'swap'), value: fc.nat(3), lag: fc.nat(3) }),
     { maxLength: 12 },

@@ -1,12 +1,12 @@
-/** One call on a register: what it did, and the interval in which that happened. Equal instants overlap. */
+/** One call on a register, with the interval in which it ran. Intervals that share an instant overlap. */
 export interface Operation {
   readonly startedAt: number
-  /** `Infinity` when no answer came: it may have happened at any later time, or never. */
+  /** `Infinity` if the call got no response. It may have taken effect at any later time, or never. */
   readonly endedAt: number
   readonly did:
     | { readonly kind: 'read'; readonly value: RegisterValue }
     | { readonly kind: 'write'; readonly value: RegisterValue }
-    /** Writes if the register holds `expected`; `isDone` undefined when no answer came. */
+    /** Compare-and-swap. `isDone` is undefined if the call got no response. */
     | {
         readonly kind: 'swap'
         readonly expected: RegisterValue
@@ -15,26 +15,25 @@ export interface Operation {
       }
 }
 
-/** Null: nothing is there. */
+/** Null means that the register is empty. */
 export type RegisterValue = string | number | null
 
-/** States that a search looks at before it gives up: a history that needs more was made too wide. */
+/** Maximum number of states that the search visits. A history that needs more has too many concurrent operations. */
 export const STATES_MAX = 500_000
 
-/** A point of the search. Operations are named by their place in the order of their starts. */
+/** A search state. Operations are identified by their index in start order. */
 interface Configuration {
-  /** All operations before this one have begun. */
+  /** All operations before this index have started. */
   readonly next: number
-  /** Those among them that have not taken effect, rising. */
+  /** Started operations that have not taken effect, in ascending order. */
   readonly open: readonly number[]
   readonly value: RegisterValue
 }
 
 /**
- * Looks for one order of the operations of a register in which each takes effect within its interval and gives what it
- * got (Wing and Gong's search, with Lowe's memory of configurations that were seen). Undefined when there is one: the
- * history is linearizable. Else the first operation whose answer no order explains. Registers are independent: check
- * each by itself. Throws `RangeError` past `STATES_MAX`.
+ * Checks a register's history for linearizability, using Wing and Gong's search with Lowe's memoization of
+ * configurations. Returns undefined if the history is linearizable, or else the first operation whose result no order
+ * explains. Registers are independent, so check each one separately. Throws `RangeError` after `STATES_MAX` states.
  */
 export function findImpossible(
   operations: readonly Operation[],
@@ -46,7 +45,7 @@ export function findImpossible(
   let furthest: Operation | undefined
   for (let now = stack.pop(); now !== undefined; now = stack.pop()) {
     const { next, open, firstToEnd } = candidates(all, now)
-    // Calls without an answer may as well never happen.
+    // The remaining calls got no response, so they need not take effect.
     if (firstToEnd === undefined) return undefined
     if (firstToEnd.endedAt > (furthest?.endedAt ?? -Infinity)) furthest = firstToEnd
     const key = JSON.stringify([next, open, now.value])
@@ -60,7 +59,10 @@ export function findImpossible(
   return furthest
 }
 
-/** What may take effect next: the operations that began before the first answer of an open one. */
+/**
+ * Returns the operations that may take effect next: those that started before the earliest response to an open
+ * operation.
+ */
 function candidates(all: readonly Operation[], now: Configuration) {
   const open = [...now.open]
   let firstToEnd: Operation | undefined
@@ -77,7 +79,9 @@ function candidates(all: readonly Operation[], now: Configuration) {
   return { next, open, firstToEnd }
 }
 
-/** What the register may hold after the operation happened now; nothing when it cannot have. */
+/**
+ * Returns the values that the register may hold if the operation takes effect now. An empty list means that it cannot.
+ */
 function outcomes(did: Operation['did'], value: RegisterValue): RegisterValue[] {
   switch (did.kind) {
     case 'read':

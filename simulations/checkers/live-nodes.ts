@@ -2,13 +2,13 @@ import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
 import type { FaultKind } from '../faults/fault.ts'
 import type { Evidence, Violation } from './evidence.ts'
 
-/** So long after a disturbance a member may still be slower than the bound says: its health comes back by and by. */
+/** Time after a fault during which a member may exceed the bound, because its local health recovers gradually. */
 const RECOVERY_MS = 30_000
-/** News of a fresh member needs that long to be everywhere. */
+/** Time for a new member's join to reach all members. */
 const SETTLED_MS = 10_000
 
-/** Faults of paths: a member that is probed over such a path may seem dead. */
-const PATH_FAULTS = new Set<FaultKind>([
+/** Network faults. A member that is probed over an affected path may appear dead. */
+const NETWORK_FAULTS = new Set<FaultKind>([
   'partition',
   'flap',
   'slow-path',
@@ -18,29 +18,29 @@ const PATH_FAULTS = new Set<FaultKind>([
   'datagram-cut',
   'stale-central',
 ])
-/** Faults of clocks: a bound in true time says nothing of them. */
+/** Clock faults. The bound is in true time, so it does not apply during them. */
 const CLOCK_FAULTS = new Set<FaultKind>(['drift', 'wall-jump'])
 
 /**
- * Promise 10: a member that is gone is known as dead by all others within the published bound, in true time; one that
- * lives and can be reached is never declared dead, neither by a member nor in the journal. Both are asked only where
- * the log of faults leaves no excuse.
+ * Checks guarantee 10. All members detect a dead member within the published bound, in true time. Neither a member nor
+ * the journal declares a live, reachable member dead. Both checks skip periods in which a logged fault could explain
+ * the result.
  */
 export function liveNodes(evidence: Evidence): Violation[] {
   if (evidence.topology.gossip === undefined) return []
-  const judge = new GossipJudge(evidence)
-  return [...judge.falseDeaths(), ...judge.missedDeaths(), ...judge.falseOffline()]
+  const checker = new GossipChecker(evidence)
+  return [...checker.falseDeaths(), ...checker.missedDeaths(), ...checker.falseOffline()]
 }
 
-/** How long a crash may stay unknown among that many. */
-export function publishedBoundMs(preset: keyof typeof GOSSIP_PROMISES, members: number): number {
-  const { periodMs, tail, patience, roundMs } = GOSSIP_PROMISES[preset]
+/** Returns the maximum time to detect a crash in a cluster of this size. */
+export function publishedBoundMs(preset: keyof typeof GOSSIP_GUARANTEES, members: number): number {
+  const { periodMs, tail, patience: suspicionMultiplier, roundMs } = GOSSIP_GUARANTEES[preset]
   const probedMs = (Math.min(10, 1.25 * members) + tail) * periodMs
-  const suspectMs = patience * Math.max(1, Math.log10(members)) * periodMs * LONGEST_SUSPICION
+  const suspectMs = suspicionMultiplier * Math.max(1, Math.log10(members)) * periodMs * LONGEST_SUSPICION
   return probedMs + suspectMs + (1 + 4 * Math.ceil(Math.log10(members + 1))) * roundMs
 }
 
-class GossipJudge {
+class GossipChecker {
   readonly #evidence: Evidence
   readonly #boundMs: number
 
@@ -55,9 +55,13 @@ class GossipJudge {
       const life = this.#evidence.gossip.lives.find(one => one.id === subject && one.epoch === epoch)
       const fromMs = atMs - this.#boundMs
       if (type !== 'MEMBER_DEAD' || life === undefined) return []
-      if (!isWell(life, fromMs, atMs) || stands(observer, fromMs, atMs)) return []
-      if (this.#isDisturbed(PATH_FAULTS, fromMs, atMs)) return []
-      return [broken(`${observer.machine} declared the healthy node ${life.machine} dead at ${told(atMs)}`)]
+      if (!isHealthy(life, fromMs, atMs) || wasPaused(observer, fromMs, atMs)) return []
+      if (this.#isDisturbed(NETWORK_FAULTS, fromMs, atMs)) return []
+      return [
+        violation(
+          `${observer.machine} declared the healthy node ${life.machine} dead at ${formatSeconds(atMs)}`,
+        ),
+      ]
     })
   }
 
@@ -67,19 +71,21 @@ class GossipJudge {
       const { toMs: goneMs, end } = life.program
       if (goneMs === undefined || end === 'exit' || life.silentSinceMs !== undefined) return []
       const [fromMs, dueMs] = [goneMs - RECOVERY_MS, goneMs + this.#boundMs]
-      const isBack = gossip.lives.some(
+      const hasRestarted = gossip.lives.some(
         ({ id, epoch, atMs }) => id === life.id && epoch > life.epoch && atMs < dueMs,
       )
-      if (isBack || dueMs > endMs || life.atMs > goneMs - SETTLED_MS) return []
-      if (this.#isDisturbed(PATH_FAULTS, fromMs, dueMs) || this.#isDisturbed(CLOCK_FAULTS, fromMs, dueMs))
+      if (hasRestarted || dueMs > endMs || life.atMs > goneMs - SETTLED_MS) return []
+      if (this.#isDisturbed(NETWORK_FAULTS, fromMs, dueMs) || this.#isDisturbed(CLOCK_FAULTS, fromMs, dueMs))
         return []
-      if (gossip.lives.some(other => stands(other, fromMs, dueMs))) return []
+      if (gossip.lives.some(other => wasPaused(other, fromMs, dueMs))) return []
       return gossip.lives
-        .filter(other => other.id !== life.id && isWell(other, goneMs - SETTLED_MS, dueMs))
-        .filter(other => this.#believesIn(other, life, goneMs) && this.#believesIn(other, life, dueMs))
+        .filter(other => other.id !== life.id && isHealthy(other, goneMs - SETTLED_MS, dueMs))
+        .filter(
+          other => this.#considersAlive(other, life, goneMs) && this.#considersAlive(other, life, dueMs),
+        )
         .map(({ machine }) =>
-          broken(
-            `${machine} had not detected by ${told(dueMs)} that ${life.machine} died at ${told(goneMs)}`,
+          violation(
+            `${machine} had not detected by ${formatSeconds(dueMs)} that ${life.machine} died at ${formatSeconds(goneMs)}`,
           ),
         )
     })
@@ -93,23 +99,28 @@ class GossipJudge {
         return changes.flatMap(({ node, to }) => {
           const fromMs = atMs - this.#boundMs
           const life = gossip.lives.findLast(one => one.machine === node && one.atMs <= atMs)
-          // The central that wrote it, where several might have.
+          // With several centrals, use the one that wrote the record.
           const central =
             writer ?? programs.findLast(({ name, fromMs: began }) => name === 'central' && began <= atMs)
           if (to !== 'offline' || life === undefined || central === undefined) return []
-          if (!isWell(life, fromMs, atMs) || !ranThrough(central, fromMs, atMs)) return []
-          if (this.#isDisturbed(PATH_FAULTS, fromMs, atMs) || this.#isDisturbed(JOURNAL_FAULTS, fromMs, atMs))
+          if (!isHealthy(life, fromMs, atMs) || !ranThrough(central, fromMs, atMs)) return []
+          if (
+            this.#isDisturbed(NETWORK_FAULTS, fromMs, atMs) ||
+            this.#isDisturbed(JOURNAL_FAULTS, fromMs, atMs)
+          )
             return []
           return [
-            broken(`${node} was recorded as offline at ${told(atMs)}, although it was always reachable`),
+            violation(
+              `${node} was recorded as offline at ${formatSeconds(atMs)}, although it was always reachable`,
+            ),
           ]
         })
       }),
     )
   }
 
-  /** What a member had told its host of a life by then: that it is there, or no longer. */
-  #believesIn(observer: MemberLife, { id, epoch }: MemberLife, atMs: number): boolean {
+  /** Returns whether the observer's last verdict by `atMs` considered this epoch of the member alive. */
+  #considersAlive(observer: MemberLife, { id, epoch }: MemberLife, atMs: number): boolean {
     const last = this.#evidence.gossip.sightings.findLast(
       one => one.observer === observer && one.subject === id && one.atMs <= atMs && isVerdict(one),
     )
@@ -135,50 +146,52 @@ interface Change {
 interface Life {
   readonly fromMs: number
   readonly toMs: number | undefined
-  readonly stands: readonly { readonly fromMs: number; readonly toMs: number | undefined }[]
+  readonly suspensions: readonly { readonly fromMs: number; readonly toMs: number | undefined }[]
 }
 
-/** It ran all that time, as one life, and did not fall silent by itself. */
-function isWell(life: MemberLife, fromMs: number, toMs: number): boolean {
+/** Returns whether the member ran for the whole interval without a restart, a pause or a voluntary shutdown. */
+function isHealthy(life: MemberLife, fromMs: number, toMs: number): boolean {
   const isSilent = life.silentSinceMs !== undefined && life.silentSinceMs <= toMs
   return life.atMs <= fromMs && !isSilent && ranThrough(life.program, fromMs, toMs)
 }
 
 function ranThrough(program: Life, fromMs: number, toMs: number): boolean {
-  return program.fromMs <= fromMs && (program.toMs ?? Infinity) > toMs && !stoodStill(program, fromMs, toMs)
+  return (
+    program.fromMs <= fromMs && (program.toMs ?? Infinity) > toMs && !wasProgramPaused(program, fromMs, toMs)
+  )
 }
 
-function stands({ program }: MemberLife, fromMs: number, toMs: number): boolean {
-  return stoodStill(program, fromMs, toMs)
+function wasPaused({ program }: MemberLife, fromMs: number, toMs: number): boolean {
+  return wasProgramPaused(program, fromMs, toMs)
 }
 
-function stoodStill(program: Life, fromMs: number, toMs: number): boolean {
-  return program.stands.some(stand => stand.fromMs <= toMs && (stand.toMs ?? Infinity) >= fromMs)
+function wasProgramPaused(program: Life, fromMs: number, toMs: number): boolean {
+  return program.suspensions.some(stand => stand.fromMs <= toMs && (stand.toMs ?? Infinity) >= fromMs)
 }
 
-/** A doubt alone is no verdict. */
+/** A suspicion is not a verdict. */
 function isVerdict({ type }: GossipSighting): boolean {
   return type !== 'MEMBER_SUSPECT' && type !== 'MEMBER_UPDATED'
 }
 
-function broken(what: string): Violation {
+function violation(what: string): Violation {
   return { promise: 10, what }
 }
 
-function told(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(3)} s`
 }
 
 /**
- * What the presets promise, written down a second time: from `docs/guides/operate/failure-detection.md`, not from
- * the product.
+ * The presets' guarantees, copied from `docs/guides/operate/failure-detection.md` so that the check is independent of
+ * the product code.
  */
-const GOSSIP_PROMISES = {
+const GOSSIP_GUARANTEES = {
   lan: { periodMs: 1_000, tail: 0.8, patience: 3, roundMs: 200 },
   safe: { periodMs: 1_000, tail: 1, patience: 4, roundMs: 200 },
   fast: { periodMs: 500, tail: 0.6, patience: 4, roundMs: 100 },
   wan: { periodMs: 5_000, tail: 1, patience: 6, roundMs: 500 },
 } as const
 
-/** A suspicion that nobody confirms lasts so many times the shortest. */
+/** Ratio of the timeout of an unconfirmed suspicion to the minimum suspicion timeout. */
 const LONGEST_SUSPICION = 6

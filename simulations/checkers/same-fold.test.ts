@@ -2,8 +2,8 @@ import test from 'ava'
 import { evidenceOf, journalOf } from './evidence.test.kit.ts'
 import { sameFold } from './same-fold.ts'
 
-test('records that tell something else when they are folded again are found, and states that nobody folds to', t => {
-  // No input makes central say so.
+test('detects outputs and sampled states that a replay does not reproduce', t => {
+  // No input produces this output.
   const records = journalOf([[], [['leader.claimed', { timeline: 1, epoch: 1 }]]])
   t.regex(sameFold(evidenceOf({ records }))[0]?.what ?? '', /produced different outputs/)
   const empty = journalOf([[], []])

@@ -1,5 +1,9 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { Broken, checkRecord, memoryOf } from '../../runtime/core/leader/check-record.ts'
+import {
+  InvariantViolation,
+  checkRecord,
+  invariantHistoryOf,
+} from '../../runtime/core/leader/check-invariants.ts'
 import { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { decodeInputs, decodeOutputs } from '../../runtime/core/kernel/record-codec.ts'
 import { encodeState } from '../../runtime/core/kernel/state-codec.ts'
@@ -7,17 +11,17 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Evidence, Violation } from './evidence.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
-/** What a central had folded at one moment. */
-export interface StateSeen {
+/** A sample of one central's folded state. */
+export interface StateSample {
   readonly central: string
   readonly seq: number
-  /** Of the record that it had folded last: a restore may put another one in its place. */
+  /** Hash of the last folded record. A restore may put a different record at the same `seq`. */
   readonly recordHash: string | undefined
   readonly digest: string
 }
 
-/** Looks at the state of each central that has one. */
-export function statesOf({ central: { all, store } }: Cluster): StateSeen[] {
+/** Samples the state of every central that has one. */
+export function statesOf({ central: { all, store } }: Cluster): StateSample[] {
   return all.flatMap(({ machine, folded, composed }) => {
     const state = folded ?? composed?.leader.view
     if (!(state instanceof KernelState)) return []
@@ -28,14 +32,13 @@ export function statesOf({ central: { all, store } }: Cluster): StateSeen[] {
 }
 
 /**
- * Promise 6: the journal, folded once more from nothing, tells what it told, and comes by each state that a central was
- * seen with. After each record the state must be right in itself: locks, counts, verdicts and commits (promises 3, 4, 5
- * and 9).
+ * Checks guarantee 6. A replay of the journal must reproduce the recorded outputs and every sampled state. After each
+ * record, also checks the state's invariants for locks, counts, verdicts and commits (guarantees 3, 4, 5 and 9).
  */
 export function sameFold({ records, states, foldsFrom }: Evidence): Violation[] {
   const kernel = REGISTRY.createKernel()
   if (foldsFrom !== undefined) kernel.restore(foldsFrom.state)
-  const memory = memoryOf(kernel.state)
+  const memory = invariantHistoryOf(kernel.state)
   const violations: Violation[] = []
   for (const { central, seq } of states.filter(one => one.recordHash === undefined && one.seq > 0))
     violations.push({
@@ -48,7 +51,7 @@ export function sameFold({ records, states, foldsFrom }: Evidence): Violation[] 
       kernel.replay(record)
       checkRecord(kernel.state, decodeOutputs(record.outputs), decodeInputs(record.payload), memory)
     } catch (error) {
-      const promise = error instanceof Broken ? error.promise : 6
+      const promise = error instanceof InvariantViolation ? error.promise : 6
       return [...violations, { promise, what: `record ${seq}: ${String(error)}` }]
     }
     const seen = states.filter(one => one.seq === seq && one.recordHash === hash)

@@ -65,7 +65,7 @@ function bakingPolicy(policy: GroupPlan['policy'] | undefined): GroupPlan['polic
   return policy?.uses === 'gradual' || policy?.uses === 'canary' ? policy : undefined
 }
 
-/** A person may end a bake early. */
+/** A user may end a bake early. */
 function isPromotion({ inputs }: ReadRecord, group: string): boolean {
   return inputs.some(
     ({ route, body }) => route === 'control' && body['group'] === group && body['action'] === 'promote',
@@ -93,7 +93,7 @@ function uptimesOf({ topology, sightings, programs }: Evidence, advance: Advance
   return runs
 }
 
-/** Copies of a process that overlap are one run. Sightings come in the order of time. */
+/** Merges overlapping instances of a process into one run. Sightings must be in time order. */
 function joined(runs: readonly Run[], run: Run): Run[] {
   const last = runs.at(-1)
   if (last === undefined || last.toMs < run.fromMs) return [...runs, run]
@@ -106,7 +106,10 @@ interface Reported {
   readonly programs?: readonly { readonly process: string; readonly revision: number | null }[]
 }
 
-/** Processes that central knew to run the candidate, except on nodes that count against the failure budget or left. */
+/**
+ * Returns the processes that central knew to run the candidate. Excludes nodes that left or that count against the
+ * failure budget.
+ */
 function awaitedProcesses({ group, revision, records }: Advance): ReadonlySet<string> {
   const excused = new Set(
     records

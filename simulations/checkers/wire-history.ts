@@ -8,24 +8,26 @@ import type { WireMessage, World } from '../world/world.ts'
 
 type Fields = { readonly [key: string]: CborValue }
 
-/** What one program said to another over a link, read from the bytes. */
+/** A link message, decoded from its bytes. */
 export interface WireEntry {
   readonly atMs: number
-  /** As it left its sender, or as it reached the handler of its receiver. */
+  /** True if captured at the sender, false if captured at the receiver's handler. */
   readonly isSent: boolean
-  /** Machines. */
+  /** Machine names. */
   readonly from: string
   readonly to: string
-  /** Number of the link, in the order of first use. */
+  /** Link number, in order of first use. */
   readonly link: number
   readonly t: string
   readonly body: Fields
-  /** Of a sent report: groups that it calls staged though a loss of power would take the generation away. */
+  /**
+   * For a sent report, the revisions that it reports as staged although a power loss would destroy their generation.
+   */
   readonly unkept?: readonly string[]
 }
 
-/** Kinds that carry promises; pieces of bundles and heartbeats do not. */
-const KEPT: ReadonlySet<string> = new Set(['hello', 'report', 'welcome', 'desire'])
+/** Message types that the checkers need. Excludes bundle chunks and heartbeats. */
+const RECORDED_TYPES: ReadonlySet<string> = new Set(['hello', 'report', 'welcome', 'desire'])
 
 interface Named {
   readonly revision: number
@@ -37,15 +39,15 @@ interface Staged {
   readonly progress: { readonly revision: number; readonly phase: string } | null
 }
 
-/** Listens to every link of a world from now on. */
+/** Starts recording the messages on all links of a world. */
 export function recordWire(world: World): readonly WireEntry[] {
   const entries: WireEntry[] = []
   const links = new Map<object, number>()
-  /** Which bundle a revision of a group is, as each machine was told. */
+  /** The digest that each machine received for each revision of a group. */
   const digests = new Map<string, string>()
   world.onWire = ({ isSent, from, to, link, bytes }: WireMessage) => {
     const t = messageKind(bytes)
-    if (t === undefined || !KEPT.has(t)) return
+    if (t === undefined || !RECORDED_TYPES.has(t)) return
     const body = decodeCbor(bytes) as Fields
     const number = links.get(link) ?? links.size + 1
     links.set(link, number)
@@ -70,7 +72,10 @@ export function recordWire(world: World): readonly WireEntry[] {
   return entries
 }
 
-/** Whether the newest durable state of an agent carries the bundle. A copy that has rotted since may have. */
+/**
+ * Returns whether the agent's newest durable state embeds the bundle. Also returns true if a copy is corrupted,
+ * because it might have.
+ */
 function isCarried(files: SimulatedFiles, digest: string): boolean {
   const key = Buffer.from(Buffer.from(files.durableBytes('seal.key') ?? []).toString(), 'hex')
   const copies = SLOTS.flatMap(slot => {

@@ -1,16 +1,18 @@
 import type { RecordDraft } from '../../runtime/journal/journal.ts'
 import type { ProgramLife } from '../world/program.ts'
 
-/** A job that a central spoke of to an admin. */
+/** A job that central returned to an admin. */
 export interface CentralReply {
-  /** True time at which the answer left. */
+  /** True time at which central sent the response. */
   readonly atMs: number
   readonly job: string
 }
 
-/** Notes what the journal itself does not say: which life of a central wrote a record, and what was answered when. */
+/**
+ * Records facts that the journal lacks: which run of a central wrote each record, and when central sent each response.
+ */
 export class CentralLog {
-  /** By record id. */
+  /** Keyed by record ID. */
   readonly writers = new Map<string, ProgramLife>()
   readonly replies: CentralReply[] = []
 

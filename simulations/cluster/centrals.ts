@@ -12,31 +12,31 @@ import type { Program } from '../world/program.ts'
 import { JournalStore } from '../world/simulated-journal.ts'
 import { SharedLog, type SharedLogKind } from '../world/simulated-shared-journal.ts'
 import { CentralLog } from './central-log.ts'
-import { type CentralWays, LINK_PORT, SimulatedCentral } from './simulated-central.ts'
+import { type SimulatedCentralOptions, LINK_PORT, SimulatedCentral } from './simulated-central.ts'
 
-/** Under this name agents find whichever of several centrals leads; each has a name of its own beside it. */
+/** Host name at which agents find the leader among several centrals. Each central also has its own name. */
 const SHARED_NAME = 'centrals'
 const LOG = 'log'
 
-/** Names of that many centrals; the first is called as one that is alone. */
+/** Returns the names of `count` centrals. The first has the same name as a standalone central. */
 export function centralNames(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => (index === 0 ? 'central' : `central-${index + 1}`))
 }
 
-/** All centrals of a cluster: one with a journal of its own, or several on one log. */
+/** The centrals of a cluster: one with its own journal, or several on a shared log. */
 export class Centrals {
   readonly all: readonly SimulatedCentral[]
   readonly store: JournalStore
   readonly log = new CentralLog()
-  /** How many of the next steps fail at a point. */
+  /** Number of upcoming steps that fail at each fault point. */
   readonly failing = new Map<FaultPoint, number>()
-  /** Where several keep their journal. */
+  /** Stores the journal if there are several centrals. */
   readonly sharedLog: SharedLog | undefined
-  /** By this key agents know it, and at this address they find it. */
+  /** The key and the address that agents use to verify and reach central. */
   readonly publicKey: PublicKey
   readonly linkAddress: string
   readonly #chooser: SeededRandom
-  /** With which they prove to agents that they are those of their tokens. */
+  /** Authenticates the centrals to agents as the issuer of their join tokens. */
   readonly keyPair: KeyPair
 
   constructor(
@@ -45,8 +45,8 @@ export class Centrals {
     {
       count,
       kind,
-      ...ways
-    }: Pick<CentralWays, 'gossip' | 'alerts' | 'checkpointRecords'> & {
+      ...options
+    }: Pick<SimulatedCentralOptions, 'gossip' | 'alerts' | 'checkpointRecords'> & {
       readonly count: number
       readonly kind: SharedLogKind
     },
@@ -55,7 +55,7 @@ export class Centrals {
     const random = world.random('central central')
     this.#chooser = world.random('who is asked')
     this.store = new JournalStore(random.fork('journal'))
-    this.store.onAsked = ({ records }, program) => this.log.drafted(records, program.life)
+    this.store.onAppendRequested = ({ records }, program) => this.log.drafted(records, program.life)
     const keys = { keyPair: createKeyPair(random.bytes(32)), tokenSecret: random.bytes(32) }
     this.publicKey = keys.keyPair.publicKey
     this.linkAddress = `${count === 1 ? centralNames(1)[0] : SHARED_NAME}:${LINK_PORT}`
@@ -68,7 +68,7 @@ export class Centrals {
     const [clock, timelines] = [machines[0] as Machine, random.fork('timelines')]
     this.store.nameTimeline = above => newTimeline(above, { clock, random: timelines })
     this.all = machines.map(
-      one => new SimulatedCentral(network, one, { ...ways, keys, store, log, failing, ...shared }),
+      one => new SimulatedCentral(network, one, { ...options, keys, store, log, failing, ...shared }),
     )
   }
 
@@ -76,7 +76,7 @@ export class Centrals {
     return this.all.find(({ machine }) => machine.name === name)
   }
 
-  /** The leader: of several that think so, the one with the highest epoch. */
+  /** The leader. If several centrals claim leadership, the one with the highest epoch. */
   get leading(): SimulatedCentral | undefined {
     const epochOf = (one: SimulatedCentral): number => one.composed?.leader.position.epoch ?? -1
     const [best] = this.all
@@ -89,12 +89,12 @@ export class Centrals {
     return this.leading?.composed
   }
 
-  /** Of the leader. */
+  /** The leader's control API. */
   get control(): Control | undefined {
     return this.leading?.control
   }
 
-  /** Why those that run not do not. */
+  /** The first failure among the centrals that are down. */
   get failure(): unknown {
     return this.all.map(({ failure }) => failure).find(failure => failure !== undefined)
   }
@@ -103,7 +103,7 @@ export class Centrals {
     for (const central of this.all) central.start()
   }
 
-  /** One request of an admin to any central; one that only follows sends him to the next. */
+  /** Sends an admin request to a random central, and tries the next one on `KONOR_ENGINE_NO_LEADER`. */
   async request<T>(from: Program, work: (control: Control) => Promise<T>): Promise<T> {
     const [only] = this.all
     if (only !== undefined && this.all.length === 1) return only.request(from, work)

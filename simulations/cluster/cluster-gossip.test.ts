@@ -10,11 +10,11 @@ const TOPOLOGY: Topology = {
   gossip: 'lan',
 }
 
-/** The product's own members, which have found one another. */
+/** Starts a cluster of real gossip members and waits until they have discovered each other. */
 async function gossiping(seed: string): Promise<Cluster> {
   const cluster = new Cluster(new World(seed), TOPOLOGY)
   let begun = false
-  const beginning = cluster.begin().then(() => (begun = true))
+  const beginning = cluster.bootstrap().then(() => (begun = true))
   await cluster.world.run(60_000, () => begun)
   await beginning
   await cluster.world.run(10_000)
@@ -31,7 +31,7 @@ function livenessOf(cluster: Cluster, node: string): string | undefined {
   return cluster.central.control?.node(node).liveness
 }
 
-test('a machine without power is found dead by all others, and comes back as a later life', async t => {
+test('all members detect a powered-off machine as dead, and it rejoins with a higher epoch', async t => {
   const cluster = await gossiping('power')
   const { world } = cluster
   const everybody = { central: 'alive', n1: 'alive', n2: 'alive', n3: 'alive', n4: 'alive' }
@@ -51,7 +51,7 @@ test('a machine without power is found dead by all others, and comes back as a l
   )
 })
 
-test('a node whose datagrams reach central alone is declared dead by nobody', async t => {
+test('a node whose datagrams reach only central is not declared dead', async t => {
   const cluster = await gossiping('one-way')
   const { network, world } = cluster
   const lost = { loss: 1, copies: 0, spreadMs: 0 }
@@ -65,7 +65,7 @@ test('a node whose datagrams reach central alone is declared dead by nobody', as
   t.is(livenessOf(cluster, 'n3'), 'alive')
 })
 
-test('datagrams that come twice and late change nothing, and the same seed gives the same run', async t => {
+test('duplicated and delayed datagrams have no effect, and the same seed gives the same run', async t => {
   const run = async (): Promise<Cluster> => {
     const cluster = await gossiping('copies')
     const { network } = cluster

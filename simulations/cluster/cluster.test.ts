@@ -19,17 +19,17 @@ const TOPOLOGY: Topology = {
   })),
 }
 
-/** Everything is up, one value is changed, and a minute passes. */
+/** Starts a cluster, changes one value and runs for a minute. */
 async function oneRollout(seed: string): Promise<Cluster> {
   const cluster = new Cluster(new World(seed), TOPOLOGY)
   const { world } = cluster
   let begun = false
-  const beginning = cluster.begin().then(() => (begun = true))
+  const beginning = cluster.bootstrap().then(() => (begun = true))
   await world.run(60_000, () => begun)
   await beginning
   await world.run(10_000)
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const job = cluster.insist(control => control.changeEntries(change, adminCaller('one')))
+  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('one')))
   await world.run(60_000)
   const { id } = await job
   await world.run(1)
@@ -37,7 +37,7 @@ async function oneRollout(seed: string): Promise<Cluster> {
   return cluster
 }
 
-test('a change goes through the real central, agents and SDK to every process, on virtual time', async t => {
+test('a change reaches every process through the real central, agents and SDK in virtual time', async t => {
   const { processes, central, sightings } = await oneRollout('one rollout')
   t.is(processes.size, 6)
   for (const { snapshot } of processes.values()) t.like(snapshot, { values: { limit: 7 }, stale: false })
@@ -46,11 +46,11 @@ test('a change goes through the real central, agents and SDK to every process, o
   t.true(sightings.every(({ atMs }) => atMs < 12_000))
 })
 
-test('the same seed gives the same run, event by event; another seed another', async t => {
+test('the same seed reproduces the run event by event, and another seed does not', async t => {
   const [one, again, other] = [await oneRollout('a'), await oneRollout('a'), await oneRollout('b')]
   t.true(one.world.trace.events > 500)
   t.is(again.world.trace.hash, one.world.trace.hash)
-  t.deepEqual(again.world.story.lines, one.world.story.lines)
+  t.deepEqual(again.world.traceLog.lines, one.world.traceLog.lines)
   t.deepEqual(again.central.store.disk.head(), one.central.store.disk.head())
   t.not(other.world.trace.hash, one.world.trace.hash)
 })

@@ -15,13 +15,13 @@ import { type Behaviour, type Reaction, SimulatedProcess, type Sighting } from '
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
 import type { NodePlan, Topology } from './topology.ts'
 
-/** How long a process lives with its first values until they count as applied. */
+/** Time for which a process must run with its initial values before they count as applied. */
 const SETTLE_MS = 200
 const RESTART_MS = 500
-/** Between two tries of a request that must succeed. */
+/** Delay between attempts of a request that must succeed. */
 const RETRY_MS = 500
 
-/** A node went back in a group by itself, with the activation that it began. */
+/** A node's fallback in a group, with the activation that it started. */
 export interface Fallback {
   readonly node: string
   readonly group: string
@@ -29,7 +29,7 @@ export interface Fallback {
 }
 
 /**
- * One central or several, nodes with their processes, and an admin, each on a machine of its own in one
+ * A simulated cluster: one or more centrals, nodes with their processes, and an admin. Each has its own machine in one
  * world.
  */
 export class Cluster {
@@ -39,19 +39,19 @@ export class Cluster {
   readonly central: Centrals
   readonly staleCentral: StaleCentral
   readonly gossip = new GossipLog()
-  /** The receiver of alerts, if there is one. */
+  /** The alert receiver, if any. */
   readonly receiver: SimulatedReceiver | undefined
   readonly agents = new Map<string, SimulatedAgent>()
   readonly processes = new Map<string, SimulatedProcess>()
   readonly #gone = new Set<string>()
   readonly machines = new Map<string, Machine>()
-  /** From where admins ask; it never fails. */
+  /** The program that sends admin requests. It never fails. */
   readonly admin: Program
   readonly sightings: Sighting[] = []
   readonly reactions: Reaction[] = []
-  /** Steps back to older content, as agents told of them. */
+  /** Fallbacks that agents reported. */
   readonly fallbacks: Fallback[] = []
-  /** Machines that began anew, with nothing on their disks. */
+  /** Machines that restarted with an empty disk. */
   readonly rebuilt: { readonly node: string; readonly atMs: number }[] = []
 
   constructor(world: World, topology: Topology) {
@@ -65,7 +65,7 @@ export class Cluster {
     const receiver =
       targets === undefined ? undefined : new SimulatedReceiver(this.network, this.machine('receiver'))
     this.receiver = receiver
-    const ways = {
+    const options = {
       ...(targets !== undefined && receiver && { alerts: { receiver, targets } }),
       ...(gossip && { gossip }),
       ...(checkpointRecords === undefined ? {} : { checkpointRecords }),
@@ -73,7 +73,7 @@ export class Cluster {
     this.central = new Centrals(this.network, name => this.machine(name), {
       count: topology.centrals ?? 1,
       kind: topology.log ?? 'plain',
-      ...ways,
+      ...options,
     })
     this.admin = new Program(this.machine('admin'), 'admin', 1)
     world.onInfo = (program, fields) => this.#noteFallback(program, fields)
@@ -83,26 +83,24 @@ export class Cluster {
     const { onWire } = world
     world.onWire = message => {
       onWire(message)
-      this.staleCentral.overhear(message)
+      this.staleCentral.record(message)
     }
   }
 
-  /**
-   * Starts everything; resolves when every node has joined every group of its own, after `run` was called.
-   */
-  async begin(): Promise<void> {
+  /** Starts the cluster. Resolves when every node has joined its groups, which requires a call to `world.run`. */
+  async bootstrap(): Promise<void> {
     this.central.start()
-    await this.insist(control =>
+    await this.requestWithRetry(control =>
       control.apply([{ file: 'topology', text: this.#manifests() }], {}, caller('begin')),
     )
     for (const node of this.topology.nodes) await this.join(node)
   }
 
-  /** Asks for tokens and adds the node. */
+  /** Creates join tokens and adds the node. */
   async join(node: NodePlan): Promise<void> {
     const tokens: string[] = []
     for (const group of node.groups) {
-      const made = await this.insist(control =>
+      const made = await this.requestWithRetry(control =>
         control.createToken(group, { uses: 1 }, caller(`join ${node.name} ${group}`)),
       )
       tokens.push(made.token)
@@ -110,7 +108,7 @@ export class Cluster {
     this.addNode(node, tokens)
   }
 
-  /** Adds a machine, or replaces one of that name, with an agent that has these tokens, and processes. */
+  /** Adds or replaces a machine, and starts its processes and an agent with these tokens. */
   addNode(node: NodePlan, tokens: readonly string[], machineName = node.name): void {
     if (this.#gone.has(machineName)) return
     if (this.machines.has(machineName)) this.rebuilt.push({ node: machineName, atMs: this.world.nowMs })
@@ -122,7 +120,9 @@ export class Cluster {
     this.addProcesses(node, machine)
   }
 
-  /** Starts the processes of a node; what they make of a change is said by its value, unless it is said here. */
+  /**
+   * Starts a node's processes. The `behave` value decides how they react to a change, unless `behaviour` overrides it.
+   */
   addProcesses(node: NodePlan, machine: Machine, behaviour?: () => Behaviour): void {
     for (const { name, group, process: shared } of node.processes) {
       const process = new SimulatedProcess(machine, {
@@ -140,8 +140,8 @@ export class Cluster {
     }
   }
 
-  /** Asks central until it answers; what it refuses for good is thrown. */
-  async insist<T>(work: (control: Control) => Promise<T>): Promise<T> {
+  /** Retries a request until central responds. Throws non-retryable errors. */
+  async requestWithRetry<T>(work: (control: Control) => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await this.central.request(this.admin, work)
@@ -152,7 +152,7 @@ export class Cluster {
     }
   }
 
-  /** The program of that name (`central`, `n1/agent`, `n1/PROCESS`) as it runs now. */
+  /** Returns the running program with this name (`central`, `n1/agent`, `n1/PROCESS`). */
   program(name: string): Program | undefined {
     const central = this.central.get(name)
     if (central !== undefined) return central.program
@@ -160,7 +160,7 @@ export class Cluster {
     return what === 'agent' ? this.agents.get(node)?.program : this.processes.get(name)?.program
   }
 
-  /** Starts a program that does not run, unless its machine has no power or it left for good. */
+  /** Starts a stopped program, unless its machine is powered off or it has left permanently. */
   start(name: string): void {
     const central = this.central.get(name)
     if (central !== undefined) return central.start()
@@ -182,10 +182,10 @@ export class Cluster {
   }
 
   /**
-   * The machine loses power and is not seen again, nor another that took its name, even if an admin would set it up
-   * anew.
+   * Powers off a machine permanently, along with any machine that uses its node name. A later attempt to rebuild them
+   * does nothing.
    */
-  loseForGood(machine: string): void {
+  losePermanently(machine: string): void {
     const namesakes = [...this.agents].filter(([, { node }]) => node === machine).map(([name]) => name)
     for (const name of [machine, ...namesakes]) {
       this.#gone.add(name)
@@ -193,7 +193,7 @@ export class Cluster {
     }
   }
 
-  /** The machine has power, and starts what ran there. */
+  /** Powers on a machine and restarts its programs. */
   regainPower(machine: string): void {
     this.machines.get(machine)?.powerOn()
     this.central.get(machine)?.start()
@@ -213,10 +213,10 @@ export class Cluster {
     if (typeof fallback !== 'object' || fallback === null || group === undefined || activation === undefined)
       return
     const one = { node: program.machine.name, group, activation }
-    // An agent that is started again says it again.
+    // A restarted agent logs the same fallback again.
     if (this.fallbacks.some(known => isDeepStrictEqual(known, one))) return
     const { from, reason } = fallback as { readonly from?: unknown; readonly reason?: unknown }
-    this.world.tell(program.name, `fell back from revision ${String(from)} of ${group}: ${String(reason)}`)
+    this.world.record(program.name, `fell back from revision ${String(from)} of ${group}: ${String(reason)}`)
     this.fallbacks.push(one)
   }
 
@@ -245,7 +245,7 @@ function isRetryable(error: unknown): boolean {
   )
 }
 
-/** `reject`, `hang`, … for everybody, or `reject:NAME` for one process. */
+/** Parses a behaviour for all processes (`reject`, `hang`, …) or for one process (`reject:NAME`). */
 function behaviourOf(value: unknown, process: string): Behaviour {
   const [behaviour, only] = typeof value === 'string' ? value.split(':') : []
   if (only !== undefined && only !== process) return 'accept'

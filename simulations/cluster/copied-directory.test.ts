@@ -14,7 +14,7 @@ const TOPOLOGY: Topology = {
   gossip: 'lan',
 }
 
-/** As `cp -r` does, from one machine to another. */
+/** Copies a directory between machines, like `cp -r`. */
 async function copyDirectory(path: string, from: Machine, to: Machine): Promise<void> {
   const source = from.files.asSeenBy(new Program(from, `${from.name}/cp`, 1))
   const target = to.files.asSeenBy(new Program(to, `${to.name}/cp`, 1))
@@ -26,12 +26,12 @@ async function copyDirectory(path: string, from: Machine, to: Machine): Promise<
   }
 }
 
-/** Three nodes, and a copy of the first one's directory on a machine of its own, started and a while old. */
+/** Starts three nodes, then runs a copy of the first node's data directory on another machine for a while. */
 async function withCopy(seed: string): Promise<{ cluster: Cluster; copy: SimulatedAgent }> {
   const cluster = new Cluster(new World(seed), TOPOLOGY)
   const { world, network, machines, gossip } = cluster
   let begun = false
-  const beginning = cluster.begin().then(() => (begun = true))
+  const beginning = cluster.bootstrap().then(() => (begun = true))
   await world.run(60_000, () => begun)
   await beginning
   await world.run(10_000)
@@ -43,7 +43,7 @@ async function withCopy(seed: string): Promise<{ cluster: Cluster; copy: Simulat
   return { cluster, copy }
 }
 
-test('a copy of a data directory that is started elsewhere is not served, and takes nothing from the node', async t => {
+test('central rejects an agent on a copied data directory, and the original is unaffected', async t => {
   const { cluster, copy } = await withCopy('a copy beside its original')
   const { world, central, agents, processes, gossip } = cluster
   t.not(copy.running?.link, 'up')
@@ -56,13 +56,13 @@ test('a copy of a data directory that is started elsewhere is not served, and ta
     t.like(known, { status: 'alive', address }, `${observer} knows where the node is`)
   }
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const job = cluster.insist(control => control.changeEntries(change, adminCaller('one')))
+  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('one')))
   await world.run(30_000)
   t.is(central.control?.job((await job).id).state, 'succeeded')
   for (const { snapshot } of processes.values()) t.like(snapshot, { values: { limit: 7 }, stale: false })
 })
 
-test('once nothing is heard of the original the copy is the node, and the original is not, when it is back', async t => {
+test('the copy becomes the node after the original goes silent, and the original is then rejected', async t => {
   const { cluster, copy } = await withCopy('a copy after its original')
   const { world, agents } = cluster
   cluster.losePower('n1')

@@ -6,26 +6,26 @@ import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import type { Update } from '../../runtime/network/gossip/core/messages.ts'
 
-/** A member of gossip in one life of its program, as the simulator sees it from outside. */
+/** One run of a gossip member, as the simulator observes it. */
 export interface MemberLife {
   readonly id: string
   readonly epoch: number
   readonly machine: string
   readonly program: ProgramLife
-  /** True time at which it was bound; silent until then. */
+  /** True time at which the member bound its socket. It sends nothing earlier. */
   readonly atMs: number
-  /** When it began to say farewell, or was closed, by itself. */
+  /** When the member started a graceful leave or closed its socket voluntarily. */
   silentSinceMs: number | undefined
   readonly member: Pick<Member, 'records' | 'self'>
 }
 
-/** What one member told its host about another. */
+/** An event that one member emitted about another. */
 export interface GossipSighting {
   readonly atMs: number
   readonly observer: MemberLife
   readonly type: SightingType
   readonly subject: string
-  /** The life of the subject that it is about. */
+  /** The subject's epoch that the event refers to. */
   readonly epoch: number
 }
 
@@ -37,17 +37,17 @@ type SightingType =
   | 'MEMBER_LEFT'
   | 'MEMBER_UPDATED'
 
-/** Everything that members of a run told about one another, in order. It takes no part in anything. */
+/** Passive, ordered log of the events that gossip members emit about each other. */
 export class GossipLog {
   readonly lives: MemberLife[] = []
   readonly sightings: GossipSighting[] = []
-  /** Machines whose members lie of others now, and what each draws its lies from. */
+  /** Machines whose members currently forge updates about others, each with its random source. */
   readonly forgers = new Map<string, SeededRandom>()
-  /** Members that noticed a contradiction, by its reason. */
+  /** Number of detected conflicts by reason. */
   readonly conflicts = new Map<string, number>()
 
-  /** A member began; the answer takes what it tells. */
-  began(program: Program, host: UdpHost<Member>): (event: MemberEvent) => void {
+  /** Registers a started member and returns the listener for its events. */
+  register(program: Program, host: UdpHost<Member>): (event: MemberEvent) => void {
     const { world, name: machine } = program.machine
     const { member } = host
     const { id, epoch } = member.self
@@ -81,58 +81,58 @@ export class GossipLog {
       const { type, member: subject } = event
       world.trace.note(world.nowMs, type, program.name)
       if (type === 'MEMBER_DEAD' || type === 'MEMBER_SUSPECT')
-        world.story.tell({
+        world.traceLog.add({
           atMs: world.nowMs,
           who: program.name,
-          what: wordsOf(type, this.nameOf(subject.id)),
+          what: describeSighting(type, this.nameOf(subject.id)),
         })
       this.sightings.push({ atMs: world.nowMs, observer, type, subject: subject.id, epoch: subject.epoch })
     }
   }
 
-  /** The machine that a member runs on. */
+  /** Returns the name of the machine that a member runs on. */
   nameOf(id: string): string {
     return this.lives.find(life => life.id === id)?.machine ?? id.slice(0, 8)
   }
 }
 
-function wordsOf(type: SightingType, name: string): string {
+function describeSighting(type: SightingType, name: string): string {
   return type === 'MEMBER_SUSPECT' ? `suspected ${name}, which did not respond` : `declared ${name} dead`
 }
 
-/** One step in so many of a forger carries a lie. */
-const LIES_ONE_IN = 3
-const LIES = 6
-/** A step further than members believe when it comes from another than its subject. */
-const LEAP = 2 ** 21
+/** On average, one in this many steps of a forger sends a forged update. */
+const FORGERY_ONE_IN = 3
+const FORGERY_KINDS = 6
+/** An incarnation jump larger than members accept from a sender other than the subject. */
+const INCARNATION_JUMP = 2 ** 21
 
 /**
- * A lie of a member, sealed as everything that it says: a life or a farewell of another without that one's proof, or an
- * accusation of a life that it has not begun or that is over. Told to those that have met the one that it is about; of
- * strangers anything can be said, until they are met.
+ * Forges an update, sealed like the forger's other messages. It is either an `alive` or `left` for another member
+ * without a valid signature, or an accusation of a future or finished epoch. Only members that have met the subject
+ * receive it, because members cannot verify claims about a stranger.
  */
 function forgeries(
   random: SeededRandom,
   forger: MemberLife,
   lives: readonly MemberLife[],
 ): readonly Output[] {
-  if (random.integer(LIES_ONE_IN) > 0) return []
+  if (random.integer(FORGERY_ONE_IN) > 0) return []
   const present = lives.filter(
     ({ program, silentSinceMs }) => program.end === undefined && silentSinceMs === undefined,
   )
-  const hearer = present[random.integer(present.length)]
-  const known = hearer === undefined ? [] : [...hearer.member.records()].filter(({ joined }) => joined)
+  const recipient = present[random.integer(present.length)]
+  const known = recipient === undefined ? [] : [...recipient.member.records()].filter(({ joined }) => joined)
   const victim = known[random.integer(known.length)]
-  const choice = random.integer(LIES)
+  const choice = random.integer(FORGERY_KINDS)
   const noise = random.bytes(64)
-  if (hearer === undefined || victim === undefined || hearer === forger) return []
-  if (victim.id === forger.id || victim.id === hearer.id) return []
-  const update = lieOf(choice, victim, forger, noise)
-  const { address } = hearer.member.self
+  if (recipient === undefined || victim === undefined || recipient === forger) return []
+  if (victim.id === forger.id || victim.id === recipient.id) return []
+  const update = forgedUpdate(choice, victim, forger, noise)
+  const { address } = recipient.member.self
   return [{ kind: 'datagram', to: address, message: { kind: 'gossip', updates: [update] } }]
 }
 
-function lieOf(choice: number, held: MemberRecord, forger: MemberLife, noise: Uint8Array): Update {
+function forgedUpdate(choice: number, held: MemberRecord, forger: MemberLife, noise: Uint8Array): Update {
   const { id, epoch, incarnation, status, signature } = held
   const { address } = forger.member.self
   const accusers = [forger.id, id].toSorted()
@@ -150,6 +150,6 @@ function lieOf(choice: number, held: MemberRecord, forger: MemberLife, noise: Ui
     case 4:
       return { state: 'dead', id, epoch: epoch + 1, incarnation: 0, accusers }
     default:
-      return { state: 'suspect', id, epoch, incarnation: incarnation + LEAP, accusers }
+      return { state: 'suspect', id, epoch, incarnation: incarnation + INCARNATION_JUMP, accusers }
   }
 }

@@ -15,7 +15,7 @@ import type { GossipLog } from './gossip-log.ts'
 
 const GOSSIP_PORT = 7602
 
-/** The gossip host of an agent, on the simulated network; what its member tells is written down as well. */
+/** Starts an agent's gossip host on the simulated network and logs its member's events. */
 export function agentGossip(network: Network, program: Program, log: GossipLog): StartGossipHost {
   return async options => {
     let note = (_event: MemberEvent): void => {}
@@ -28,12 +28,12 @@ export function agentGossip(network: Network, program: Program, log: GossipLog):
         options.onEvent(event)
       },
     })
-    note = log.began(program, host)
+    note = log.register(program, host)
     return host
   }
 }
 
-/** The same of central. */
+/** Starts central's gossip member on the simulated network and logs its events. */
 export async function centralGossip(
   network: Network,
   program: Program,
@@ -45,6 +45,6 @@ export async function centralGossip(
   const identityOf = (secretKey: Uint8Array): MemberIdentity =>
     network.proofs.remember(createMemberIdentity(secretKey))
   const member = await CentralMember.start({ ...boot, addresses, sockets, identityOf })
-  member.onEvent(log.began(program, member.host))
+  member.onEvent(log.register(program, member.host))
   return member
 }

@@ -8,11 +8,11 @@ import { createSimulatedTransport } from '../world/simulated-transport.ts'
 import type { GossipLog } from './gossip-log.ts'
 import { agentGossip } from './gossip-ports.ts'
 
-/** Where an agent keeps its things and is found, on its own machine. */
+/** The agent's data directory and socket on its machine. */
 export const DATA_DIR = '/var/lib/konor'
 export const SOCKET_PATH = '/run/konor/konor.sock'
 
-/** The agent of one machine, over any number of lives. */
+/** The agent of one machine, across restarts. */
 export class SimulatedAgent {
   readonly machine: Machine
   readonly #network: Network
@@ -20,13 +20,16 @@ export class SimulatedAgent {
   readonly #node: string
   readonly #log: GossipLog
   readonly #key: PublicKey | undefined
-  #lives = 0
+  #runs = 0
   #program: Program | undefined
   #running: RunningAgent | undefined
-  /** Why the last life ended by itself. */
+  /** The error that made the last run exit. */
   failure: unknown
 
-  /** `node`: the name that it asks for. `key`: the world vouches that its links are of that key, not of its own. */
+  /**
+   * `node` is the requested node name. `key`, if set, makes the simulated transport authenticate the agent's links
+   * with that key instead of its own.
+   */
   constructor(
     network: Network,
     machine: Machine,
@@ -47,7 +50,7 @@ export class SimulatedAgent {
     return this.machine.name
   }
 
-  /** The name that it asks for, whatever its machine is called. */
+  /** The requested node name, which may differ from the machine name. */
   get node(): string {
     return this.#node
   }
@@ -62,16 +65,16 @@ export class SimulatedAgent {
 
   start(): void {
     if (this.program !== undefined || !this.machine.isUp) return
-    const program = new Program(this.machine, `${this.machine.name}/agent`, ++this.#lives)
+    const program = new Program(this.machine, `${this.machine.name}/agent`, ++this.#runs)
     this.#program = program
     this.#running = undefined
     this.failure = undefined
-    program.machine.world.tell(program.name, 'started')
+    program.machine.world.record(program.name, 'started')
     void this.#open(program)
   }
 
-  /** Its operator starts it again with one more token, however its present life ends. */
-  async give(token: string): Promise<void> {
+  /** Restarts the agent with an additional token, regardless of how the current run ends. */
+  async restartWithToken(token: string): Promise<void> {
     this.#tokens = [...this.#tokens, token]
     const { program, running } = this
     const ended = new Promise<void>(resolve =>
@@ -83,7 +86,7 @@ export class SimulatedAgent {
     this.start()
   }
 
-  /** Tells processes and central that it goes, and ends. */
+  /** Notifies processes and central of the shutdown, then exits. */
   async stop(): Promise<void> {
     const { program, running } = this
     if (program === undefined || running === undefined) return
@@ -110,7 +113,7 @@ export class SimulatedAgent {
         host: {
           name: () => this.#node,
           platform: () => ({ os: 'simulated' }),
-          // A machine starts its agent once at a time.
+          // No lock is needed, because a simulated machine runs one agent at a time.
           claim: async () => async () => {},
           listen: machine.sockets.listenAs(program),
           startGossip: agentGossip(this.#network, program, this.#log),

@@ -21,116 +21,117 @@ import { observableWebhook, type SimulatedReceiver, webhooksOf } from './simulat
 import { centralGossip } from './gossip-ports.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
-/** Where agents find central, whatever happens to it. */
 export const LINK_PORT = 7601
-/** What an admin's request waits for its answer: less than a storm lasts, so that he asks again within it. */
+/** Timeout of an admin request. It is shorter than a storm, so that the admin retries during the storm. */
 const REQUEST_TIMEOUT_MS = 10_000
-/** How a story tells that a central has another role. */
-const TURNS = { follows: 'became a follower', leads: 'became the leader' } as const
-/** How soon a supervisor starts a central again that could not lead any more. */
+/** Trace messages for role changes. */
+const ROLE_MESSAGES = { follows: 'became a follower', leads: 'became the leader' } as const
+/** Delay before the supervisor restarts a deposed central. */
 const SUPERVISOR_MS = 1_000
 const API_KEY = 'konor_simulated'
 
-/** So impatient that a storm raises alerts, and that they are over before it is. */
-const ALERTED_SOON: AnomalyConfig = {
+/** Thresholds low enough that a storm raises alerts and that they clear before it ends. */
+const EAGER_ANOMALIES: AnomalyConfig = {
   ...ANOMALIES,
   flapping: { windowMs: 15_000, transitionsMin: 1, transitionsCalm: 0 },
-  silent: { ...ANOMALIES.silent, silentAfterMs: 5_000, looks: 1 },
+  silent: { ...ANOMALIES.silent, silentAfterMs: 5_000, evaluations: 1 },
 }
 const WEBHOOK_SECRET = 'a secret of the simulated receiver'
 
-/** How a central takes part in gossip, and where the events of its member are noted. */
 export interface CentralGossip {
   readonly preset: PresetName
   readonly log: GossipLog
 }
 
-/** What one central is made of, and in what it differs from one that is started without options. */
-export interface CentralWays {
+/** Dependencies of one central, and its non-default options. */
+export interface SimulatedCentralOptions {
   readonly keys: ClusterKeys
-  /** Its own journal, or that of the log that it shares with others. */
+  /** The central's own journal, or the journal of the shared log. */
   readonly store: JournalStore
   readonly log: CentralLog
   readonly sharedLog?: SharedLog
-  /** What tokens tell agents to connect to, where it is not this central alone. */
+  /** Host name that join tokens advertise, if it is not this central's own. */
   readonly advertise?: string
-  /** The receiver of alerts, and how many webhooks lead to it. */
+  /** The alert receiver, and the number of webhooks that point to it. */
   readonly alerts?: { readonly receiver: SimulatedReceiver; readonly targets: number }
-  /** How many of the next steps fail at a point. */
+  /** Number of upcoming steps that fail at each fault point. */
   readonly failing: Map<FaultPoint, number>
   readonly gossip?: CentralGossip
   readonly checkpointRecords?: number
 }
 
-/** A life that ended before it led. */
+/** A run that ended before it became the leader. */
 export interface FailedStart {
   readonly atMs: number
-  /** Of an error of the product; anything else is an accident. */
+  /** Code of a `KonorError`. Undefined for an unexpected error. */
   readonly code: string | undefined
   readonly what: string
 }
 
-/** A central on a machine of its own, all of it but HTTP, over any number of lives. */
+/** A central on its own machine, across restarts. It includes everything except HTTP. */
 export class SimulatedCentral {
   readonly machine: Machine
   readonly store: JournalStore
   readonly log: CentralLog
   readonly #network: Network
-  readonly #ways: CentralWays
-  #lives = 0
-  /** The newest life, also when it has ended; undefined before the first. */
+  readonly #options: SimulatedCentralOptions
+  #runs = 0
+  /** The latest run, even if it has ended. Undefined before the first start. */
   #program: Program | undefined
   #composed: ComposedCentral | undefined
   #replica: Replica | undefined
-  /** Why the last life did not begin; undefined while it did. */
+  /** The error that prevented the last start, if any. */
   failure: unknown
   readonly failures: FailedStart[] = []
-  /** Told of each life as soon as it leads alone. */
+  /** Called each time a standalone central becomes the leader. */
   onLeads: () => void = () => {}
 
-  constructor(network: Network, machine: Machine, ways: CentralWays) {
+  constructor(network: Network, machine: Machine, options: SimulatedCentralOptions) {
     this.#network = network
-    this.#ways = ways
+    this.#options = options
     this.machine = machine
-    this.store = ways.store
-    this.log = ways.log
+    this.store = options.store
+    this.log = options.log
   }
 
-  /** The life that runs or stands still now. */
+  /** The current run, whether running or paused. */
   get program(): Program | undefined {
     return this.#program?.isAlive === true ? this.#program : undefined
   }
 
-  /** The parts of the life that leads now. */
+  /** The components of the current run, while it is the leader. */
   get composed(): ComposedCentral | undefined {
     return this.program === undefined ? undefined : (this.#replica?.composed ?? this.#composed)
   }
 
-  /** What a person at the machine may ask; undefined until this life leads, or follows. */
+  /** The local control API. Undefined until this run is a leader or a follower. */
   get control(): Control | undefined {
     return this.program === undefined ? undefined : (this.#replica?.control ?? this.composed?.control)
   }
 
-  /** What a central that shares its log has folded. */
+  /** The folded state of a central on a shared log. */
   get folded(): StateView | undefined {
     return this.program === undefined ? undefined : this.#replica?.view
   }
 
-  /** Begins a life. It leads, or follows, some time later, or says in `failure` why it never will. */
+  /** Starts a run. It later becomes a leader or a follower, or sets `failure`. */
   start(): void {
     if (this.program !== undefined || !this.machine.isUp) return
-    const program = new Program(this.machine, this.machine.name, ++this.#lives)
+    const program = new Program(this.machine, this.machine.name, ++this.#runs)
     this.#program = program
     this.#composed = undefined
     this.#replica = undefined
     this.failure = undefined
-    program.machine.world.tell(program.name, 'started')
-    const { sharedLog } = this.#ways
+    program.machine.world.record(program.name, 'started')
+    const { sharedLog } = this.#options
     if (sharedLog === undefined) void this.#open(program)
     else this.#share(program, sharedLog)
   }
 
-  /** It hands over, ends in good order, and is not started again. Never resolves when it is killed meanwhile. */
+  /**
+   * Hands over leadership and shuts down gracefully, without a restart. Never resolves if the central is killed
+   * meanwhile.
+   */
   async stop(): Promise<void> {
     const { program } = this
     await this.#replica?.handOver()
@@ -138,14 +139,14 @@ export class SimulatedCentral {
     program?.kill('exit')
   }
 
-  /** Power is gone, and what a journal of its own only said was durable. */
+  /** Cuts the power. A local journal loses the writes that it falsely reported as durable. */
   losePower(): void {
     this.machine.powerOff()
   }
 
   /**
-   * One request of an admin over the network, answered or refused as HTTP would be. What is refused as unreachable may
-   * have happened.
+   * Sends an admin request over the network, with the same results and errors as HTTP. A request that fails as
+   * unreachable may still have taken effect.
    */
   request<T>(from: Program, work: (control: Control) => Promise<T>): Promise<T> {
     const { world } = this.machine
@@ -165,12 +166,12 @@ export class SimulatedCentral {
         const { program, control } = this
         if (program === undefined || control === undefined)
           return answer(() => reject(unreachable('connection refused')))
-        // The operating system closes its connections; a machine without power closes nothing.
+        // The OS closes the connections of a program that exits. A power loss closes nothing.
         program.onEnd(end => {
           if (end !== 'power') answer(() => reject(unreachable('connection reset')))
         })
         program.enter(() => {
-          program.heard((async () => work(control))()).then(
+          program.receive((async () => work(control))()).then(
             value => {
               this.log.replied(world.nowMs, value)
               answer(() => resolve(value))
@@ -182,7 +183,7 @@ export class SimulatedCentral {
     })
   }
 
-  /** It ends itself; its supervisor starts it again. */
+  /** Exits, and lets the supervisor restart the central. */
   #superseded(program: Program): void {
     program.kill('exit')
     program.machine.world.after(SUPERVISOR_MS, () => this.start())
@@ -197,7 +198,7 @@ export class SimulatedCentral {
       const composed = await composeCentral({ ...this.#parts(program), journal, arrival, onDeposed }, closers)
       if (!program.isAlive) return
       this.#composed = composed
-      program.machine.world.tell(program.name, `became the leader at ${composed.control.index()}`, 'turn')
+      program.machine.world.record(program.name, `became the leader at ${composed.control.index()}`, 'turn')
       this.onLeads()
     } catch (error) {
       this.#failed(program, error)
@@ -210,7 +211,7 @@ export class SimulatedCentral {
       ...this.#parts(program),
       journal: log.openFor(program),
       name,
-      onRole: role => role && program.isAlive && world.tell(program.name, TURNS[role], 'turn'),
+      onRole: role => role && program.isAlive && world.record(program.name, ROLE_MESSAGES[role], 'turn'),
       onFailed: cause => this.#failed(program, cause),
     })
   }
@@ -224,10 +225,10 @@ export class SimulatedCentral {
     program.kill('exit')
   }
 
-  /** All but the journal. */
+  /** Returns all options except the journal. */
   #parts(program: Program): Omit<ComposeOptions, 'journal'> {
     const { clock, random, logger } = program
-    const { keys, gossip, checkpointRecords, advertise } = this.#ways
+    const { keys, gossip, checkpointRecords, advertise } = this.#options
     return {
       registry: REGISTRY,
       keys,
@@ -251,9 +252,9 @@ export class SimulatedCentral {
     }
   }
 
-  /** Steps fail as often as was ordered; what else strikes there strikes first. */
+  /** Fails steps as often as `failing` specifies. Other faults at the same point fire first. */
   #failingFaults(program: Program): Faults {
-    const { failing } = this.#ways
+    const { failing } = this.#options
     return {
       hit(point) {
         program.faults.hit(point)
@@ -266,15 +267,15 @@ export class SimulatedCentral {
   }
 
   #alerts(program: Program): Pick<ComposeOptions, 'analytics' | 'executors'> {
-    const { alerts } = this.#ways
-    // What a journal from outside still owes to webhooks stays in the simulation.
+    const { alerts } = this.#options
+    // Keeps the pending webhook deliveries of an imported journal inside the simulation.
     if (alerts === undefined) return { analytics: { post: async () => ({ status: 204 }) } }
     const { receiver } = alerts
     return {
       analytics: {
         webhooks: { targets: webhooksOf(alerts.targets), secrets: () => [WEBHOOK_SECRET] },
         post: receiver.postFrom(program),
-        anomalies: ALERTED_SOON,
+        anomalies: EAGER_ANOMALIES,
       },
       executors: ({ webhook, ...own }) =>
         webhook === undefined ? own : { ...own, webhook: observableWebhook(webhook, program, receiver) },
@@ -282,7 +283,7 @@ export class SimulatedCentral {
   }
 }
 
-/** The caller: an admin with every right. */
+/** Returns a caller with all permissions. */
 export function adminCaller(name: string): Caller {
   return { principal: `key/${name}`, scopes: ['admin'] }
 }

@@ -5,10 +5,12 @@ import { Program } from '../world/program.ts'
 import { SOCKET_PATH } from './simulated-agent.ts'
 
 /**
- * What a process makes of a change; decided by what it reads, as a real program would. `crash`: when it is told of
- * the change. `crash-loop`: also whenever it starts with it. `crash-later`: takes it, and dies of it a while later, and
- * so does each of its next lives. `crash-slowly`: the same under a supervisor with backoff, which is too slow for the
- * boot-loop guard. `fail-probe`: that supervisor stops it cleanly each time, as for a failed liveness probe.
+ * How a process reacts to a change. As in a real program, the values that it reads decide.
+ * - `crash`: crashes when notified of the change.
+ * - `crash-loop`: also crashes whenever it starts with the change.
+ * - `crash-later`: accepts the change and crashes later, in every run.
+ * - `crash-slowly`: the same, under a supervisor whose backoff is too slow for the boot-loop guard.
+ * - `fail-probe`: that supervisor stops it cleanly each time, as for a failed liveness probe.
  */
 export type Behaviour =
   | 'accept'
@@ -23,7 +25,7 @@ export type Behaviour =
   | 'crash-slowly'
   | 'fail-probe'
 
-/** One look of a process at its group. */
+/** A snapshot that a process observed. */
 export interface Sighting {
   readonly atMs: number
   readonly node: string
@@ -31,7 +33,7 @@ export interface Sighting {
   readonly snapshot: Snapshot
 }
 
-/** What a process made of a change that it was told of. */
+/** A process's reaction to a change notification. */
 export interface Reaction {
   readonly atMs: number
   readonly node: string
@@ -44,23 +46,23 @@ export interface Reaction {
 export interface ProcessOptions {
   readonly group: string
   readonly name: string
-  /** What it calls itself to its agent: copies of one program share it. Default: its name. */
+  /** Process name reported to the agent, shared by all instances of one application. Defaults to `name`. */
   readonly process?: string
   readonly settleMs: number
   readonly behaviour: (snapshot: Snapshot) => Behaviour
-  /** Told of everything that the process gets to see, in order. */
+  /** Called with every snapshot that the process sees, in order. */
   readonly onSighting: (sighting: Sighting) => void
-  /** Told of each reaction as it begins. */
+  /** Called when each reaction starts. */
   readonly onReaction?: (reaction: Reaction) => void
-  /** How long after a crash its supervisor starts it again. */
+  /** Delay before the supervisor restarts a crashed process. */
   readonly restartMs: number
 }
 
-/** A process of a user: reads its configuration through the real SDK, and lives under a supervisor. */
+/** A supervised application that reads its configuration through the real SDK. */
 export class SimulatedProcess {
   readonly machine: Machine
   readonly options: ProcessOptions
-  #lives = 0
+  #runs = 0
   #program: Program | undefined
   #client: SocketClient | undefined
   #isWanted = false
@@ -76,7 +78,7 @@ export class SimulatedProcess {
     return this.#program?.isAlive === true ? this.#program : undefined
   }
 
-  /** What the process would read now; undefined while it does not run. */
+  /** The current snapshot. Undefined while the process is not running. */
   get snapshot(): Snapshot | undefined {
     return this.program === undefined ? undefined : this.#client?.snapshot
   }
@@ -85,7 +87,7 @@ export class SimulatedProcess {
     this.#isWanted = true
     if (this.program !== undefined || !this.machine.isUp) return
     const { name, restartMs } = this.options
-    const program = new Program(this.machine, `${this.machine.name}/${name}`, ++this.#lives)
+    const program = new Program(this.machine, `${this.machine.name}/${name}`, ++this.#runs)
     this.#program = program
     this.#client = undefined
     this.#isBackingOff = false
@@ -94,10 +96,10 @@ export class SimulatedProcess {
       if (end === 'crash' || this.#isBackingOff)
         program.machine.world.after(delayMs, () => this.#isWanted && this.machine.isUp && this.start())
     })
-    void this.#run(program, this.#lives)
+    void this.#run(program, this.#runs)
   }
 
-  /** Says `bye` and ends. */
+  /** Sends `bye` and exits. */
   async stop(): Promise<void> {
     this.#isWanted = false
     const { program } = this
@@ -122,53 +124,53 @@ export class SimulatedProcess {
         faults,
         dial: machine.sockets.dialAs(program),
         pid: life,
-        // A warning of a simulated process must not be one of the program that simulates it.
-        warn: message => machine.world.tell(program.name, message),
+        // Write warnings to the trace, so that the simulator's own process does not emit them.
+        warn: message => machine.world.record(program.name, message),
       },
     ).catch((error: unknown) => {
-      // The group may not be there yet: a supervisor tries again.
-      program.machine.world.tell(program.name, `could not connect: ${String(error)}`)
+      // The group may not exist yet. The supervisor retries.
+      program.machine.world.record(program.name, `could not connect: ${String(error)}`)
       program.kill('crash')
       return undefined
     })
     if (client === undefined || !program.isAlive) return
     this.#client = client
-    this.#look(program, client.snapshot)
+    this.#recordSighting(program, client.snapshot)
     if (this.options.behaviour(client.snapshot) === 'crash-loop') {
-      this.#tell(program, client.snapshot, 'crash-loop')
+      this.#recordReaction(program, client.snapshot, 'crash-loop')
       return program.kill('crash')
     }
     this.#mayDieLater(program, client, client.snapshot)
-    this.#prepares(program, client)
+    this.#registerPrepare(program, client)
     client.onChange(change => {
       const { next } = change
-      this.#look(program, next)
+      this.#recordSighting(program, next)
       this.#mayDieLater(program, client, next)
       return this.#react(program, next)
     })
-    // Another part of the program listens too, and has nothing against anything.
+    // A second listener that accepts every change.
     client.onChange(() => undefined)
   }
 
-  #prepares(program: Program, client: SocketClient): void {
+  #registerPrepare(program: Program, client: SocketClient): void {
     client.onPrepare(({ next }) => {
       const behaviour = this.options.behaviour(next)
       if (behaviour === 'refuse-to-prepare') throw new Error('this value cannot be prepared')
-      return behaviour === 'slow-to-prepare' ? takesItsTime(program) : undefined
+      return behaviour === 'slow-to-prepare' ? slowListener(program) : undefined
     })
     client.onPrepare(() => undefined)
   }
 
   #react(program: Program, next: Snapshot): void | Promise<void> {
-    const behaviour = nowOf(this.options.behaviour(next))
-    this.#tell(program, next, behaviour)
+    const behaviour = immediateBehaviour(this.options.behaviour(next))
+    this.#recordReaction(program, next, behaviour)
     switch (behaviour) {
       case 'reject':
         throw new Error('this value does not work here')
       case 'hang':
         return new Promise(() => {})
       case 'slow':
-        return takesItsTime(program)
+        return slowListener(program)
       case 'crash':
       case 'crash-loop':
         return program.kill('crash')
@@ -176,7 +178,7 @@ export class SimulatedProcess {
     }
   }
 
-  /** Something else that comes before its time saves it. */
+  /** Schedules a delayed crash. A newer activation cancels it. */
   #mayDieLater(program: Program, client: SocketClient, snapshot: Snapshot): void {
     const { clock, random } = program
     const behaviour = this.options.behaviour(snapshot)
@@ -185,44 +187,44 @@ export class SimulatedProcess {
     const lifetime = random.fork(`lifetime ${clock.monotonicMs()}`).fraction()
     clock.startTimer(Math.min(LIFETIME_MS_MAX, -Math.log(1 - lifetime) * LIFETIME_MS_MEAN), () => {
       if (client.snapshot.activation !== activation) return
-      this.#tell(program, snapshot, behaviour)
+      this.#recordReaction(program, snapshot, behaviour)
       this.#isBackingOff = behaviour !== 'crash-later'
       if (behaviour === 'fail-probe') void client.close().then(() => program.kill('exit'))
       else program.kill('crash')
     })
   }
 
-  #tell(program: Program, { group, activation }: Snapshot, behaviour: Behaviour): void {
+  #recordReaction(program: Program, { group, activation }: Snapshot, behaviour: Behaviour): void {
     const { world, name: node } = program.machine
     const about = { node, process: this.options.name, group, activation, behaviour }
     if (program.isAlive) this.options.onReaction?.({ atMs: world.nowMs, ...about })
   }
 
-  #look(program: Program, snapshot: Snapshot): void {
+  #recordSighting(program: Program, snapshot: Snapshot): void {
     const { world, name: node } = program.machine
     if (program.isAlive)
       this.options.onSighting({ atMs: world.nowMs, node, process: this.options.name, snapshot })
   }
 }
 
-/** Often short enough for three deaths within the time in which an agent counts them, sometimes not. */
+/** Usually, but not always, short enough for three crashes within the agent's counting window. */
 const LIFETIME_MS_MEAN = 1_200
 const LIFETIME_MS_MAX = 30_000
 /** At most two restarts fit into the window of the boot-loop guard. */
 const BACKOFF_MS = 15_000
 const ENDS_LATER: ReadonlySet<Behaviour> = new Set(['crash-later', 'crash-slowly', 'fail-probe'])
 
-/** What it makes of a change at first. */
-function nowOf(behaviour: Behaviour): Behaviour {
+/** Returns the immediate reaction to a change. */
+function immediateBehaviour(behaviour: Behaviour): Behaviour {
   return ENDS_LATER.has(behaviour) ? 'accept' : behaviour
 }
 
-/** Mostly a moment, sometimes longer than anybody waits. */
+/** A slow listener usually takes a moment, but sometimes exceeds every timeout. */
 const SLOW_MS_MEAN = 2_000
 const SLOW_MS_MAX = 40_000
 
-/** A listener that works for a while, and is gone with its program. */
-function takesItsTime(program: Program): Promise<void> {
+/** Simulates a slow listener. The promise never resolves if the program exits first. */
+function slowListener(program: Program): Promise<void> {
   const { clock, random } = program
   const ms = Math.min(
     SLOW_MS_MAX,

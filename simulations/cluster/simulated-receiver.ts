@@ -8,37 +8,37 @@ import type { Program } from '../world/program.ts'
 import type { StepExecutor } from '../../runtime/core/leader/step-runner.ts'
 
 /**
- * How the receiver of webhooks behaves: it takes what comes, refuses it, takes it without a word (so that nobody
- * knows), or is not there at all; or now this and now that.
+ * How the webhook receiver handles a request: accepts it (`takes`), rejects it (`refuses`), accepts it without a
+ * response (`swallows`), is unreachable (`away`), or chooses at random (`fickle`).
  */
-export type ReceiverMood = 'takes' | 'refuses' | 'swallows' | 'away' | 'fickle'
+export type ReceiverMode = 'takes' | 'refuses' | 'swallows' | 'away' | 'fickle'
 
-/** What a receiver was sent, in the order in which it came. */
+/** A delivery that the receiver accepted. */
 export interface Received {
   readonly atMs: number
   readonly delivery: string
   readonly body: string
 }
 
-/** So many webhooks, all of them of one receiver. */
+/** Returns `count` webhooks that all point to one receiver. */
 export function webhooksOf(count: number): readonly Webhook[] {
   return Array.from({ length: count }, (_, index) => webhookOf(`https://receiver/${index + 1}`))
 }
 
-/** What a fickle one does with each request. */
-const WHIMS = ['takes', 'takes', 'refuses', 'swallows'] as const
-/** How long one waits for an answer whether a delivery is there. */
-const LOOK_UP_MS = 2_000
+/** A `fickle` receiver picks one of these for each request. */
+const RANDOM_MODES = ['takes', 'takes', 'refuses', 'swallows'] as const
+/** Timeout of a delivery lookup. */
+const LOOKUP_MS = 2_000
 const OK = 204
 const UNAVAILABLE = 503
 
-/** Somebody else's machine that alerts are sent to. It can be asked what it has, as few outside can. */
+/** An external alert receiver. Unlike most real receivers, it supports lookups of deliveries. */
 export class SimulatedReceiver {
   readonly received: Received[] = []
-  /** Deliveries that it was asked for and had not, one entry for each time. */
+  /** One entry for each lookup that found its delivery absent. */
   readonly absences: string[] = []
-  /** Faults change both. */
-  mood: ReceiverMood = 'takes'
+  /** Faults change `mood` and `slowMs`. */
+  mood: ReceiverMode = 'takes'
   slowMs = 0
   readonly #network: Network
   readonly #machine: Machine
@@ -50,13 +50,13 @@ export class SimulatedReceiver {
     this.#random = machine.world.random('receiver')
   }
 
-  /** As one life of a central posts to it. */
+  /** Returns the `PostDelivery` function for one run of a central. */
   postFrom(program: Program): PostDelivery {
     return ({ headers, body, signal }) =>
       new Promise((resolve, reject) => {
         signal.addEventListener('abort', () => reject(new Error('aborted')))
-        this.#ask(program, () => {
-          const mood = this.#moodNow()
+        this.#roundTrip(program, () => {
+          const mood = this.#currentMode()
           if (mood === 'away') return () => reject(new Error('connection refused'))
           if (mood === 'refuses') return () => resolve({ status: UNAVAILABLE })
           const delivery = headers[DELIVERY_HEADER] ?? ''
@@ -66,12 +66,12 @@ export class SimulatedReceiver {
       })
   }
 
-  /** Whether it has a delivery; unknown when it does not say. */
-  lookUp(program: Program, delivery: string): Promise<'there' | 'absent' | 'unknown'> {
+  /** Looks up a delivery. Resolves with `unknown` if the receiver does not respond. */
+  lookup(program: Program, delivery: string): Promise<'there' | 'absent' | 'unknown'> {
     return new Promise(resolve => {
-      program.later(LOOK_UP_MS, () => resolve('unknown'))
-      this.#ask(program, () => {
-        const mood = this.#moodNow()
+      program.later(LOOKUP_MS, () => resolve('unknown'))
+      this.#roundTrip(program, () => {
+        const mood = this.#currentMode()
         if (mood === 'away' || mood === 'swallows') return undefined
         const isThere = this.received.some(one => one.delivery === delivery)
         if (!isThere) this.absences.push(delivery)
@@ -80,30 +80,30 @@ export class SimulatedReceiver {
     })
   }
 
-  #moodNow(): Exclude<ReceiverMood, 'fickle'> {
+  #currentMode(): Exclude<ReceiverMode, 'fickle'> {
     if (this.mood !== 'fickle') return this.mood
-    return WHIMS[this.#random.integer(WHIMS.length)] ?? 'takes'
+    return RANDOM_MODES[this.#random.integer(RANDOM_MODES.length)] ?? 'takes'
   }
 
-  /** Goes over the network, there and back; what is answered with nothing is never answered. */
-  #ask(program: Program, answer: () => (() => void) | undefined): void {
+  /** Simulates a network round trip. If the handler returns undefined, no response is sent. */
+  #roundTrip(program: Program, answer: () => (() => void) | undefined): void {
     const { world, name } = this.#machine
-    const asker = program.machine.name
-    world.after(this.#network.linkDelayMs(asker, name), () => {
-      if (this.#network.isBlocked(asker, name)) return
-      const told = answer()
-      if (told === undefined) return
-      world.after(this.slowMs + this.#network.linkDelayMs(name, asker), () => {
-        if (!this.#network.isBlocked(name, asker)) program.enter(told)
+    const sender = program.machine.name
+    world.after(this.#network.linkDelayMs(sender, name), () => {
+      if (this.#network.isBlocked(sender, name)) return
+      const respond = answer()
+      if (respond === undefined) return
+      world.after(this.slowMs + this.#network.linkDelayMs(name, sender), () => {
+        if (!this.#network.isBlocked(name, sender)) program.enter(respond)
       })
     })
   }
 }
 
-/** Deliveries are given up sooner than outside, so that a run sees how that ends. */
+/** Fewer retries than in production, so that a run reaches the retry limit. */
 const DELIVERY_RETRY = { attemptsMax: 10, minMs: 100, maxMs: 4_000 }
 
-/** Deliveries that can be observed, as the receiver can be asked: recovery has to look before it repeats. */
+/** Adds `observe` to the webhook executor, so that recovery must look up a delivery before repeating it. */
 export function observableWebhook(
   executor: StepExecutor,
   program: Program,
@@ -113,7 +113,7 @@ export function observableWebhook(
     class: executor.class,
     retry: DELIVERY_RETRY,
     async observe({ key }) {
-      const found = await receiver.lookUp(program, deliveryOf(key))
+      const found = await receiver.lookup(program, deliveryOf(key))
       return found === 'there' ? () => ({ event: { type: 'DELIVERED' } }) : found
     },
     perform: effect => executor.perform(effect),
@@ -121,7 +121,7 @@ export function observableWebhook(
   }
 }
 
-/** By which a receiver tells one delivery from another, as the guide of alerts has it. */
+/** Computes the delivery ID that receivers deduplicate by, as the alerts guide specifies. */
 function deliveryOf(key: string): string {
   return createHash('sha256').update(key).digest('hex').slice(0, 32)
 }

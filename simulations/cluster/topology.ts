@@ -1,10 +1,10 @@
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 
-/** A group of a simulated cluster and how it decides. */
+/** A simulated group and its policy. */
 export interface GroupPlan {
   readonly name: string
-  /** Paths of its ConfigSets, in order; groups may share them. */
+  /** Ordered paths of the group's ConfigSets. Groups may share them. */
   readonly sets: readonly string[]
   readonly policy: {
     readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
@@ -12,32 +12,35 @@ export interface GroupPlan {
   }
 }
 
-/** `process`: what it calls itself, when that is not its name: another copy of a program runs beside the first. */
+/**
+ * `process` is the name reported to the agent, if it differs from `name`. Use it for a second instance of one
+ * application.
+ */
 export interface ProcessPlan {
   readonly name: string
   readonly group: string
   readonly process?: string
 }
 
-/** A node, the groups that it joins, and the processes that run there. */
+/** A node with its groups and processes. */
 export interface NodePlan {
   readonly name: string
   readonly groups: readonly string[]
   readonly processes: readonly ProcessPlan[]
 }
 
-/** What a cluster is made of before anything happens to it. */
+/** The initial layout of a cluster. */
 export interface Topology {
   readonly groups: readonly GroupPlan[]
   readonly nodes: readonly NodePlan[]
-  /** Centrals; left out, one. Several share one log. */
+  /** Number of centrals. Defaults to 1. Several centrals share one log. */
   readonly centrals?: number
-  /** What they share; left out, a plain one. */
+  /** Kind of the shared log. Defaults to `plain`. */
   readonly log?: SharedLogKind
-  /** Central and agents are members of gossip; left out, links alone say which nodes live. */
+  /** Enables gossip for central and agents. Without it, only links determine liveness. */
   readonly gossip?: PresetName
-  /** Records between two checkpoints of central; left out, as many as the product takes by itself. */
+  /** Number of records between checkpoints. Defaults to central's own default. */
   readonly checkpointRecords?: number
-  /** Webhooks that are told of alerts; left out: none. */
+  /** Number of webhooks that receive alerts. Defaults to none. */
   readonly receivers?: number
 }

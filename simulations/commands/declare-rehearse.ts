@@ -3,15 +3,15 @@ import type { RehearsalReport } from '../../runtime/core/rehearsals/rehearsal-re
 import type { Tally } from '../../runtime/core/rehearsals/tally.ts'
 import { ExitWith } from '../../runtime/cli/run-program.ts'
 import { fileOption } from '../../runtime/cli/manifest-files.ts'
-import { readRehearseFlags, type RehearseFlags, type RehearseWish } from './rehearse/rehearse-flags.ts'
+import { readRehearseFlags, type RehearseFlags, type RehearseOptions } from './rehearse/rehearse-flags.ts'
 import { openSession, type Session } from '../../runtime/cli/session.ts'
-import { teach } from '../../runtime/cli/verb.ts'
+import { addExamples } from '../../runtime/cli/command-help.ts'
 
-/** What a shell calls the end of a program by Ctrl-C. */
+/** The shell's exit code for SIGINT. */
 const EXIT_INTERRUPTED = 130
 
 export function declareRehearse(program: Command): void {
-  const verb = program
+  const rehearse = program
     .command('rehearse')
     .summary('simulate a change under crashes and partitions before you apply it')
     .description(
@@ -41,16 +41,16 @@ export function declareRehearse(program: Command): void {
     .option('--max-time <p99=duration>', 'limit: time to commit (infinite for a run that does not commit)')
     .action(async (flags: RehearseFlags, command: Command) => {
       const session = await openSession(command)
-      const wish = readRehearseFlags(flags)
+      const options = readRehearseFlags(flags)
       const { awaitInterruption } = await import('./rehearse/interruption.ts')
       const { signal, release } = awaitInterruption()
-      const report = await play(session, flags.file, wish, signal).finally(release)
+      const report = await play(session, flags.file, options, signal).finally(release)
       session.io.progress(undefined)
-      await show(session, wish, report)
+      await show(session, options, report)
       if (report.runs < report.wanted) throw new ExitWith(EXIT_INTERRUPTED)
       if (report.exceeded) throw new ExitWith(1)
     })
-  teach(verb, {
+  addExamples(rehearse, {
     examples: [
       ['konor rehearse -f change.yaml', '100 runs on a model of the current cluster'],
       ['konor rehearse -f change.yaml --nodes 500', 'offline, on 500 nodes'],
@@ -73,46 +73,46 @@ function collect(value: string, before: readonly string[] | undefined): string[]
 async function play(
   session: Session,
   files: readonly string[],
-  wish: RehearseWish,
+  options: RehearseOptions,
   signal: AbortSignal,
 ): Promise<RehearsalReport> {
-  const { nodes } = wish
-  const tell = (progress: Progress): void => tellProgress(session, progress, wish.seeds.length)
+  const { nodes } = options
+  const onProgress = (progress: Progress): void => printProgress(session, progress, options.seeds.length)
   if (nodes !== undefined) {
     const { rehearseOffline } = await import('./rehearse/rehearse-offline.ts')
     return rehearseOffline(
       files,
-      { ...wish, nodes },
+      { ...options, nodes },
       {
         signal,
         onOutcome({ seed, end }, tally) {
           session.io.detail(`seed ${seed}: ${end}`)
-          tell(tally)
+          onProgress(tally)
         },
       },
     )
   }
   const { rehearseAtCentral } = await import('./rehearse/rehearse-at-central.ts')
-  return rehearseAtCentral(session.client(), files, wish, {
+  return rehearseAtCentral(session.client(), files, options, {
     timeoutMs: session.followTimeoutMs,
     signal,
-    onProgress: tell,
+    onProgress,
   })
 }
 
 type Progress = Pick<Tally, 'runs' | 'ends'>
 
-function tellProgress({ io }: Session, { runs, ends }: Progress, wanted: number): void {
+function printProgress({ io }: Session, { runs, ends }: Progress, wanted: number): void {
   io.progress(
     `rehearsed ${runs} of ${wanted}: ${ends.committed} committed, ${ends['rolled-back']} rolled back`,
   )
 }
 
-async function show(session: Session, wish: RehearseWish, report: RehearsalReport): Promise<void> {
+async function show(session: Session, options: RehearseOptions, report: RehearsalReport): Promise<void> {
   const { renderOutcome, renderReport } = await import('./rehearse/render-report.ts')
   const { identity, worst } = report
   const names = [`rehearsal/${identity.digest}`]
   const text = (): string =>
-    wish.isStory && worst !== null ? renderOutcome(report, worst) : renderReport(report)
+    options.isSingleSeed && worst !== null ? renderOutcome(report, worst) : renderReport(report)
   await session.print({ data: report, names, text })
 }

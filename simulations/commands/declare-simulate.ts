@@ -2,10 +2,10 @@ import type { Command } from '../../runtime/cli/program.ts'
 import { ExitWith } from '../../runtime/cli/run-program.ts'
 import { openSession } from '../../runtime/cli/session.ts'
 import type { SimulateFlags } from './simulate/parse-simulate.ts'
-import { teach } from '../../runtime/cli/verb.ts'
+import { addExamples } from '../../runtime/cli/command-help.ts'
 
 export function declareSimulate(program: Command): void {
-  const verb = program
+  const simulate = program
     .command('simulate')
     .summary('run deterministic cluster simulations with injected faults')
     .description(
@@ -27,10 +27,10 @@ export function declareSimulate(program: Command): void {
     )
     .action(async (flags: SimulateFlags, command: Command) => {
       const { runSimulate } = await import('./simulate/run-simulate.ts')
-      const kept = await runSimulate(await openSession(command), flags)
-      if (!kept) throw new ExitWith(1)
+      const passed = await runSimulate(await openSession(command), flags)
+      if (!passed) throw new ExitWith(1)
     })
-  teach(verb, {
+  addExamples(simulate, {
     examples: [
       ['konor simulate --scenario list', 'list the predefined scenarios'],
       ['konor simulate --scenario bad-value-rolls-back', 'run one scenario'],

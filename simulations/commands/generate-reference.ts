@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { REFERENCE_FOLDER, renderReference } from '../../runtime/cli/reference/render-reference.ts'
 import { createKonor } from './konor.ts'
 
-// Run as a program: writes docs/reference anew. Pages of codes that are gone go too.
+// Regenerates docs/reference, and deletes the pages of removed error codes.
 const files = await renderReference(createKonor())
 const errorPages = new URL('errors/', REFERENCE_FOLDER)
 mkdirSync(errorPages, { recursive: true })

@@ -1,10 +1,10 @@
 import { type Command, createProgram } from '../../runtime/cli/program.ts'
-import type { Simulator } from '../../runtime/cli/verb.ts'
+import type { Simulator } from '../../runtime/cli/command-help.ts'
 import type { Kind } from '../../runtime/core/kinds/kind.ts'
 import { declareRehearse } from './declare-rehearse.ts'
 import { declareSimulate } from './declare-simulate.ts'
 
-/** Loaded when it is asked for: most verbs never simulate. */
+/** Loads the simulator lazily, because most commands do not use it. */
 const simulator: Simulator = {
   declareRehearse,
   declareSimulate,
@@ -18,7 +18,7 @@ const simulator: Simulator = {
   },
 }
 
-/** The whole of `konor`: the one place that sees both the command line and the simulator. */
+/** Creates the complete `konor` program. Only this module depends on both the CLI and the simulator. */
 export function createKonor(kinds?: readonly Kind[]): Command {
   return createProgram(simulator, kinds)
 }

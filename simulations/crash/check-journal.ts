@@ -7,16 +7,13 @@ import { decodeInputs, decodeOutputs } from '../../runtime/core/kernel/record-co
 
 export interface JournalFindings {
   readonly records: number
-  /** Results of effects: with none, nothing was shown of them. */
+  /** Number of effect results. Zero means that the effect check was vacuous. */
   readonly effects: number
-  /** Every revision that was ever committed, as `GROUP@REVISION`. */
+  /** Every revision ever committed, as `GROUP@REVISION`. */
   readonly committed: ReadonlySet<string>
 }
 
-/**
- * Opens the journal of a central that is not running and looks at all of it: it verifies, and no effect was carried
- * out twice with different results.
- */
+/** Verifies the whole journal of a stopped central, and checks that no effect has two different results. */
 export async function checkJournal(dataDir: string): Promise<JournalFindings> {
   const journal = await SqliteJournal.open(dataDir)
   try {

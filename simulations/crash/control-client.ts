@@ -9,7 +9,7 @@ import type {
 } from '../../runtime/core/contract/views.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
-/** A central may stand still for long before it is killed: a request that hangs must not hang the test. */
+/** Central may be stopped for a long time before it is killed. A hung request must not hang the test. */
 const REQUEST_TIMEOUT_MS = 60_000
 const ENDED = new Set(['succeeded', 'failed', 'cancelled'])
 
@@ -19,7 +19,7 @@ export interface Answer<Body = unknown> {
   readonly body: Body
 }
 
-/** A write that was answered, with all that is needed to send it once more. */
+/** An accepted write, with the data needed to repeat it. */
 export interface Accepted {
   readonly request: WriteRequest
   readonly idempotencyKey: string
@@ -32,11 +32,11 @@ export interface WriteRequest {
   readonly body?: unknown
 }
 
-/** REST as a client speaks it whose central may be killed at any moment: it asks again until it is answered. */
+/** A REST client that retries until it gets a response, because central may be killed at any time. */
 export class ControlClient {
   readonly url: string
   readonly #keyFile: string
-  /** Every write that a central promised to carry out. */
+  /** Every write that central accepted. */
   readonly accepted: Accepted[] = []
 
   constructor(url: string, keyFile: string) {
@@ -48,7 +48,7 @@ export class ControlClient {
     return readFileSync(this.#keyFile, 'utf8').trim()
   }
 
-  /** One request, one answer; rejects when there is none. */
+  /** Sends one request without retries. Rejects if there is no response. */
   async send<Body>(
     method: string,
     path: string,
@@ -73,7 +73,7 @@ export class ControlClient {
     }
   }
 
-  /** Asks until a central answers 200. */
+  /** Retries until central responds with 200. */
   async get<Body>(path: string): Promise<Body> {
     return pollUntil(
       `GET ${path} is answered`,
@@ -87,8 +87,8 @@ export class ControlClient {
   }
 
   /**
-   * Sends a write until it is answered, always under the same idempotency key. 202: the job's id, which is
-   * remembered as a promise. A refusal: undefined.
+   * Retries a write under one idempotency key until central responds. On 202, records the write in `accepted` and
+   * returns the job ID. Returns undefined if central rejects it.
    */
   async submit(request: WriteRequest): Promise<string | undefined> {
     const idempotencyKey = randomUUID()
@@ -98,13 +98,13 @@ export class ControlClient {
     return body.id
   }
 
-  /** The job that the same request under the same key gives now. */
+  /** Repeats a request with its original idempotency key and returns the job ID. */
   async repeat({ request, idempotencyKey }: Accepted): Promise<string | undefined> {
     const { status, body } = await this.#sendUntilAnswered<JobView>(request, idempotencyKey)
     return status === 202 ? body.id : undefined
   }
 
-  /** Waits until the job ended, or is paused with its reason. */
+  /** Waits until the job has ended or is paused with a reason. */
   async settled(job: string, timeoutMs = 120_000): Promise<JobView> {
     let seen: JobView | undefined
     return pollUntil(
@@ -123,7 +123,7 @@ export class ControlClient {
     return job === undefined ? undefined : this.settled(job)
   }
 
-  /** Sets one key and follows the job to its end. */
+  /** Sets one key and waits for its job. */
   put(path: string, value: unknown): Promise<JobView | undefined> {
     return this.run({ method: 'PUT', path: `/api/v1/config/${path}`, body: { value } })
   }
@@ -141,7 +141,7 @@ export class ControlClient {
     return (await this.get<Page<GroupNodeView>>(`/api/v1/groups/${name}/nodes`)).items
   }
 
-  /** Every item of a list, page by page. */
+  /** Fetches all pages of a list. */
   async all<Item>(path: string): Promise<readonly Item[]> {
     const items: Item[] = []
     for (let cursor: string | null = ''; cursor !== null;) {

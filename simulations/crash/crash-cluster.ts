@@ -12,7 +12,7 @@ import { readSightings, type Sighting } from './sighting.ts'
 const READER_MAIN = fileURLToPath(new URL('reader-process.js', import.meta.url))
 
 export interface CrashClusterOptions {
-  /** Groups, each with one ConfigSet `/GROUP` and the policy it is given; every node belongs to all of them. */
+  /** Each group has one ConfigSet, `/GROUP`, and the given policy. Every node joins all groups. */
   readonly groups: readonly {
     readonly name: string
     readonly uses: string
@@ -20,13 +20,13 @@ export interface CrashClusterOptions {
   }[]
   readonly nodes?: number
   readonly processesPerNode?: number
-  /** Further flags of `konor up`. */
+  /** Extra flags for `konor up`. */
   readonly up?: readonly string[]
-  /** Further flags of `konor agent`. */
+  /** Extra flags for `konor agent`. */
   readonly agent?: readonly string[]
 }
 
-/** What a reader is: its place, its node and where it writes down what it observes. */
+/** A sample process, with its node and the file in which it logs the snapshots that it observes. */
 export interface Reader {
   readonly member: Member
   readonly node: string
@@ -44,14 +44,14 @@ export interface AnnouncedFallback {
   readonly activation: number
 }
 
-/** A central, agents and sample processes, each a process of the operating system, all on loopback. */
+/** A central, agents and sample processes, all running as OS processes on loopback. */
 export class CrashCluster {
   readonly directory: string
   readonly central: Member
   readonly agents: Member[] = []
   readonly readers: Reader[] = []
   readonly control: ControlClient
-  /** Where the central keeps its things; a restored one may be put in its place between two lives. */
+  /** Central's data directory. A test may point it to a restored directory between restarts. */
   dataDir: string
   readonly linkPort: number
   readonly groups: readonly string[]
@@ -78,7 +78,7 @@ export class CrashCluster {
     this.control = new ControlClient(`http://127.0.0.1:${httpPort}`, join(this.dataDir, 'admin.key'))
   }
 
-  /** Resolves when every node has joined every group and every reader follows them. */
+  /** Resolves when every node has joined every group and every reader has subscribed. */
   static async start(t: TeardownContext, options: CrashClusterOptions): Promise<CrashCluster> {
     const ports = [await freePort(), await freePort()] as const
     const cluster = new CrashCluster(t, tempDir(t), ports, options)
@@ -125,7 +125,7 @@ export class CrashCluster {
     return body.token
   }
 
-  /** Runs a verb of `konor` to its end, as an admin of this cluster. */
+  /** Runs a `konor` command to completion as an admin of this cluster. */
   async konor(...args: string[]): Promise<KonorRun> {
     const admin = { KONOR_URL: this.control.url, KONOR_API_KEY: this.control.apiKey() }
     const program = spawnKonor(this.#t, args, { env: admin })
@@ -141,7 +141,7 @@ export class CrashCluster {
     return readSightings(reader.logFile)
   }
 
-  /** Every step back to an older content that the agent of a node told of in its log. */
+  /** Returns the fallbacks in the log of a node's agent. */
   fallbacksOf(node: string): readonly AnnouncedFallback[] {
     const agent = this.agents.find(({ name }) => name === node)
     return (agent?.log ?? '').split('\n').flatMap(line => {
@@ -164,8 +164,7 @@ export class CrashCluster {
   }
 
   /**
-   * Waits until every node of every group runs what the group committed, or says why it does not: a rejection or a
-   * local fallback, with its reason.
+   * Waits until every node runs each group's committed revision, or reports a rejection or a fallback with its reason.
    */
   async converged(timeoutMs = 90_000): Promise<void> {
     for (const name of this.groups) {
@@ -189,7 +188,7 @@ export class CrashCluster {
     }
   }
 
-  /** The last words of everybody, for the message of a failing test. */
+  /** Returns the tail of each member's log, for a test's failure message. */
   describe(): string {
     return this.members.map(({ name, log }) => `--- ${name}\n${log.slice(-3_000)}`).join('\n')
   }
@@ -209,7 +208,7 @@ export class CrashCluster {
   }
 }
 
-/** One document; several of them, one a line behind `---`, are YAML too. */
+/** Returns one manifest as JSON after a `---` line, so that concatenated results form a YAML stream. */
 export function manifest(kind: string, metadata: object, spec: object): string {
   return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
 }

@@ -8,28 +8,31 @@ import { CRASH_GROUPS, runCrashMatrix } from './crash-matrix.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
 /**
- * So many clusters and kills of each; each of its points at least once. Fresh clusters, because a central lists the
- * newest jobs only, and all that were accepted are to be found.
+ * Number of clusters, and of kills per cluster. Each point is used at least once. Several fresh clusters are needed
+ * because central lists only recent jobs, and the check must find all accepted jobs.
  */
 const CLUSTERS = IS_FULL ? 4 : 1
 const KILLS = IS_FULL ? 54 : 4
-/** Everyday each program dies a few times; simulated ones die at every point in each sweep. */
+/** The default run covers only a few points. Every simulator sweep covers all of them. */
 const POINTS: readonly FaultPoint[] = IS_FULL
   ? FAULT_POINTS
   : ['journal.after-commit', 'central.after-report', 'agent.before-activate', 'process.before-ack']
-/** A process stops at one of the first so many hits of its point. */
+/** A process stops at one of the first `NTH_MAX` hits of its point. */
 const NTH_MAX = IS_FULL ? 24 : 3
 const SEED = process.env['KONOR_SEED'] ?? (IS_FULL ? String(Date.now()) : 'crash')
 
 console.error(`crash matrix: KONOR_SEED=${SEED}`)
 
 for (let index = 1; index <= CLUSTERS; index++)
-  test.serial(`cluster ${index} keeps its promises whichever program is killed, and wherever`, async t => {
-    t.timeout(IS_FULL ? 30 * 60_000 : 8 * 60_000)
-    await hurt(t, new SeededRandom(`${SEED}/${index}`))
-  })
+  test.serial(
+    `cluster ${index} meets its guarantees when any process is killed at any fault point`,
+    async t => {
+      t.timeout(IS_FULL ? 30 * 60_000 : 8 * 60_000)
+      await runCrashes(t, new SeededRandom(`${SEED}/${index}`))
+    },
+  )
 
-async function hurt(t: ExecutionContext, random: Random): Promise<void> {
+async function runCrashes(t: ExecutionContext, random: Random): Promise<void> {
   const cluster = await CrashCluster.start(t, { groups: CRASH_GROUPS })
   const points = Array.from({ length: KILLS }, (_, index) => POINTS[index % POINTS.length]).filter(
     point => point !== undefined,
@@ -41,7 +44,7 @@ async function hurt(t: ExecutionContext, random: Random): Promise<void> {
   await cluster.central.kill()
   const { effects, committed } = await checkJournal(cluster.dataDir)
   t.true(effects > 0)
-  // A process of a strong group never ran what was not committed.
+  // Processes of the `strong` group must never run an uncommitted revision.
   const seen = cluster.readers
     .flatMap(reader => cluster.sightingsOf(reader))
     .filter(({ group }) => group === 'ledger')

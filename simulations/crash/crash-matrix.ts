@@ -1,12 +1,12 @@
 import type { FaultPoint } from '../../runtime/lib/ports/fault-points.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
-import { checkPromises } from './check-promises.ts'
+import { checkGuarantees } from './check-guarantees.ts'
 import { type CrashCluster, manifest } from './crash-cluster.ts'
 import type { Armed, Member } from './member.ts'
 
-/** How often the workload runs in the hope that an armed point is reached, before the point counts as unreachable. */
+/** Maximum number of workload rounds before an armed point counts as unreachable. */
 const ROUNDS_MAX = 12
-/** Effects are rare: only a job that waited for its lock is compiled by one, and hardly more than one a round. */
+/** Effects are rare. Only a job that waited for its lock is compiled by an effect, about once per round. */
 const RARE_NTH_MAX = 3
 
 export interface Kill {
@@ -16,18 +16,18 @@ export interface Kill {
 }
 
 export interface CrashMatrixOptions {
-  /** One kill each, in this order. */
+  /** One kill per point, in this order. */
   readonly points: readonly FaultPoint[]
-  /** Chooses victims and hits. */
+  /** Chooses each victim and the hit at which it stops. */
   readonly random: Random
-  /** The hit of a point at which the process stops lies between 1 and this. */
+  /** The process stops at a random hit of its point, from 1 to this number. */
   readonly nthMax: number
   log(line: string): void
 }
 
 /**
- * Kills one process after the other, each at an armed point in the midst of a workload, and checks after every kill
- * that the cluster kept its promises. Throws when it did not, or when a point is never reached.
+ * Kills one process at a time at an armed fault point during a workload, and checks the guarantees after each kill.
+ * Throws if a guarantee is violated or a point is never reached.
  */
 export async function runCrashMatrix(
   cluster: CrashCluster,
@@ -39,7 +39,7 @@ export async function runCrashMatrix(
     const victim = pick(victimsOf(cluster, point), options.random)
     const nthMax = point.endsWith('-effect') ? Math.min(RARE_NTH_MAX, options.nthMax) : options.nthMax
     const nth = 1 + Math.floor(options.random.fraction() * nthMax)
-    const armed = await strike(victim, { point, nth })
+    const armed = await injectCrash(victim, { point, nth })
     for (let round = 0; round < ROUNDS_MAX && !armed.struck; round++)
       await driveWorkload(cluster, ++generation)
     if (!armed.struck) {
@@ -48,7 +48,7 @@ export async function runCrashMatrix(
     }
     await armed.done
     await cluster.converged()
-    await checkPromises(cluster)
+    await checkGuarantees(cluster)
     kills.push({ point, nth, victim: victim.name })
     options.log(`${kills.length}: killed ${victim.name} at ${point}:${nth}`)
   }
@@ -67,16 +67,16 @@ function pick(members: readonly Member[], random: Random): Member {
   return member
 }
 
-/** The groups that the crash matrix works on: one for each policy. */
+/** The crash matrix uses one group per policy. */
 export const CRASH_GROUPS = [
   { name: 'web', uses: 'eventual', with: { applyTimeout: '20s', prepareTimeout: '20s' } },
   { name: 'ledger', uses: 'strong', with: { applyTimeout: '20s', prepareTimeout: '20s' } },
 ] as const
 
 /**
- * A little of everything that a cluster does, once: single keys, two writes that race for a lock (so that one of them
- * waits and is compiled later), a manifest, a rollback, a change that every process rejects, and a delete. Every write
- * is sent until it is answered and its job followed to its end, whichever program dies meanwhile.
+ * Runs one round of mixed operations: single keys, two writes that race for a lock (one waits and is compiled later),
+ * a manifest, a rollback, a change that every process rejects, and a delete. Retries each write and waits for its job,
+ * whichever process dies.
  */
 async function driveWorkload({ control }: CrashCluster, generation: number): Promise<void> {
   const entries = Object.fromEntries(Array.from({ length: 20 }, (_, index) => [`key-${index}`, generation]))
@@ -96,24 +96,24 @@ async function driveWorkload({ control }: CrashCluster, generation: number): Pro
   ])
 }
 
-/** What came of an armed process. */
-export interface Strike {
+/** The progress of an injected crash. */
+export interface InjectedCrash {
   readonly victim: Member
   readonly armed: Armed
   readonly struck: boolean
-  /** Resolves when the process was killed where it stopped and runs again; rejects when it ended by itself. */
+  /** Resolves after the process is killed at its fault point and restarted. Rejects if it exits on its own. */
   readonly done: Promise<void>
-  /** Gives up waiting: the process goes on as it is. */
+  /** Stops waiting and leaves the process running. */
   abandon(): void
 }
 
 const POINT_TIMEOUT_MS = 150_000
 
 /**
- * Starts the victim anew with one point armed. It stops itself there; it is killed where it stands and started again
+ * Restarts the victim with one fault point armed. When the victim stops at that point, kills it and restarts it
  * without the fault.
  */
-export async function strike(victim: Member, armed: Armed): Promise<Strike> {
+export async function injectCrash(victim: Member, armed: Armed): Promise<InjectedCrash> {
   const program = await victim.restart(armed)
   let struck = false
   let abandoned = false
@@ -130,7 +130,7 @@ export async function strike(victim: Member, armed: Armed): Promise<Strike> {
     struck = true
     await victim.restart()
   })
-  // A failure reaches the test when it awaits `done`; until then it must not count as unhandled.
+  // Avoid an unhandled rejection. The test sees the failure when it awaits `done`.
   done.catch(() => undefined)
   return {
     victim,

@@ -5,20 +5,20 @@ import { journalVariables } from '../kit/test-journal.test.kit.ts'
 
 export type MemberKind = 'central' | 'agent' | 'process'
 
-/** Which point of a process is armed, and at which hit of it the process stops. */
+/** The armed fault point, and the hit at which the process stops. */
 export interface Armed {
   readonly point: string
   readonly nth: number
 }
 
 /**
- * One place of a cluster that an operating system process fills: it may be killed and started again, with or without
- * an armed fault point. What each of its lives said is kept.
+ * A cluster member that runs as an OS process. It can be killed and restarted, with or without an armed fault point.
+ * It retains the logs of all its runs.
  */
 export class Member {
   readonly name: string
   readonly kind: MemberKind
-  /** Standard error of the lives that are over. */
+  /** Standard error of earlier runs. */
   readonly pastLogs: string[] = []
   readonly #t: TeardownContext
   readonly #args: () => readonly string[]
@@ -40,7 +40,7 @@ export class Member {
     return this.#program?.running ?? false
   }
 
-  /** Everything that it wrote to its standard error, in all its lives. */
+  /** Standard error of all runs. */
   get log(): string {
     return [...this.pastLogs, this.#program?.stderr ?? ''].join('\n')
   }
@@ -54,7 +54,7 @@ export class Member {
       KONOR_FAULT_POINT: armed === undefined ? undefined : `${armed.point}:${armed.nth}`,
     }
     const args = this.#args()
-    // After the file that `konorArgs` puts first.
+    // Skip the script path that `konorArgs` prepends.
     Object.assign(env, journalVariables(args.slice(1)))
     this.#program = new ChildProgram(this.#t, process.execPath, [...args], { env })
     return this.#program
@@ -73,7 +73,7 @@ export class Member {
   }
 }
 
-/** Arguments of Node that run a verb of the built `konor`. */
+/** Returns the Node arguments that run a command of the built `konor`. */
 export function konorArgs(args: readonly string[]): readonly string[] {
   return [KONOR_MAIN, ...args]
 }

@@ -5,14 +5,14 @@ import { connectClient } from '../../agent/sdk/connect.ts'
 import { createEnvFaults } from '../../runtime/lib/ports/node/env-faults.ts'
 import type { Sighting } from './sighting.ts'
 
-/** The key whose value tells readers how to take a change: `VERB`, or `VERB PROCESS` for one of them. */
+/** The key that controls how readers handle a change: `ACTION` for all readers, or `ACTION PROCESS` for one. */
 const BEHAVIOUR_KEY = 'behave'
 const EXIT_CODE = 9
 
 /**
- * A sample process for clusters that are killed: `reader-process.js SOCKET PROCESS LOG GROUP…`. It follows groups
- * through the SDK and writes each snapshot that it observes as a line of LOG, at once, so that its own death loses
- * none. The configuration tells it to `reject` a change, to `hang` on it, or to `exit` at it.
+ * Sample process for crash tests: `reader-process.js SOCKET PROCESS LOG GROUP…`. It subscribes through the SDK and
+ * synchronously appends each snapshot to LOG, so that a kill loses none. The configuration can make it `reject` a
+ * change, `hang` or `exit`.
  */
 async function main([socket = '', name = '', log = '', ...groups]: readonly string[]): Promise<void> {
   const file = openSync(log, 'a')
@@ -34,11 +34,11 @@ async function main([socket = '', name = '', log = '', ...groups]: readonly stri
 }
 
 function behave(name: string, { next }: Change): unknown {
-  const [verb, whom = name] = String(next.values[BEHAVIOUR_KEY] ?? '').split(' ')
-  if (whom !== name) return undefined
-  if (verb === 'reject') throw new Error(`${name} is configured to reject revision ${next.revision}`)
-  if (verb === 'hang') return new Promise(() => undefined)
-  if (verb === 'exit') process.exit(EXIT_CODE)
+  const [action, target = name] = String(next.values[BEHAVIOUR_KEY] ?? '').split(' ')
+  if (target !== name) return undefined
+  if (action === 'reject') throw new Error(`${name} is configured to reject revision ${next.revision}`)
+  if (action === 'hang') return new Promise(() => undefined)
+  if (action === 'exit') process.exit(EXIT_CODE)
   return undefined
 }
 

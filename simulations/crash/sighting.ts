@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 
-/** One snapshot as one instance of a process observed it. */
+/** A snapshot that one process instance observed. */
 export interface Sighting {
   readonly instance: string
   readonly group: string
@@ -9,10 +9,10 @@ export interface Sighting {
   readonly digest: string
 }
 
-/** All that a process wrote down, in order; a line that its death cut short does not count. */
+/** Reads a process's logged snapshots in order, ignoring a line that a kill truncated. */
 export function readSightings(file: string): readonly Sighting[] {
   if (!existsSync(file)) return []
   const lines = readFileSync(file, 'utf8').split('\n')
-  // What stands after the last line break was not written wholly.
+  // Any text after the last newline is a partial write.
   return lines.slice(0, -1).map(line => JSON.parse(line) as Sighting)
 }

@@ -9,7 +9,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 
-/** Fields of the log lines that tell what an agent believes of others, and its own name. */
+/** Log fields that show an agent's view of other members, and its own ID. */
 interface LogFields {
   readonly msg?: string
   readonly event?: string
@@ -17,7 +17,7 @@ interface LogFields {
   readonly members?: number
 }
 
-/** An agent as a person starts it: with a token, and nothing said of gossip. */
+/** An agent started as a user would start it: with a token and no gossip flags. */
 class AgentProgram {
   readonly name: string
   readonly #start: (name: string, token: string | undefined) => ChildProgram
@@ -29,23 +29,23 @@ class AgentProgram {
     this.program = start(name, token)
   }
 
-  /** A later start needs no token. */
-  again(): void {
+  /** A restart needs no token. */
+  restart(): void {
     this.program = this.#start(this.name, undefined)
   }
 
-  get told(): readonly LogFields[] {
+  get logLines(): readonly LogFields[] {
     const lines = this.program.stderr.split('\n').filter(line => line.startsWith('{') && line.endsWith('}'))
     return lines.map(line => JSON.parse(line) as LogFields)
   }
 
   get id(): string | undefined {
-    return this.told.findLast(({ msg }) => msg === 'gossip started')?.member
+    return this.logLines.findLast(({ msg }) => msg === 'gossip started')?.member
   }
 
-  /** Every event that it told of a member, in order. */
+  /** Returns the events that the agent logged for a member, in order. */
   eventsOf(other: string | undefined): readonly string[] {
-    return this.told.flatMap(({ event, member }) =>
+    return this.logLines.flatMap(({ event, member }) =>
       event !== undefined && member === other && member !== undefined ? [event] : [],
     )
   }
@@ -54,9 +54,10 @@ class AgentProgram {
     return ['MEMBER_JOINED', 'MEMBER_ALIVE'].includes(this.eventsOf(other).at(-1) ?? '')
   }
 
-  /** Members, central too, that it met. */
+  /** Number of members that the agent has met, including central. */
   get met(): number {
-    return new Set(this.told.flatMap(({ event, member }) => (event === 'MEMBER_JOINED' ? [member] : []))).size
+    return new Set(this.logLines.flatMap(({ event, member }) => (event === 'MEMBER_JOINED' ? [member] : [])))
+      .size
   }
 }
 
@@ -65,13 +66,13 @@ class GossipingCluster {
   readonly agents: AgentProgram[] = []
   readonly #t: ExecutionContext
   readonly #directory: string
-  readonly #doors: readonly string[]
+  readonly #listenFlags: readonly string[]
   central: ChildProgram
 
   private constructor(t: ExecutionContext, directory: string, httpPort: number, linkPort: number) {
     this.#t = t
     this.#directory = directory
-    this.#doors = ['--http', `127.0.0.1:${httpPort}`, '--link', `127.0.0.1:${linkPort}`]
+    this.#listenFlags = ['--http', `127.0.0.1:${httpPort}`, '--link', `127.0.0.1:${linkPort}`]
     this.control = new ControlClient(`http://127.0.0.1:${httpPort}`, join(directory, 'central', 'admin.key'))
     this.central = this.startCentral()
   }
@@ -97,7 +98,7 @@ class GossipingCluster {
   }
 
   startCentral(): ChildProgram {
-    const place = ['up', '--data', join(this.#directory, 'central'), ...this.#doors]
+    const place = ['up', '--data', join(this.#directory, 'central'), ...this.#listenFlags]
     const gossip = ['--gossip', '127.0.0.1:0', '--gossip-preset', 'fast']
     this.central = spawnKonor(this.#t, [...place, ...gossip])
     return this.central
@@ -119,7 +120,7 @@ class GossipingCluster {
 }
 
 test.serial(
-  'agents with a token alone know who lives, who died and who left, with and without central',
+  'agents with only a token detect live, dead and left members, with and without central',
   async t => {
     t.timeout(3 * 60_000)
     const cluster = await GossipingCluster.start(t, ['n1', 'n2', 'n3'])
@@ -129,7 +130,7 @@ test.serial(
     const until = (what: string, check: () => boolean | Promise<boolean>): Promise<unknown> =>
       pollUntil(what, check, { timeoutMs: 60_000, onTimeout: () => cluster.describe() })
     const { id } = n3
-    await until('it wrote down where the others are', () => n3.told.some(({ members }) => members === 3))
+    await until('it wrote down where the others are', () => n3.logLines.some(({ members }) => members === 3))
 
     await n3.program.kill()
     await until('the others know that it died', () =>
@@ -138,7 +139,7 @@ test.serial(
     await until('so does central', async () => (await cluster.liveness('n3')) === 'offline')
 
     await cluster.central.kill()
-    n3.again()
+    n3.restart()
     await until('it is back for the others, without central', () =>
       others.every(agent => agent.believesAlive(id)),
     )

@@ -8,15 +8,15 @@ const LOOP_READER_MAIN = fileURLToPath(new URL('loop-reader-process.js', import.
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
 const REVISIONS = IS_FULL ? 500 : 25
 const KEYS = 1_000
-/** Each keeps a processor busy. */
+/** Each process saturates a core. */
 const PROCESSES = IS_FULL ? 5 : 2
 const CLIENTS_PER_PROCESS = 20
 const BIG_KEYS = 10_000
-/** Ten thousand of these, with their keys, fill a bundle of 16 MiB but for its last thousandth. */
+/** 10,000 values of this size, with their keys, fill 99.9% of a 16 MiB bundle. */
 const BIG_VALUE_CHARACTERS = 1_670
 
 test.serial(
-  `${PROCESSES * CLIENTS_PER_PROCESS} clients read in a loop while ${REVISIONS} revisions of 1,000 keys roll: no mix, nothing backward`,
+  `${PROCESSES * CLIENTS_PER_PROCESS} clients see no mixed or older snapshot during ${REVISIONS} revisions of 1,000 keys`,
   async t => {
     t.timeout(10 * 60_000)
     const cluster = await twoNodes(t)
@@ -35,13 +35,13 @@ test.serial(
     )
     const swaps = sum(reports.map(report => report.swaps))
     t.log(`${sum(reports.map(report => report.reads))} reads, ${swaps} snapshots`)
-    // A client may miss some that went by faster than it read, but not most of them.
+    // A client may miss a few short-lived revisions, but must see most of them.
     t.true(swaps > (PROCESSES * CLIENTS_PER_PROCESS * REVISIONS) / 2)
   },
 )
 
 if (IS_FULL)
-  test.serial('a bundle of 10,000 keys and 16 MiB rolls as one', async t => {
+  test.serial('a bundle of 10,000 keys and 16 MiB rolls out atomically', async t => {
     t.timeout(5 * 60_000)
     const cluster = await twoNodes(t)
     const loops = startLoops(t, cluster, { processes: 2, clients: 2, last: 3 })

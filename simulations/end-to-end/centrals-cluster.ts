@@ -15,7 +15,7 @@ import type { ChildProgram } from '../kit/child-program.test.kit.ts'
 const COUNT = 3
 const START_TIMEOUT_MS = 90_000
 
-/** One of several centrals: its process, and REST as it answers there. */
+/** One central of the cluster: its process and its REST client. */
 export interface Central {
   readonly member: Member
   readonly control: ControlClient
@@ -23,18 +23,18 @@ export interface Central {
 
 interface Layout {
   readonly count?: number
-  /** Further flags of `konor up`. */
+  /** Extra flags for `konor up`. */
   readonly flags?: readonly string[]
   readonly hostOf?: (number: number) => string
   readonly isOneEach?: boolean
 }
 
-/** Centrals on servers of NATS, three of each unless said otherwise, and agents, all processes on loopback. */
+/** Centrals on NATS servers (three of each by default) and agents, all running as processes on loopback. */
 export class CentralsCluster {
   readonly servers: readonly NatsServer[]
   readonly centrals: readonly Central[]
   readonly directory: string
-  /** As `konor up --journal` takes it. */
+  /** The value for `konor up --journal`. */
   readonly journalUrl: string
   readonly #t: TeardownContext
 
@@ -53,8 +53,9 @@ export class CentralsCluster {
   }
 
   /**
-   * Resolves when all of them have a role. `hostOf` says where on loopback people find the central of a number; with
-   * `isOneEach` it knows the server of its number alone, as when its machine is cut off together with that.
+   * Resolves when every central has a role. `hostOf` returns the loopback host of a central's HTTP API. With
+   * `isOneEach`, each central knows only the NATS server with its own number, as if a partition isolated the two
+   * together.
    */
   static async start(
     t: TeardownContext,
@@ -65,7 +66,7 @@ export class CentralsCluster {
     return CentralsCluster.on(t, await startNats(t, natsProgram, COUNT), { hostOf, isOneEach })
   }
 
-  /** As `start`, on servers that run already. */
+  /** Like `start`, but uses running NATS servers. */
   static async on(
     t: TeardownContext,
     { servers, url }: NatsServers,
@@ -94,7 +95,7 @@ export class CentralsCluster {
     return new CentralsCluster(t, directory, url, servers, centrals)
   }
 
-  /** The one whose word all that live agree on. */
+  /** Waits for the leader that the running centrals agree on. */
   leader(): Promise<Central> {
     return pollUntil(
       'one central leads',
@@ -112,7 +113,7 @@ export class CentralsCluster {
     )
   }
 
-  /** Starts an agent with a token that `central` gave. */
+  /** Starts an agent with a token from the given central. */
   async addAgent(name: string, { control }: Central, group: string): Promise<Member> {
     const { body } = await control.send<{ token: string }>('POST', `/api/v1/groups/${group}/tokens`, {
       uses: 1,
@@ -124,7 +125,7 @@ export class CentralsCluster {
     return agent
   }
 
-  /** Runs a verb of `konor` against one central, to its end. */
+  /** Runs a `konor` command to completion against one central. */
   async konor({ control }: Central, ...args: readonly string[]) {
     const env = { KONOR_URL: control.url, KONOR_API_KEY: control.apiKey() }
     const program = spawnKonor(this.#t, args, { env })
@@ -146,44 +147,44 @@ async function untilUp(member: Member): Promise<void> {
   await member.program.waitForOutput(/^http +http/m, { timeoutMs: START_TIMEOUT_MS })
 }
 
-/** Longer than a leader may be silent: a leader that wakes after that was deposed and does not know it. */
-const STILL_MS = { from: 500, to: 12_000 }
+/** The maximum exceeds the leader's silence timeout, so a leader may resume without knowing that it was deposed. */
+const SUSPEND_MS = { from: 500, to: 12_000 }
 const BETWEEN_MS = { from: 500, to: 6_000 }
 
-/** Does one thing to a cluster that operators fear, and makes it good again. Answers what it was. */
-export async function strike(cluster: CentralsCluster, random: Random): Promise<string> {
-  const whom = random.fraction()
+/** Injects one random fault into the cluster and then repairs it. Returns a description of the fault. */
+export async function injectRandomFault(cluster: CentralsCluster, random: Random): Promise<string> {
+  const targetRoll = random.fraction()
   const isKilled = random.fraction() < 0.5
-  const stillMs = between(STILL_MS, random)
-  const what = isKilled ? 'killed' : `stopped for ${stillMs} ms`
-  if (whom < 0.4) {
+  const downMs = between(SUSPEND_MS, random)
+  const what = isKilled ? 'killed' : `stopped for ${downMs} ms`
+  if (targetRoll < 0.4) {
     const server = cluster.servers[Math.floor(random.fraction() * cluster.servers.length)]
     if (server === undefined) throw new Error('a cluster has servers')
     if (isKilled) {
       await server.child.kill()
-      await sleep(stillMs)
+      await sleep(downMs)
       server.start()
-    } else await standStill(server.child, stillMs)
+    } else await suspend(server.child, downMs)
     await sleep(between(BETWEEN_MS, random))
     return `a server of the log was ${what}`
   }
   const leader = await cluster.leader()
-  const isLeader = whom < 0.8
-  const struck = isLeader ? leader : cluster.centrals.find(central => central !== leader)
-  if (struck === undefined) throw new Error('a cluster has several centrals')
-  const isToldToEnd = random.fraction() < 0.3
-  if (isToldToEnd || isKilled) {
-    await (isToldToEnd ? struck.member.program.stop() : struck.member.kill())
-    await sleep(stillMs)
-    await cluster.restart(struck)
-  } else await standStill(struck.member.program, stillMs)
+  const isLeader = targetRoll < 0.8
+  const victim = isLeader ? leader : cluster.centrals.find(central => central !== leader)
+  if (victim === undefined) throw new Error('a cluster has several centrals')
+  const isGraceful = random.fraction() < 0.3
+  if (isGraceful || isKilled) {
+    await (isGraceful ? victim.member.program.stop() : victim.member.kill())
+    await sleep(downMs)
+    await cluster.restart(victim)
+  } else await suspend(victim.member.program, downMs)
   await sleep(between(BETWEEN_MS, random))
-  return `${isLeader ? 'the leader' : 'a follower'} was ${isToldToEnd ? 'stopped gracefully' : what}`
+  return `${isLeader ? 'the leader' : 'a follower'} was ${isGraceful ? 'stopped gracefully' : what}`
 }
 
-async function standStill(program: ChildProgram, stillMs: number): Promise<void> {
+async function suspend(program: ChildProgram, downMs: number): Promise<void> {
   program.signal('SIGSTOP')
-  await sleep(stillMs)
+  await sleep(downMs)
   program.signal('SIGCONT')
 }
 

@@ -3,14 +3,14 @@ import process from 'node:process'
 import { createInterface } from 'node:readline'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 
-/** Connections that may be on their way at once, so that the listener's backlog is not the bound that is met. */
+/** Maximum number of concurrent connection attempts, so that the listener's backlog is not the limit under test. */
 const OPENING_MAX = 100
 const NOISE_BYTES_MAX = 2_048
 
 /**
- * `crowd-process.js PORT_OR_PATH COUNT SEED`: opens so many connections, writes noise on each second one, says nothing
- * on the others, and holds what is not closed on it. Prints `CROWD` when all were tried; from then on it answers each
- * line that it reads with `TALLY {opened, refused, closed}`, and ends when there is nothing more to read.
+ * `crowd-process.js PORT_OR_PATH COUNT SEED` opens COUNT connections and holds them until the server closes them. It
+ * writes noise on every second one and leaves the others idle. It prints `CROWD` after the last attempt, then responds
+ * to each stdin line with `TALLY {opened, refused, closed}`, and exits at EOF.
  */
 async function main([place = '', count = '', seed = '']: readonly string[]): Promise<void> {
   const target: NetConnectOpts = /^\d+$/.test(place)
@@ -28,7 +28,7 @@ async function main([place = '', count = '', seed = '']: readonly string[]): Pro
         if (noise !== undefined) socket.write(noise)
         resume()
       })
-      // How it ended is told by `close`, which follows.
+      // The `close` event that follows records the outcome.
       socket.on('error', () => {})
       socket.once('close', () => {
         if (isOpen) tally.closed++

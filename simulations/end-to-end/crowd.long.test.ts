@@ -8,10 +8,10 @@ import type { Member } from '../crash/member.ts'
 import { ChildProgram } from '../kit/child-program.test.kit.ts'
 
 const CROWD_MAIN = fileURLToPath(new URL('crowd-process.js', import.meta.url))
-/** Well above what is let in. */
+/** Well above the connection limits. */
 const CONNECTIONS =
   process.env['KONOR_TEST'] === 'full' ? 5_000 : 2 * Math.max(CONNECTIONS_MAX, LINK_HANDSHAKES_MAX)
-/** What the highest resident memory may rise by while a crowd is there: a bound that garbage does not reach. */
+/** Allowed growth of peak resident memory during the flood. Uncollected garbage stays below it. */
 const RISE_BYTES_MAX = 192 * 1024 * 1024
 
 interface Tally {
@@ -20,28 +20,28 @@ interface Tally {
   readonly closed: number
 }
 
-test.serial('a crowd of strangers at the link port cost linked agents nothing', async t => {
+test.serial('a connection flood at the link port does not affect linked agents', async t => {
   t.timeout(3 * 60_000)
   const cluster = await oneNode(t)
   const before = peakBytes(cluster.central)
-  const crowd = gather(t, String(cluster.linkPort))
-  await workAmid(t, cluster, crowd)
-  await isHeldTo(t, crowd, LINK_HANDSHAKES_MAX)
+  const crowd = startFlood(t, String(cluster.linkPort))
+  await rollOutDuringFlood(t, cluster, crowd)
+  await checkConnectionLimit(t, crowd, LINK_HANDSHAKES_MAX)
   t.true(peakBytes(cluster.central) - before < RISE_BYTES_MAX)
-  // An agent that comes while the rest of the crowd is still there is let in.
+  // A new agent can join while the remaining flood connections are still open.
   await cluster.addAgent('n2')
   await cluster.joined(2)
 })
 
-test.serial('a crowd of strangers at the agent socket cost its processes nothing', async t => {
+test.serial('a connection flood at the agent socket does not affect its processes', async t => {
   t.timeout(3 * 60_000)
   const cluster = await oneNode(t)
   const [agent] = cluster.agents
   if (agent === undefined) throw new Error('there is no agent')
   const before = peakBytes(agent)
-  const crowd = gather(t, cluster.socketOf('n1'))
-  await workAmid(t, cluster, crowd)
-  await isHeldTo(t, crowd, CONNECTIONS_MAX)
+  const crowd = startFlood(t, cluster.socketOf('n1'))
+  await rollOutDuringFlood(t, cluster, crowd)
+  await checkConnectionLimit(t, crowd, CONNECTIONS_MAX)
   t.true(peakBytes(agent) - before < RISE_BYTES_MAX)
   await cluster.addReader('n1', 'late').member.program.waitForOutput(/READY/)
 })
@@ -51,12 +51,16 @@ async function oneNode(t: ExecutionContext): Promise<CrashCluster> {
   return CrashCluster.start(t, { groups, nodes: 1, processesPerNode: 2 })
 }
 
-function gather(t: ExecutionContext, place: string): ChildProgram {
+function startFlood(t: ExecutionContext, place: string): ChildProgram {
   return new ChildProgram(t, process.execPath, [CROWD_MAIN, place, String(CONNECTIONS), place])
 }
 
-/** Changes roll and are applied while the crowd comes, and once more when all of it is there. */
-async function workAmid(t: ExecutionContext, cluster: CrashCluster, crowd: ChildProgram): Promise<void> {
+/** Rolls out changes while the flood builds up, and once more at its peak. */
+async function rollOutDuringFlood(
+  t: ExecutionContext,
+  cluster: CrashCluster,
+  crowd: ChildProgram,
+): Promise<void> {
   const isGathered = () => /^CROWD$/m.test(crowd.stdout)
   let value = 0
   do await rolls(t, cluster, ++value)
@@ -71,8 +75,8 @@ async function rolls(t: ExecutionContext, cluster: CrashCluster, value: number):
   for (const reader of cluster.readers) t.is(cluster.sightingsOf(reader).at(-1)?.digest, committed?.digest)
 }
 
-/** Waits until no more strangers are held than the bound admits; all of them had tried. */
-async function isHeldTo(t: ExecutionContext, crowd: ChildProgram, max: number): Promise<void> {
+/** Waits until at most `max` flood connections are open, and checks that all were attempted. */
+async function checkConnectionLimit(t: ExecutionContext, crowd: ChildProgram, max: number): Promise<void> {
   const tally = await crowd.waitUntil(`at most ${max} strangers are connected`, () => {
     crowd.write('how many?\n')
     const [, text = '{}'] = [...crowd.stdout.matchAll(/^TALLY (.*)\n/gm)].at(-1) ?? []
@@ -83,7 +87,7 @@ async function isHeldTo(t: ExecutionContext, crowd: ChildProgram, max: number): 
   t.is(tally.opened + tally.refused, CONNECTIONS)
 }
 
-/** The most memory that a process ever held, as its kernel says. */
+/** Returns a process's peak resident memory from `/proc`. */
 function peakBytes(member: Member): number {
   const status = readFileSync(`/proc/${member.program.pid}/status`, 'utf8')
   return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1] ?? Number.NaN) * 1024

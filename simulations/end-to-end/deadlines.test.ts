@@ -2,7 +2,7 @@ import test from 'ava'
 import { RawClient } from '../../agent/socket/raw-client.test.kit.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 
-test('a process is told the time that the policy of its group gives, in every kind of rollout', async t => {
+test("a process receives its group's policy deadline in every kind of rollout", async t => {
   t.timeout(60_000)
   const timeouts = { applyTimeout: '41s' }
   const groups = ['eventual', 'strong'].map(uses => ({ name: uses, uses, with: timeouts }))

@@ -1,4 +1,4 @@
-// The Debian packages on a machine with real systemd.
+// Tests the Debian packages on a machine with real systemd.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

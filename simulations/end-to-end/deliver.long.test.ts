@@ -28,7 +28,7 @@ test.after.always(async () => {
   for (const one of teardowns) await one()
 })
 
-/** Kills the program of the apply with its leader, as a crash does. */
+/** Kills the apply's process group, including its leader, as a crash would. */
 function killApply(home: string): void {
   const sites = join(home, 'r1', 'engines')
   const [site = ''] = readdirSync(sites)
@@ -40,7 +40,17 @@ withCluster(
   'killed after the push and in the sync, it commits once and syncs once; gone is gone',
   async t => {
     const platform = await startDelivery(t, api)
-    const { repository, argo, order, ended, deployment, waitsFor, ask, inState, steer } = platform
+    const {
+      repository,
+      argo,
+      order,
+      ended,
+      deployment,
+      waitsFor,
+      ask,
+      inState,
+      rolloutAction: steer,
+    } = platform
     let [central, runner] = [platform.central, platform.first]
     const killAll = async (): Promise<void> => {
       await Promise.all([central.kill(), runner.kill()])
@@ -51,14 +61,14 @@ withCluster(
     const [hold, pushed] = [join(repository.home, 'hold'), join(repository.home, 'pushed')]
     writeFileSync(hold, '')
     repository.hook('post-receive', `: >${pushed}; while [ -e ${hold} ]; do sleep 0.1; done`)
-    argo.isAsleep = true
+    argo.isPaused = true
     const job = await order('small', 'ConfigMap')
     await pollUntil('it is pushed, and the runner has no answer', () => existsSync(pushed), LONG)
     await killAll()
     rmSync(hold)
     await waitsFor(/has not started its sync/)
     await killAll()
-    argo.isAsleep = false
+    argo.isPaused = false
     t.like(await ended(job), { state: 'succeeded' })
     const commit = repository.head()
     const argocd = { application: `argocd/${NAME}`, sync: 'Synced', health: 'Healthy', revision: commit }
@@ -79,11 +89,11 @@ withCluster(
     t.like(await ended(await steer('promote')), { state: 'succeeded' })
     t.deepEqual(repository.files(), ['README.md', FILE])
 
-    argo.isAsleep = true
+    argo.isPaused = true
     await platform.remove()
     await waitsFor(/it is being deleted/)
     t.like(await deployment(), { state: 'deleting' })
-    argo.isAsleep = false
+    argo.isPaused = false
     await platform.isGone()
     t.deepEqual(
       [repository.files(), await argo.applications(), await api.call('GET', MAP)],
@@ -98,15 +108,22 @@ withCluster(
 )
 
 withCluster('an old success is none, a stuck sync gives way, and abort and retry reach Argo CD', async t => {
-  const { repository, argo, order, ended, waitsFor, steer, inState, remove, isGone } = await startDelivery(
-    t,
-    api,
-  )
+  const {
+    repository,
+    argo,
+    order,
+    ended,
+    waitsFor,
+    rolloutAction: steer,
+    inState,
+    remove,
+    isGone,
+  } = await startDelivery(t, api)
   await ended(await order('small'))
-  argo.isAsleep = true
+  argo.isPaused = true
   const stuck = await order('stuck')
   t.like(await waitsFor(/has not started its sync/), { state: 'changing', outputs: { size: 'small' } })
-  argo.isAsleep = false
+  argo.isPaused = false
   await waitsFor(/its sync is Running: waiting for a hook/)
   await steer('abort')
   t.like(await ended(stuck), { state: 'cancelled' })
@@ -133,8 +150,19 @@ withCluster('an old success is none, a stuck sync gives way, and abort and retry
 withCluster(
   'drift in Git, in the cluster and at the Application is told, and mended by a person',
   async t => {
-    const { repository, argo, order, diff, ended, steer, inState, ask, deployment, remove, isGone } =
-      await startDelivery(t, api)
+    const {
+      repository,
+      argo,
+      order,
+      diff,
+      ended,
+      rolloutAction: steer,
+      inState,
+      ask,
+      deployment,
+      remove,
+      isGone,
+    } = await startDelivery(t, api)
     const drift = async (): Promise<string> =>
       diff('small').then(async () => (await inState('drifted')).waitsFor ?? '')
     const sync = async () => ended(await ask<JobView>('POST', 'gitops/sync', { deployment: DB }))

@@ -1,6 +1,6 @@
 import process from 'node:process'
 import type { ExecutionContext } from 'ava'
-import { APPLICATION_DEFINITION, PlayedArgo } from '../../agent/engines/deliver/argo.test.kit.ts'
+import { APPLICATION_DEFINITION, FakeArgo } from '../../agent/engines/deliver/argo.test.kit.ts'
 import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
 import { namesOf } from '../../agent/engines/kubernetes/objects.ts'
 import { type KubernetesApi, startKubernetes } from '../kit/kubernetes-api.test.kit.ts'
@@ -24,7 +24,7 @@ data: { a: aHVudGVyMg== }
 {{ end }}`,
 }
 
-/** A real API server that knows Applications. Runners that start afterwards work on it. */
+/** Starts a real API server with the Application CRD. Runners that start later use it. */
 export async function startArgoCluster(t: TeardownContext): Promise<KubernetesApi> {
   const api = await startKubernetes(t, [APPLICATION_DEFINITION])
   await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'argocd' } })
@@ -32,12 +32,14 @@ export async function startArgoCluster(t: TeardownContext): Promise<KubernetesAp
   return api
 }
 
-/** A real central and runner, the offer `web` that delivers a chart, its repository, and Argo CD as it is played. */
+/**
+ * Starts a real central and runner, the offer `web` that delivers a chart, its target repository, and a fake Argo CD.
+ */
 export async function startDelivery(t: ExecutionContext, api: KubernetesApi, argocd = true) {
   const platform = await startPlatform(t, 'helm')
-  const { apply, ask, until, deployment, steer, inState } = platform
+  const { apply, ask, until, deployment, rolloutAction: steer, inState } = platform
   const repository = teamRepository(t)
-  const argo = new PlayedArgo(t, api, repository.git)
+  const argo = new FakeArgo(t, api, repository.git)
   await apply('Source', { name: 'team' }, { url: repository.url, target: true })
   const outputs = argocd ? { outputs: { size: 'ConfigMap/{name}#size' } } : {}
   const engines = [
@@ -59,8 +61,8 @@ export async function startDelivery(t: ExecutionContext, api: KubernetesApi, arg
     first: await platform.runner('r1', 'runners'),
     order: send('apply'),
     diff: send('diff'),
-    waitsFor: (words: RegExp) =>
-      until(`it waits for ${words}`, deployment, ({ waitsFor = '' }) => words.test(waitsFor)),
+    waitsFor: (pattern: RegExp) =>
+      until(`it waits for ${pattern}`, deployment, ({ waitsFor = '' }) => pattern.test(waitsFor)),
     async remove() {
       await ask('DELETE', `deployments${DB}`)
       await inState('paused')

@@ -29,7 +29,15 @@ withTerraform('an apply outlives its runner and central, and is made once', asyn
 withTerraform(
   'killed in an effect, it names the resource, and neither an order nor an abort gets past that',
   async t => {
-    const { runner, order, world, ended, inState, steer, deployment } = await startPlatform(t, 'terraform')
+    const {
+      runner,
+      order,
+      world,
+      ended,
+      inState,
+      rolloutAction: steer,
+      deployment,
+    } = await startPlatform(t, 'terraform')
     await runner('r1', 'runners')
     world.set('hold')
     await order()
@@ -48,7 +56,7 @@ withTerraform(
 withTerraform(
   'a failure names file and line; what is half made is replaced only through the gate',
   async t => {
-    const { runner, order, world, ended, inState, steer } = await startPlatform(t, 'terraform')
+    const { runner, order, world, ended, inState, rolloutAction: steer } = await startPlatform(t, 'terraform')
     await runner('r1', 'runners')
     world.set('fail')
     t.regex((await ended(await order())).reason ?? '', /main\.tf:\d+: terraform_data\.db: .*no room in eu-1/)
@@ -68,8 +76,19 @@ withTerraform(
 withTerraform(
   'another runner of its group takes the state of one that is gone; a stranger never does',
   async t => {
-    const { runner, order, world, ended, inState, steer, ask, deployment, diff, apply, offer } =
-      await startPlatform(t, 'terraform')
+    const {
+      runner,
+      order,
+      world,
+      ended,
+      inState,
+      rolloutAction: steer,
+      ask,
+      deployment,
+      diff,
+      apply,
+      offer,
+    } = await startPlatform(t, 'terraform')
     await apply('Offer', { name: 'postgres' }, { ...offer, engines: [{ terraform: 'db' }] })
     const first = await runner('r1', 'runners')
     await ended(await order())
@@ -102,7 +121,7 @@ withTerraform(
   'whenever runner or central are killed, each making and each destroying happens once',
   async t => {
     const platform = await startPlatform(t, 'terraform')
-    const { order, world, ask, steer, until, deployment } = platform
+    const { order, world, ask, rolloutAction: steer, until, deployment } = platform
     t.timeout((ROUNDS + 5) * 60_000)
     const random = new SeededRandom(process.env['KONOR_SEED'] ?? 'crashes')
     let [central, runner] = [platform.central, await platform.runner('r1', 'runners')]

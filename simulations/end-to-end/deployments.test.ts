@@ -7,9 +7,9 @@ import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { DB, filesWith, startPlatform } from './platform.test.kit.ts'
 
-test('an order is made once, reaches a running process, loses nothing unasked, and goes when it is gone', async t => {
+test('a deployment is created once, reaches a process, and destroys resources only with approval', async t => {
   const platform = await startPlatform(t, 'script')
-  const { order, ended, inState, steer, world, ask, deployment, home } = platform
+  const { order, ended, inState, rolloutAction: steer, world, ask, deployment, home } = platform
   t.regex((await order({ size: 'huge' })).detail ?? '', /\/spec\/with\/size expected .*small/)
   t.regex((await order({ colour: 'red' })).detail ?? '', /colour/)
   const first = await order()
@@ -82,9 +82,9 @@ test('an order is made once, reaches a running process, loses nothing unasked, a
   t.deepEqual(filesWith(join(home, 'central'), `password is ${PASSWORD}`), [])
 })
 
-test('editors order, publishers who did not order approve the plan, and others see no offer', async t => {
+test('editors deploy, other publishers approve the plan, and outsiders see no offer', async t => {
   const platform = await startPlatform(t, 'script')
-  const { apply, ask, order, steer, inState, ended, world } = platform
+  const { apply, ask, order, rolloutAction: steer, inState, ended, world } = platform
   const keyOf = async (name: string, ...teams: string[]) =>
     (await ask<{ key: string }>('POST', 'keys', { name, teams })).key
   const [dev, ana, ben, eve] = [

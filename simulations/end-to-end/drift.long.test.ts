@@ -6,7 +6,10 @@ import type { AlertView } from '../../runtime/core/contract/analytics-views.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
 
-/** The thing is the file `size`. The files `broken` and `hangs` make its plan fail, or hang and ignore SIGTERM. */
+/**
+ * The resource is the file `size`. The file `broken` makes the plan fail. The file `hangs` makes it hang and ignore
+ * SIGTERM.
+ */
 const PROGRAMS = {
   plan: `[ -e $W/broken ] && { echo the key has expired >&2; exit 1; }
 [ -e $W/hangs ] && { rm $W/hangs; trap 'touch $W/stopped' TERM; echo $$ >$W/hung; until [ -e $W/ends ]; do sleep 0.1; done; }
@@ -16,7 +19,7 @@ const PROGRAMS = {
   outputs: 'echo {}',
 }
 
-test('drift is found by real runners, outlives a killed central, and waits for a person', async t => {
+test('real runners detect drift, which survives a crash of central and waits for a user', async t => {
   const {
     runner,
     order,
@@ -30,7 +33,7 @@ test('drift is found by real runners, outlives a killed central, and waits for a
     until,
     inState,
     ask,
-    steer,
+    rolloutAction: steer,
     call,
     key,
   } = await startPlatform(t, 'script')
@@ -67,7 +70,7 @@ test('drift is found by real runners, outlives a killed central, and waits for a
   t.like(await deployment(), { state: 'drifted', unlooked, lookedAt })
   t.is(readFileSync(file('applies'), 'utf8'), 'applied\n')
 
-  // A look hangs, and does not even end when it is told to: the repair does not wait for it.
+  // A drift check hangs and ignores SIGTERM. The repair must not wait for it.
   writeFileSync(file('hangs'), '')
   rmSync(file('broken'))
   await pollUntil('a look hangs', () => existsSync(file('hung')), { timeoutMs: 90_000 })

@@ -1,7 +1,7 @@
 import { readEventStream } from '../../runtime/client/event-stream.ts'
 import type { Central } from './centrals-cluster.ts'
 
-/** Follows the events of a cluster as a browser does: it goes on after the last id that it saw, wherever it can. */
+/** Reads a cluster's event stream as a browser does, resuming from the last event ID on any available central. */
 export class EventReader {
   readonly ids: string[] = []
   readonly resets: string[] = []

@@ -7,7 +7,7 @@ import { createTcpTransport } from '../../runtime/network/links/tcp-link.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
-// Agents of one process show much of this every day: `agent/agent-gossip.test.ts`.
+// `agent/agent-gossip.test.ts` covers much of this with in-process agents in the default test run.
 const GROUPS = [{ name: 'web', uses: 'eventual' }]
 
 async function start(t: Parameters<typeof CrashCluster.start>[0], nodes: number): Promise<CrashCluster> {
@@ -49,7 +49,7 @@ async function untilSettled(cluster: CrashCluster, generation: number): Promise<
 }
 
 test.serial(
-  'two of four are killed: the rollout waits for their verdict, and they catch up when back',
+  'a rollout waits until two killed nodes of four are offline, and they catch up on restart',
   async t => {
     t.timeout(3 * 60_000)
     const cluster = await start(t, 4)
@@ -59,7 +59,7 @@ test.serial(
     await third.kill()
     await fourth.kill()
     const during = await cluster.control.put('web/limit', 1)
-    // A majority of four is three: two can only be enough once the others are journaled as offline.
+    // A majority of four is three, so two nodes suffice only after the journal marks the others offline.
     t.is(during?.state, 'succeeded')
     const of = async (liveness: string) =>
       (await nodes(cluster)).filter(node => node.liveness === liveness).map(({ name }) => name)
@@ -84,7 +84,7 @@ test.serial(
   },
 )
 
-test.serial('central comes and goes, at another port each time, and nobody is accused', async t => {
+test.serial('no member is suspected when central restarts on a different port', async t => {
   t.timeout(3 * 60_000)
   const cluster = await start(t, 3)
   const before = await sinces(cluster)
@@ -98,32 +98,35 @@ test.serial('central comes and goes, at another port each time, and nobody is ac
   t.deepEqual(await sinces(cluster), before)
 })
 
-test.serial('the key rotates under three agents, one of them away, and a removed node starts it', async t => {
-  t.timeout(3 * 60_000)
-  const cluster = await start(t, 4)
-  const before = (await sinces(cluster)).slice(0, 3)
-  const first = (await gossipOf(cluster)).keys
-  const [, , , away] = cluster.agents
-  await away?.kill()
-  const rotated = await cluster.konor('gossip', 'rotate', '--wait', '-o', 'json')
-  t.is(rotated.code, 0, rotated.stderr)
-  const { keys } = JSON.parse(rotated.stdout) as GossipView
-  t.like(keys, { generation: 2, phase: 'settled', waitingFor: [] })
-  t.notDeepEqual(keys.ids, first.ids)
-  t.deepEqual((await sinces(cluster)).slice(0, 3), before)
-  away?.start()
-  await untilAlive(cluster, 4)
-  t.is((await cluster.control.send('DELETE', '/api/v1/nodes/n4')).status, 204)
-  await away?.kill()
-  const after = await untilSettled(cluster, 3)
-  t.is(after.counts.alive, 3)
-  t.deepEqual((await sinces(cluster)).slice(0, 3), before)
-  const audit = await cluster.control.all<{ action: string }>('/api/v1/audit')
-  t.is(audit.filter(({ action }) => action === 'keyring.rotate').length, 2)
-  t.is(audit.filter(({ action }) => action === 'keyring.advance').length, 6)
-})
+test.serial(
+  'key rotation completes with one agent offline, and removing a node starts a rotation',
+  async t => {
+    t.timeout(3 * 60_000)
+    const cluster = await start(t, 4)
+    const before = (await sinces(cluster)).slice(0, 3)
+    const first = (await gossipOf(cluster)).keys
+    const [, , , offline] = cluster.agents
+    await offline?.kill()
+    const rotated = await cluster.konor('gossip', 'rotate', '--wait', '-o', 'json')
+    t.is(rotated.code, 0, rotated.stderr)
+    const { keys } = JSON.parse(rotated.stdout) as GossipView
+    t.like(keys, { generation: 2, phase: 'settled', waitingFor: [] })
+    t.notDeepEqual(keys.ids, first.ids)
+    t.deepEqual((await sinces(cluster)).slice(0, 3), before)
+    offline?.start()
+    await untilAlive(cluster, 4)
+    t.is((await cluster.control.send('DELETE', '/api/v1/nodes/n4')).status, 204)
+    await offline?.kill()
+    const after = await untilSettled(cluster, 3)
+    t.is(after.counts.alive, 3)
+    t.deepEqual((await sinces(cluster)).slice(0, 3), before)
+    const audit = await cluster.control.all<{ action: string }>('/api/v1/audit')
+    t.is(audit.filter(({ action }) => action === 'keyring.rotate').length, 2)
+    t.is(audit.filter(({ action }) => action === 'keyring.advance').length, 6)
+  },
+)
 
-test.serial('central is killed in each phase of a rotation, and goes on in it', async t => {
+test.serial('central resumes a key rotation after being killed in each phase', async t => {
   t.timeout(3 * 60_000)
   const cluster = await start(t, 1)
   const { address, key, id, secret, cluster: of } = decodeToken(await cluster.token('web'))
@@ -137,7 +140,7 @@ test.serial('central is killed in each phase of a rotation, and goes on in it', 
     await agent.next('redeemed')
     agent.hello({ timeline: 0, epoch: 0 }, { cluster: of })
     await agent.next('welcome')
-    // Central lets agents in before it answers people.
+    // Central accepts agents before it serves the API.
     await pollUntil('central answers', () => gossipOf(cluster))
   }
   await link()
@@ -158,7 +161,7 @@ test.serial('central is killed in each phase of a rotation, and goes on in it', 
     await link()
     t.like((await gossipOf(cluster)).keys, { generation: 2, phase })
     t.is(agent.all('welcome').at(-1)?.gossip?.keys.length, keys)
-    for (const { n } of agent.all('ping')) agent.say({ t: 'pong', n })
+    for (const { n } of agent.all('ping')) agent.send({ t: 'pong', n })
   }
   t.is((await untilSettled(cluster, 2)).keys.ids.length, 1)
   agent.link?.close()

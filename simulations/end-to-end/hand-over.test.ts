@@ -15,7 +15,7 @@ function nameOf({ control }: Central): string {
   return new URL(control.url).host
 }
 
-/** No other program can take the gossip port of this central, for UDP or for TCP. */
+/** Checks that no other program can bind this central's gossip port, for UDP or TCP. */
 async function checkPortIsHeld(t: ExecutionContext, { member }: Central): Promise<void> {
   const port = Number(/^gossip +\S+:(\d+)/m.exec(member.program.stdout)?.[1])
   const udp = createSocket('udp4').bind(port, '127.0.0.1')
@@ -27,7 +27,7 @@ async function checkPortIsHeld(t: ExecutionContext, { member }: Central): Promis
 const testWithNats = await testWith('nats-server')
 
 testWithNats(
-  'the lead goes where an admin sends it, once, and followers keep their ports',
+  'a handover moves leadership to the chosen central once, and followers keep their ports',
   async (t, program) => {
     const cluster = await CentralsCluster.on(t, await startNats(t, program, 1))
     const first = await cluster.leader()

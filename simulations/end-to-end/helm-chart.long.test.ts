@@ -1,4 +1,5 @@
-// The chart and the examples for Kubernetes: a real API server judges them, and what it stored runs as local processes.
+// Tests the Helm chart and the Kubernetes examples. A real API server validates them, and the stored pod specs run as
+// local processes.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -52,7 +53,7 @@ function install(t: ExecutionContext, namespace: string, release: string, ...val
   return tool(t, 'helm', 'upgrade', '--install', release, CHART, '--namespace', namespace, ...set)
 }
 
-/** The pod of a workload as the server stored it. Pod Security judges pods alone, so one is offered to it. */
+/** Returns a workload's stored pod spec. Also submits a pod, because Pod Security validates only pods. */
 async function admitted(namespace: string, workload: string, into = namespace): Promise<PodSpec> {
   const path = `/apis/apps/v1/namespaces/${namespace}/${workload}`
   const stored = await api.call<{ spec: { template: { spec: PodSpec } } }>('GET', path)
@@ -219,7 +220,7 @@ withNats('three centrals share a journal on NATS, and go on when one of their po
   pods.secrets.set('cluster', { 'cluster.key': key.stdout })
   await install(t, 'restricted', 'shared', SEVERAL, `central.nats.url=${url}`)
   const spec = await admitted('restricted', 'statefulsets/shared')
-  // Started first, it leads.
+  // This pod starts first, so it becomes the leader.
   const leader = await pods.start('shared-2', spec)
   await leader.ready()
   const [one, other] = await Promise.all([pods.start('shared-0', spec), pods.start('shared-1', spec)])

@@ -4,14 +4,14 @@ import { connect } from '../../agent/sdk/connect.ts'
 import type { KonorClient } from '../../agent/sdk/konor-client.ts'
 import type { LoopReport } from './loop-report.ts'
 
-/** Between two sweeps over all clients: so many readers that never rest would leave nothing to what they watch. */
+/** Pause between sweeps over all clients, so that the readers do not starve the system under test. */
 const REST_MS = 2
-const FAULTS_TOLD_MAX = 5
+const FAULTS_REPORTED_MAX = 5
 
 /**
- * `loop-reader-process.js SOCKET NAME GROUP CLIENTS LAST`: so many SDK clients that all read in a loop. Every value of
- * the group begins with the number of its generation, up to a colon. Ends when every client holds generation LAST, and
- * prints what it saw as one line of JSON.
+ * `loop-reader-process.js SOCKET NAME GROUP CLIENTS LAST` runs CLIENTS SDK clients that read in a loop. Every value in
+ * the group starts with its generation number and a colon. When all clients reach generation LAST, the process prints
+ * a one-line JSON report and exits.
  */
 async function main([socket = '', name = '', group = '', clientCount = '', last = '']: readonly string[]) {
   const clients = await Promise.all(
@@ -25,7 +25,7 @@ async function main([socket = '', name = '', group = '', clientCount = '', last 
     for (const client of clients) client.read()
     await pause(REST_MS)
   }
-  const faults = clients.flatMap(client => client.faults).slice(0, FAULTS_TOLD_MAX)
+  const faults = clients.flatMap(client => client.faults).slice(0, FAULTS_REPORTED_MAX)
   const reads = clients.reduce((sum, client) => sum + client.reads, 0)
   const swaps = clients.reduce((sum, client) => sum + client.swaps, 0)
   const report: LoopReport = { reads, swaps, faults }
@@ -33,7 +33,7 @@ async function main([socket = '', name = '', group = '', clientCount = '', last 
   for (const client of clients) await client.close()
 }
 
-/** One client, and what it saw that must never be seen. */
+/** One client, and the consistency violations that it observed. */
 class Watch {
   generation = 0
   reads = 0
@@ -48,7 +48,7 @@ class Watch {
     this.#client = client
   }
 
-  /** Reads the newest snapshot wholly when it is another, and two keys of it one by one in any case. */
+  /** Reads the whole snapshot if it has changed, and always reads two keys individually. */
   read(): void {
     this.reads++
     const { activation, revision, values } = this.#client.snapshot

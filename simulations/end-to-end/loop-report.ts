@@ -1,8 +1,8 @@
-/** What a process of looping readers saw. */
+/** The observations of one loop reader process. */
 export interface LoopReport {
   readonly reads: number
-  /** Snapshots that were another than the one read before. */
+  /** Number of snapshot changes. */
   readonly swaps: number
-  /** Mixed reads and steps backward, the first few. */
+  /** The first few mixed reads and regressions to an older revision. */
   readonly faults: readonly string[]
 }

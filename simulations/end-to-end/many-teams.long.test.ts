@@ -10,10 +10,13 @@ import { filesWith, startPlatform } from './platform.test.kit.ts'
 const withTerraform = findTerraform() === undefined ? testWithout('this test needs tofu or terraform') : test
 const SECRET = 'key-of-the-network'
 const NETWORK = '/platform/network'
-/** With the network and five caches they are 200. */
+/** With the network and five caches, these make 200 deployments. */
 const SERVICES = { shop: 40, blog: 57 } as const
 
-/** It has the secret in parts: the text of a module is in the journal, where the test looks for the whole. */
+/**
+ * The module stores the secret in parts, because its text is in the journal, where the test searches for the whole
+ * secret.
+ */
 const NETWORK_MODULE = `variable "id" {}
 resource "terraform_data" "net" { input = var.id }
 output "id" { value = terraform_data.net.output }
@@ -23,7 +26,7 @@ output "key" {
 }
 `
 
-/** It notes each effect in the world's folder, prints what it was given, and passes that on as its output. */
+/** The module logs each effect in the world's folder, prints its input, and returns that input as its output. */
 const scripts = (world: string) => ({
   'm/plan': `#!/bin/sh
 if [ ! -e "$KONOR_STATE" ]; then echo add \${KONOR_WITH_RESOURCE:-thing}
@@ -107,7 +110,7 @@ async function threeTeams(t: ExecutionContext) {
         const found = await list()
         return { count: found.length, left: found.filter(one => one.state !== 'ready' || !holds(one)) }
       }
-      // Each wait is for some progress: how long all of it takes depends on the machine.
+      // Wait for progress step by step, because the total time depends on the machine.
       for (let now = await left(); now.count !== count || now.left.length > 0;) {
         const before = now
         now = await platform.until(

@@ -5,7 +5,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 
 test.serial(
-  'without central, a node that missed two rotations gets in again, and a removed one stays out',
+  'without central, a node that missed two rotations rejoins, and a removed node cannot',
   async t => {
     t.timeout(5 * 60_000)
     const groups = [{ name: 'web', uses: 'eventual' }]
@@ -16,8 +16,8 @@ test.serial(
       agent: ['--log-level', 'debug'],
     })
     const { control, agents, central } = cluster
-    const [keeper, away, removed] = agents
-    if (!keeper || !away || !removed) return t.fail()
+    const [holder, offline, removed] = agents
+    if (!holder || !offline || !removed) return t.fail()
     const until = (what: string, check: () => unknown): Promise<unknown> =>
       pollUntil(what, check, {
         timeoutMs: 90_000,
@@ -38,34 +38,34 @@ test.serial(
       await until(`${agent.name} reads 1`, async () => (await limitOf(agent)) === '1')
       await until(`${agent.name} is a member`, () => agent.log.includes('joined gossip through a member'))
     }
-    // In good order, so that they have written down where the others are.
-    await Promise.all([away.program.stop(), removed.program.stop()])
+    // Stop gracefully, so that the agents persist their peers' addresses.
+    await Promise.all([offline.program.stop(), removed.program.stop()])
     t.is((await cluster.konor('gossip', 'rotate')).code, 0)
     await rotated(1)
     t.is((await cluster.konor('node', 'remove', removed.name)).code, 0)
     await rotated(2)
 
-    // The parcels outlast a restart of central, and one of the member that keeps them.
+    // The key envelopes survive a restart of central and of the member that holds them.
     await central.restart()
-    await until('the keeper is linked again', () => count(keeper.log, 'central welcomed this node') >= 2)
+    await until('the keeper is linked again', () => count(holder.log, 'central welcomed this node') >= 2)
     await control.put('/web/limit', 2)
     const { committed } = await control.group('web')
     const isProved = (line: string): boolean =>
       line.includes('"cause":"proved"') && line.includes(`"revision":${committed?.revision}`)
-    await until('the keeper has central’s word for it', () => keeper.log.split('\n').some(isProved))
+    await until('the keeper has central’s word for it', () => holder.log.split('\n').some(isProved))
     await central.kill()
-    await keeper.program.stop()
-    const address = /"gossip":"([^"]+)"/.exec(keeper.log)?.[1] ?? ''
-    const place = ['--data', join(cluster.directory, keeper.name), '--socket', cluster.socketOf(keeper.name)]
+    await holder.program.stop()
+    const address = /"gossip":"([^"]+)"/.exec(holder.log)?.[1] ?? ''
+    const place = ['--data', join(cluster.directory, holder.name), '--socket', cluster.socketOf(holder.name)]
     spawnKonor(t, ['agent', ...place, '--gossip', address])
 
     removed.start()
     await until('the removed node says what keeps it out', () =>
       removed.log.includes('is locked out of gossip'),
     )
-    away.start()
-    await until('the other serves what the group committed', async () => (await limitOf(away)) === '2')
-    t.regex(away.log, /received gossip keys from a member/)
+    offline.start()
+    await until('the other serves what the group committed', async () => (await limitOf(offline)) === '2')
+    t.regex(offline.log, /received gossip keys from a member/)
     t.notRegex(removed.log, /received gossip keys from a member/)
     t.is(await limitOf(removed), '1')
   },

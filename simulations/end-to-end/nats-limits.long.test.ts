@@ -9,21 +9,22 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 
 const LONG = { timeoutMs: 120_000 }
-const NO_WORDS = /lacks permission to subscribe to konor\.konor\.word/
+const MISSING_PERMISSION = /lacks permission to subscribe to konor\.konor\.word/
 
 async function health({ control }: Central): Promise<HealthView> {
   return (await control.send<HealthView>('GET', '/health/ready')).body
 }
 
-function untilSaid(central: Central, name: string, words: RegExp): Promise<HealthView> {
-  const says = ({ checks }: HealthView) => checks.some(one => one.name === name && words.test(one.detail))
-  return pollUntil(`${name} says ${words}`, () => health(central).then(view => says(view) && view), LONG)
+function untilHealthReports(central: Central, name: string, pattern: RegExp): Promise<HealthView> {
+  const matches = ({ checks }: HealthView) =>
+    checks.some(one => one.name === name && pattern.test(one.detail))
+  return pollUntil(`${name} says ${pattern}`, () => health(central).then(view => matches(view) && view), LONG)
 }
 
 const testWithNats = await testWith('nats-server')
 
 testWithNats(
-  'centrals need the permissions of the guide, no others, and name one that goes',
+  'centrals need only the NATS permissions in the guide, and report one that is revoked',
   async (t, program) => {
     t.timeout(6 * 60_000)
     const nats = await startNats(t, program, 3, { others: onlyUser(permissionsOfGuide()) })
@@ -41,11 +42,11 @@ testWithNats(
       return before
     })
     for (const central of cluster.centrals) {
-      t.false((await untilSaid(central, 'permissions', NO_WORDS)).ready)
-      t.regex(central.member.log, NO_WORDS)
-      t.regex((await cluster.konor(central, 'freeze')).stderr, NO_WORDS)
+      t.false((await untilHealthReports(central, 'permissions', MISSING_PERMISSION)).ready)
+      t.regex(central.member.log, MISSING_PERMISSION)
+      t.regex((await cluster.konor(central, 'freeze')).stderr, MISSING_PERMISSION)
     }
-    const { epoch } = await untilSaid(leader, 'leader', /no leader.*cannot/)
+    const { epoch } = await untilHealthReports(leader, 'leader', /no leader.*cannot/)
     const keyFile = join(cluster.directory, 'cluster.key')
     const flags = [
       '--journal',
@@ -59,8 +60,8 @@ testWithNats(
     ]
     const late = spawnKonor(t, ['up', '--data', join(cluster.directory, 'late'), ...flags])
     t.is((await late.exited).code, 5)
-    t.regex(late.stderr, NO_WORDS)
-    // Centrals try the permission every 3 s, and the servers log each refusal: that is the clock here.
+    t.regex(late.stderr, MISSING_PERMISSION)
+    // Centrals retry the permission every 3 s and the servers log each denial, so the denials serve as a clock.
     const refusals = (): number =>
       nats.servers.flatMap(({ child }) => child.stderr.match(/Violation/g) ?? []).length
     const begun = refusals()
@@ -74,28 +75,31 @@ testWithNats(
   },
 )
 
-testWithNats('storage that runs out is warned of, then named with what helps', async (t, program) => {
-  t.timeout(6 * 60_000)
-  const nats = await startNats(t, program, 3, { jetstream: 'max_file_store: 4MB' })
-  const cluster = await CentralsCluster.on(t, nats, { count: 1, flags: ['--nats-max-file-store', '4MB'] })
-  const central = await cluster.leader()
-  const { control } = central
-  let sets = 0
-  const write = () =>
-    control.send('PUT', `/api/v1/config/set-${sets++}/key`, { value: randomBytes(50_000).toString('hex') })
-  while (sets < 31) t.is((await write()).status, 202)
-  t.true((await untilSaid(central, 'storage', /running low/)).ready)
-  t.regex(central.member.log, /running low/)
-  const alerts = async () => JSON.stringify(await control.get('/api/v1/alerts'))
-  await pollUntil('it is an alert', async () => (await alerts()).includes('log-storage'), LONG)
+testWithNats(
+  'central warns of low NATS storage, then reports exhaustion with a remedy',
+  async (t, program) => {
+    t.timeout(6 * 60_000)
+    const nats = await startNats(t, program, 3, { jetstream: 'max_file_store: 4MB' })
+    const cluster = await CentralsCluster.on(t, nats, { count: 1, flags: ['--nats-max-file-store', '4MB'] })
+    const central = await cluster.leader()
+    const { control } = central
+    let sets = 0
+    const write = () =>
+      control.send('PUT', `/api/v1/config/set-${sets++}/key`, { value: randomBytes(50_000).toString('hex') })
+    while (sets < 31) t.is((await write()).status, 202)
+    t.true((await untilHealthReports(central, 'storage', /running low/)).ready)
+    t.regex(central.member.log, /running low/)
+    const alerts = async () => JSON.stringify(await control.get('/api/v1/alerts'))
+    await pollUntil('it is an alert', async () => (await alerts()).includes('log-storage'), LONG)
 
-  let answer = await write()
-  while (answer.status === 202) answer = await write()
-  t.like(answer, { status: 507, body: { code: 'KONOR_JOURNAL_FULL' } })
-  t.regex(JSON.stringify(answer.body), /restart NATS/)
-  t.false((await untilSaid(central, 'storage', /is full.*restart NATS/)).ready)
+    let answer = await write()
+    while (answer.status === 202) answer = await write()
+    t.like(answer, { status: 507, body: { code: 'KONOR_JOURNAL_FULL' } })
+    t.regex(JSON.stringify(answer.body), /restart NATS/)
+    t.false((await untilHealthReports(central, 'storage', /is full.*restart NATS/)).ready)
 
-  for (const server of nats.servers) server.reconfigure(all => all.replace('4MB', '40MB'))
-  await pollUntil('it is ready again', async () => (await health(central)).ready, LONG)
-  t.is((await control.put('web/colour', 'red'))?.state, 'succeeded')
-})
+    for (const server of nats.servers) server.reconfigure(all => all.replace('4MB', '40MB'))
+    await pollUntil('it is ready again', async () => (await health(central)).ready, LONG)
+    t.is((await control.put('web/colour', 'red'))?.state, 'succeeded')
+  },
+)

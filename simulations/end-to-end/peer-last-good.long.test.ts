@@ -9,13 +9,13 @@ interface Reading {
   readonly values: { readonly limit?: number }
 }
 
-/** Why an agent wrote the state of a group, and what was active then, by its log. */
+/** Parses an agent's log for the cause of each write of a group's state, and the revision that was active. */
 function writesOf(log: string): readonly { readonly cause?: string; readonly revision?: number }[] {
   const lines = log.split('\n').filter(line => line.startsWith('{') && line.includes('"cause"'))
   return lines.map(line => JSON.parse(line) as { cause?: string; revision?: number })
 }
 
-test.serial('a node that was off during a commit has it from a peer while central is gone', async t => {
+test.serial('a node that missed a commit gets it from a peer while central is down', async t => {
   t.timeout(3 * 60_000)
   const groups = [{ name: 'web', uses: 'eventual' }]
   const cluster = await CrashCluster.start(t, {
@@ -42,11 +42,11 @@ test.serial('a node that was off during a commit has it from a peer while centra
   for (const { name, program } of agents)
     await until(`${name} takes part in gossip`, () => program.stderr.includes('gossip started'))
 
-  // In good order, so that it has written down where the others are.
+  // Stop gracefully, so that the agent persists its peers' addresses.
   await n2.program.stop()
   await control.put('/web/limit', 2)
   const { committed } = await control.group('web')
-  // It commits when both have applied, so that its word for that is the last that they write.
+  // Central commits after both nodes apply, so the signed revision is their last write.
   for (const { name, program } of [n1, n3])
     await until(`${name} has central’s word for it`, () =>
       writesOf(program.stderr).some(

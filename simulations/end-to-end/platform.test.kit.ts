@@ -10,7 +10,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 export const DB = '/shop/orders-db'
 const HANG_MS = 90_000
 
-/** A real central with the groups `runners` and `shop` and the offer `postgres`; tests start the runners. */
+/** Starts a real central with the groups `runners` and `shop` and the offer `postgres`. Tests start the runners. */
 export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
   const { engine, files } = moduleOf(module)
   t.timeout(10 * 60_000)
@@ -43,8 +43,8 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
     holds: (found: Found) => boolean,
   ) => {
     let last: Found | undefined
-    const look = async () => holds((last = await read())) && last
-    return pollUntil(what, look, { timeoutMs: HANG_MS, onTimeout: () => JSON.stringify(last) })
+    const poll = async () => holds((last = await read())) && last
+    return pollUntil(what, poll, { timeoutMs: HANG_MS, onTimeout: () => JSON.stringify(last) })
   }
   const specOf = (chosen: object) => ({
     uses: 'postgres',
@@ -61,12 +61,12 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
     tokenOf,
     deployment,
     until,
-    /** Without a group it starts again with what it has stored. */
+    /** Without `group`, the runner restarts from its stored state. */
     runner: async (name = 'r1', group?: string) =>
       cluster.agent(name, group && (await tokenOf(group)), ['--engine', engine]),
     order: (chosen: object = {}, key?: string) => apply('Deployment', { path: DB }, specOf(chosen), key),
     diff: (chosen: object = {}) => apply('Deployment', { path: DB }, specOf(chosen), undefined, 'diff'),
-    steer: (action: string, key?: string) =>
+    rolloutAction: (action: string, key?: string) =>
       ask<JobView>('POST', `deployments${DB}/rollout/${action}`, {}, key),
     inState: (state: DeploymentState) => until(`it is ${state}`, deployment, found => found.state === state),
     ended: ({ id }: Pick<JobView, 'id'>) =>
@@ -79,7 +79,7 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
   }
 }
 
-/** The files below a folder in which a text stands. */
+/** Returns the files under a folder that contain the text. */
 export function filesWith(folder: string, text: string): readonly string[] {
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(name => join(folder, name))
   return files.filter(file => statSync(file).isFile() && readFileSync(file).includes(text))

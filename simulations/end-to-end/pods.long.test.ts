@@ -1,4 +1,4 @@
-// The images, the chart and the examples on a node with a real kubelet.
+// Tests the images, the Helm chart and the examples on a node with a real kubelet.
 
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -144,7 +144,7 @@ withPods('the backup procedure of the guide restores central after the loss of i
     helm install konor ${CHART} --wait ${WAIT}`)
   await shell(`kubectl exec -i konor-0 -- konor restore - --data /data/restored --take-over < konor.backup
     helm upgrade konor ${CHART} --reuse-values --set central.dataDir=/data/restored --wait ${WAIT}`)
-  // The two pods that the backup knows started with this value once before.
+  // The two pods in the backup have already started with this value once.
   await untilStarts(5, 'hello')
   t.is(await shell('konor config get /vault/password --reveal'), 'correct-horse\n')
   await shell('konor config set /shop greeting=after-restore --wait')

@@ -53,7 +53,7 @@ test('a process that hangs on a change rolls it back at the progress timeout', a
   shop.socket.destroy()
 })
 
-test('crashes on both sides of a kill -9 of the agent add up, and roll the change back', async t => {
+test('crashes before and after a kill -9 of the agent add up and roll the change back', async t => {
   t.timeout(120_000)
   const cluster = await clusterWith(t, { bake: '1h' })
   const first = await startShop(cluster, '1')
@@ -81,7 +81,7 @@ test('crashes on both sides of a kill -9 of the agent add up, and roll the chang
   t.is(revision, 3)
 })
 
-test('konor node forget lets a wave commit without a process that was stopped for good', async t => {
+test('konor node forget lets a wave commit without a permanently stopped process', async t => {
   t.timeout(120_000)
   const cluster = await clusterWith(t, { bake: '3s' })
   const shop = await startShop(cluster, '1')

@@ -11,7 +11,7 @@ const GROUPS = [{ name: 'web', uses: 'eventual' }]
 
 test.beforeEach(t => t.timeout(2 * 60_000))
 
-test.serial('a removed node gets nothing any more, however often it comes back', async t => {
+test.serial('a removed node receives no revisions, even after it restarts', async t => {
   const cluster = await CrashCluster.start(t, { groups: GROUPS, nodes: 2, processesPerNode: 1 })
   const { control, agents, readers } = cluster
   const [, removed] = agents
@@ -24,7 +24,7 @@ test.serial('a removed node gets nothing any more, however often it comes back',
   const isRefused = () => removed.log.includes('KONOR_ENGINE_UNKNOWN_IDENTITY')
   await pollUntil('the node that was linked is refused', isRefused, { onTimeout: () => removed.log })
   t.is((await control.put('web/limit', 1))?.state, 'succeeded')
-  // A new start does not help it either.
+  // Central also rejects the node after a restart.
   removed.pastLogs.length = 0
   await removed.kill()
   removed.pastLogs.length = 0
@@ -39,7 +39,7 @@ test.serial('a removed node gets nothing any more, however often it comes back',
   t.is(cluster.sightingsOf(cutOff).at(-1)?.revision, seen?.revision)
 })
 
-test.serial('a revoked token and an expired one let nobody in', async t => {
+test.serial('central rejects revoked and expired tokens', async t => {
   const cluster = await CrashCluster.start(t, { groups: GROUPS, nodes: 1, processesPerNode: 0 })
   const { control, directory } = cluster
   const created = async (body: object) =>
@@ -61,9 +61,9 @@ test.serial('a revoked token and an expired one let nobody in', async t => {
   t.is((await control.groupNodes('web')).length, 1)
 })
 
-// On a shared journal a second central follows.
+// Skipped on a shared journal, where a second central becomes a follower.
 const testInFiles = isJournalInFiles() ? test.serial : () => {}
-testInFiles('a second central on the same data is refused and harms nothing', async t => {
+testInFiles('a second central on the same data directory is rejected and causes no damage', async t => {
   const cluster = await CrashCluster.start(t, { groups: GROUPS, nodes: 1, processesPerNode: 1 })
   const at = ['--http', '127.0.0.1:0', '--link', '127.0.0.1:0']
   const second = new Member(t, 'second', 'central', () => konorArgs(['up', '--data', cluster.dataDir, ...at]))
@@ -71,7 +71,7 @@ testInFiles('a second central on the same data is refused and harms nothing', as
   t.is(code, 4)
   t.regex(second.log, /KONOR_JOURNAL_LOCKED/)
   t.is((await cluster.control.put('web/limit', 1))?.state, 'succeeded')
-  // Nor does it take over what a killed one leaves, unless it is alone.
+  // A central can reopen the data directory of a killed one if no other central holds it.
   await cluster.central.restart()
   t.is((await cluster.control.put('web/limit', 2))?.state, 'succeeded')
 })

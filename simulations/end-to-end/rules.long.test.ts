@@ -4,8 +4,16 @@ import { startPlatform } from './platform.test.kit.ts'
 
 const spec = { expression: 'plan.replace == 0', message: 'Nothing is replaced here.' }
 
-test('a rule that is declared while a plan waits at the gate holds against its promotion', async t => {
-  const { runner, order, diff, apply, steer, inState, ended } = await startPlatform(t, 'script')
+test("a rule declared while a plan awaits approval blocks the plan's promotion", async t => {
+  const {
+    runner,
+    order,
+    diff,
+    apply,
+    rolloutAction: steer,
+    inState,
+    ended,
+  } = await startPlatform(t, 'script')
   await runner('r1', 'runners')
   await order({ size: 'small' })
   const { outputs } = await inState('ready')

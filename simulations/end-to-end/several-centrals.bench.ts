@@ -3,7 +3,7 @@ import { quantile } from '../kit/statistics.test.kit.ts'
 import { needSystemProgram } from '../kit/system-program.test.kit.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 
-/** What several centrals cost their users: how long writes wait for a new leader, and how far behind the others are. */
+/** Benchmarks a high availability cluster: write delay during a failover, and follower lag. */
 const ENDS = 5
 const WRITES = 200
 const KEY = '/api/v1/config/web/counter'
@@ -27,8 +27,8 @@ function print(what: string, timesMs: readonly number[]): void {
 
 const { path, missing } = await needSystemProgram('nats-server')
 if (path === undefined) throw new Error(missing)
-const ends: (() => void | Promise<void>)[] = []
-const cluster = await CentralsCluster.start({ teardown: end => void ends.push(end) }, path)
+const teardowns: (() => void | Promise<void>)[] = []
+const cluster = await CentralsCluster.start({ teardown: end => void teardowns.push(end) }, path)
 const follower = async (): Promise<Central> => {
   const leader = await cluster.leader()
   const other = cluster.centrals.find(central => central !== leader)
@@ -45,7 +45,7 @@ for (let n = 0; n < WRITES; n++) {
 }
 print('follower lag after an acknowledged write', behindMs)
 
-/** The longest that a write at `central` waited for its answer while `harm` happened and until writes go on. */
+/** Returns the longest write latency at `central` from the start of `harm` until writes resume. */
 async function longestWrite(central: Central, harm: () => Promise<unknown>): Promise<number> {
   const timesMs: number[] = []
   let isOver = false
@@ -73,4 +73,4 @@ print(
   'write delay after the leader shuts down gracefully',
   await withoutLeader(({ member }) => member.program.stop()),
 )
-for (const end of ends.toReversed()) await end()
+for (const end of teardowns.toReversed()) await end()

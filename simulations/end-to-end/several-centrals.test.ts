@@ -8,18 +8,18 @@ import { findImpossible } from '../checkers/linearizable.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { type Central, CentralsCluster, strike } from './centrals-cluster.ts'
+import { type Central, CentralsCluster, injectRandomFault } from './centrals-cluster.ts'
 import { EventReader } from './event-reader.ts'
-import { askAny, SwappingClient } from './swapping-client.ts'
+import { requestAny, SwappingClient } from './swapping-client.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
-/** How long the cluster is troubled after its leader was killed once. */
+/** Duration of random faults after the first kill of the leader. */
 const TROUBLE_MINUTES = Number(process.env['KONOR_TROUBLE_MINUTES'] ?? (IS_FULL ? 1 : 0))
 const SEED = process.env['KONOR_SEED'] ?? '17'
 const KEYS = ['/web/one', '/web/two']
 const INITIAL = 'first'
-/** Central forgets the oldest jobs beyond 2,000. Of those that it has forgotten the histories of the keys speak. */
-const JOBS_LOOKED_AT = 1_500
+/** Central retains only the latest 2,000 jobs. The key histories cover the older ones. */
+const JOBS_CHECKED_MAX = 1_500
 const MANIFEST = `
 apiVersion: konorkestra/v1
 kind: ConfigSet
@@ -32,21 +32,25 @@ metadata: { name: web }
 spec: { sets: [/web], policy: eventual }
 `
 
-/** The one thing that every run does: writes go on at those that are left. */
+/** Kills the leader and checks that the other centrals accept writes. Every run includes this fault. */
 async function killLeader(cluster: CentralsCluster): Promise<void> {
   const leader = await cluster.leader()
   await leader.member.kill()
   const survivors = cluster.centrals.filter(central => central !== leader)
   const request = { method: 'PUT', path: '/api/v1/config/web/other', body: { value: 1 } }
-  await askAny(survivors, 0, { ...request, headers: { 'Idempotency-Key': 'after-the-leader' } })
+  await requestAny(survivors, 0, { ...request, headers: { 'Idempotency-Key': 'after-the-leader' } })
   await cluster.restart(leader)
 }
 
-/** Two of three servers of the log are gone: reads go on, writes are refused in words, and all comes back. */
+/**
+ * Kills two of three log servers. Reads must continue, writes must fail with a clear error, and the cluster must
+ * recover.
+ */
 async function loseMajority(t: ExecutionContext, { servers, centrals }: CentralsCluster): Promise<void> {
   const lost = servers.slice(0, 2)
   for (const { child } of lost) await child.kill()
-  // Under way when the log is lost: nobody knows of them, and nobody may say that they did not happen.
+  // These writes are in flight when the log fails. Their outcome is unknown, so central must not report that they
+  // failed.
   const early = { method: 'PUT', path: '/api/v1/config/web/early', body: { value: 1 } }
   await Promise.all(
     centrals.map(async ({ control }, at) => {
@@ -68,13 +72,13 @@ async function loseMajority(t: ExecutionContext, { servers, centrals }: Centrals
   }
   for (const server of lost) server.start()
   for (const at of centrals.keys()) {
-    const again = await askAny(centrals, 0, { ...early, headers: { 'Idempotency-Key': `early-${at}` } })
+    const again = await requestAny(centrals, 0, { ...early, headers: { 'Idempotency-Key': `early-${at}` } })
     t.is(again.status, 202, JSON.stringify(again.body))
   }
-  await askAny(centrals, 0, { method: 'PUT', path: '/api/v1/config/web/other', body: { value: 3 } })
+  await requestAny(centrals, 0, { method: 'PUT', path: '/api/v1/config/web/other', body: { value: 3 } })
 }
 
-/** A backup of centrals that go on writing: whole, as far as it goes. */
+/** Checks that a backup taken during writes is a valid prefix of the journal. */
 async function copyMeanwhile(t: ExecutionContext, { directory, journalUrl }: CentralsCluster): Promise<void> {
   const copy = join(directory, 'copy')
   const copied = spawnKonor(t, ['journal', 'copy', journalUrl, copy])
@@ -86,7 +90,7 @@ async function copyMeanwhile(t: ExecutionContext, { directory, journalUrl }: Cen
 
 async function checkCalm(t: ExecutionContext, centrals: readonly Central[], jobs: readonly string[]) {
   for (const { control } of centrals) {
-    for (const job of jobs.toSorted().slice(-JOBS_LOOKED_AT))
+    for (const job of jobs.toSorted().slice(-JOBS_CHECKED_MAX))
       t.is((await control.settled(job)).state, 'succeeded')
     await pollUntil('one leads and two follow', async () => {
       const { items } = await control.get<{ items: readonly CentralView[] }>('/api/v1/centrals')
@@ -106,7 +110,7 @@ async function checkCalm(t: ExecutionContext, centrals: readonly Central[], jobs
   })
 }
 
-/** Follows the events from the first one on, at one central, and holds them against what was heard meanwhile. */
+/** Rereads all events from one central and compares them with the events received during the test. */
 async function checkEvents(t: ExecutionContext, central: Central, events: EventReader): Promise<void> {
   await sleep(500)
   const seen = await events.stop()
@@ -120,7 +124,7 @@ async function checkEvents(t: ExecutionContext, central: Central, events: EventR
 const testWithNats = await testWith('nats-server')
 
 testWithNats(
-  'whichever central or server of the log is lost: each key has one history, no accepted job is lost, all go on',
+  'keys stay linearizable and accepted jobs survive the loss of any central or log server',
   async (t, program) => {
     t.timeout((TROUBLE_MINUTES + 8) * 60_000)
     const cluster = await CentralsCluster.start(t, program)
@@ -146,7 +150,7 @@ testWithNats(
     await killLeader(cluster)
     swapping.catch(() => stopping.abort())
     while (performance.now() < endMs && !stopping.signal.aborted)
-      t.log(`seed ${SEED}: ${await strike(cluster, random)}`)
+      t.log(`seed ${SEED}: ${await injectRandomFault(cluster, random)}`)
     await cluster.leader()
     if (IS_FULL) await copyMeanwhile(t, cluster)
     stopping.abort()

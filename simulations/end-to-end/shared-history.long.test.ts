@@ -16,10 +16,10 @@ import { type Central, CentralsCluster } from './centrals-cluster.ts'
 import { EventReader } from './event-reader.ts'
 
 const KEY = '/api/v1/config/web/count'
-/** The story takes minutes: 2,000 writes one after the other, a minute until history is dropped, and two copies. */
+/** The scenario takes minutes: 2,000 sequential writes, a minute until history is deleted, and two copies. */
 const TIMEOUT_MS = 900_000
-/** A look at the records takes as long as two writes. */
-const WRITES_A_LOOK = 50
+/** Polling the records takes as long as two writes. */
+const WRITES_PER_POLL = 50
 
 async function konor(t: ExecutionContext, ...args: readonly string[]) {
   const program = spawnKonor(t, args)
@@ -27,12 +27,15 @@ async function konor(t: ExecutionContext, ...args: readonly string[]) {
   return { code, text: program.stdout + program.stderr }
 }
 
-/** For `first` and `last`. A whole page of records would be read from NATS at each call. */
+/** Fetches `first` and `last`. The limit avoids reading a whole page of records from NATS on each call. */
 function records({ control }: Central): Promise<RecordsView> {
   return control.get<RecordsView>('/api/v1/records?limit=1')
 }
 
-/** Kills a copy once it `hasBegun`; no central starts on what it left, and the same command ends it. */
+/**
+ * Kills a copy once `hasBegun` holds. Checks that no central starts on the partial copy, and that the same command
+ * completes it.
+ */
 async function interruptCopy(
   t: ExecutionContext,
   places: readonly string[],
@@ -49,7 +52,7 @@ async function interruptCopy(
   t.log(refused.text, again.text)
 }
 
-/** To a directory and from there to another server of NATS, each time with a kill. */
+/** Copies the journal to a directory and then to another NATS server, interrupting each copy once. */
 async function copyThereAndBack(
   t: ExecutionContext,
   { directory, journalUrl }: CentralsCluster,
@@ -93,7 +96,7 @@ async function copyThereAndBack(
 const testWithNats = await testWith('nats-server')
 
 testWithNats(
-  'several centrals drop old history; what is kept is followed, and copied across kills',
+  'centrals delete old history, and the retained records can be followed and copied across kills',
   async (t, program) => {
     t.timeout(TIMEOUT_MS)
     const flags = ['--keep-history', '20s', '--rate-limit', '10000']
@@ -103,15 +106,15 @@ testWithNats(
       { count: 2, flags },
     )
     const leader = await cluster.leader()
-    const away = cluster.centrals.find(central => central !== leader)
-    if (away === undefined) return t.fail()
-    await away.member.kill()
+    const follower = cluster.centrals.find(central => central !== leader)
+    if (follower === undefined) return t.fail()
+    await follower.member.kill()
     let value = 0
-    // Enough for versions that the state no longer lists to lie before the records that always stay.
+    // Write until versions that the state no longer lists are older than the records that are always retained.
     while (value < 700 || (await records(leader)).last < 2 * LIVE_RECORDS_MIN)
-      for (let write = 0; write < WRITES_A_LOOK; write++)
+      for (let write = 0; write < WRITES_PER_POLL; write++)
         t.is((await leader.control.send('PUT', KEY, { value: ++value })).status, 202)
-    // A central looks after its journal a minute after its start.
+    // Central runs journal maintenance one minute after it starts.
     await leader.member.kill()
     await cluster.restart(leader)
     const hasDropped = () => /.*deleted history older than.*/.exec(leader.member.program.stderr)?.[0]
@@ -122,17 +125,17 @@ testWithNats(
       }),
     )
 
-    await cluster.restart(away)
-    const { first } = await records(away)
+    await cluster.restart(follower)
+    const { first } = await records(follower)
     t.true(first > 1)
     t.is((await records(leader)).first, first)
-    const reader = new EventReader([away])
+    const reader = new EventReader([follower])
     await pollUntil('events from before the cut begin anew', () => reader.resets.length > 0)
     await reader.stop()
     await leader.member.kill()
-    t.is(await cluster.leader(), away)
-    t.like(await away.control.get(KEY), { value })
-    t.is((await away.control.send('PUT', KEY, { value: 0 })).status, 202)
+    t.is(await cluster.leader(), follower)
+    t.like(await follower.control.get(KEY), { value })
+    t.is((await follower.control.send('PUT', KEY, { value: 0 })).status, 202)
     await copyThereAndBack(t, cluster, first - 1, (await startNats(t, program, 1)).url)
   },
 )

@@ -7,7 +7,7 @@ import type { Answer } from '../crash/control-client.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Central } from './centrals-cluster.ts'
 
-/** The longest that any request waits for some central that answers it: no fault lasts half as long. */
+/** Maximum wait for a response from any central. It is more than twice the longest fault. */
 const ANSWER_TIMEOUT_MS = 120_000
 const PAUSE_MS = 50
 
@@ -18,8 +18,8 @@ export interface Request {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** Sends one request until a central answers it, the one at `first` before the others. */
-export function askAny<Body>(
+/** Sends a request to each central in turn, starting at `first`, until one responds. */
+export function requestAny<Body>(
   centrals: readonly Central[],
   first: number,
   { method, path, body, headers }: Request,
@@ -36,11 +36,13 @@ export function askAny<Body>(
   )
 }
 
-/** A client that reads keys and replaces what it read by compare-and-set, at its own central while that is there. */
+/**
+ * A client that reads keys and updates them with compare-and-swap. It prefers its own central while that is reachable.
+ */
 export class SwappingClient {
-  /** What it did, by key. */
+  /** Operation history by key. */
   readonly histories = new Map<string, Operation[]>()
-  /** Those of its writes that were accepted. */
+  /** Job IDs of the accepted writes. */
   readonly jobs: string[] = []
   readonly #centrals: readonly Central[]
   readonly #first: number
@@ -66,7 +68,7 @@ export class SwappingClient {
   async #read(key: string, history: Operation[]): Promise<KeyView> {
     const startedAt = performance.now()
     const request = { method: 'GET', path: `/api/v1/config${key}?fresh=true` }
-    const { status, body } = await askAny<KeyView>(this.#centrals, this.#first, request)
+    const { status, body } = await requestAny<KeyView>(this.#centrals, this.#first, request)
     if (status !== 200) throw new Error(`a read was answered ${status}: ${JSON.stringify(body)}`)
     history.push({ startedAt, endedAt: performance.now(), did: { kind: 'read', value: `${body.value}` } })
     return body
@@ -75,7 +77,7 @@ export class SwappingClient {
   async #swap(key: string, history: Operation[], from: string, version: number): Promise<void> {
     const to = randomUUID()
     const startedAt = performance.now()
-    const { status, body } = await askAny<JobView>(this.#centrals, this.#first, {
+    const { status, body } = await requestAny<JobView>(this.#centrals, this.#first, {
       method: 'PUT',
       path: `/api/v1/config${key}`,
       body: { value: to },

@@ -27,19 +27,19 @@ output "host" { value = "db-${release}" }
 output "peer" { value = var.peer }
 `
 
-test('a module that changes in a Source replaces in waves, and goes back', async t => {
+test('a module change in a Source replaces resources in waves and can be rolled back', async t => {
   const { home, konor, apply, ask, until, ended, runner, central, up, journalOf } = await startPlatform(
     t,
     'terraform',
   )
-  const says = async (code: number, words: string): Promise<string> => {
-    const ran = await konor(words.split(' '))
-    t.is(ran.code, code, `${words}: ${ran.out}${ran.err}`)
+  const expectExit = async (code: number, commandLine: string): Promise<string> => {
+    const ran = await konor(commandLine.split(' '))
+    t.is(ran.code, code, `${commandLine}: ${ran.out}${ran.err}`)
     return ran.out + ran.err
   }
   const upgrade = (what: string, holds: (found: UpgradeView) => boolean) =>
     until(what, () => ask<UpgradeView>('GET', 'catalog/db/rollout'), holds)
-  // A plan comes to its gate a second time when an output that it refers to has changed meanwhile.
+  // A plan returns to the approval gate if an output that it references has changed.
   const promote = (path: string, version: number) =>
     until(
       `${path} runs version ${version}`,
@@ -53,7 +53,7 @@ test('a module that changes in a Source replaces in waves, and goes back', async
   const folder = join(home, 'catalog')
   const release = (number: number) => {
     writeFileSync(join(folder, 'm/main.tf'), moduleOf(number))
-    return says(0, 'source sync platform')
+    return expectExit(0, 'source sync platform')
   }
   mkdirSync(join(folder, 'm'), { recursive: true })
   writeFileSync(join(folder, 'db.yaml'), CATALOG)
@@ -73,20 +73,20 @@ test('a module that changes in a Source replaces in waves, and goes back', async
     items.find(({ kind }) => kind === 'upgrade-waits'),
     { cases: [{ name: 'db' }] },
   )
-  await says(0, 'rollout promote offer/db')
+  await expectExit(0, 'rollout promote offer/db')
   await promote('/shop/b', 2)
-  await says(0, 'wait offer/db --for=succeeded')
-  t.regex(await says(0, 'config get /shop/b'), /host +"db-2[^]*peer +"db-2/)
+  await expectExit(0, 'wait offer/db --for=succeeded')
+  t.regex(await expectExit(0, 'config get /shop/b'), /host +"db-2[^]*peer +"db-2/)
 
-  await says(0, 'rollout undo offer/db')
+  await expectExit(0, 'rollout undo offer/db')
   await promote('/shop/a', 1)
   process.kill(central.pid, 'SIGKILL')
   await central.exited
   await up()
   await promote('/shop/b', 1)
-  await says(0, 'wait offer/db --for=undone')
+  await expectExit(0, 'wait offer/db --for=undone')
   await release(2)
   t.like(await ask<UpgradeView>('GET', 'catalog/db/rollout'), { state: 'undone', number: 1 })
-  t.regex(await says(0, 'config get /shop/b'), /host +"db-1[^]*peer +"db-1/)
-  await says(0, `journal verify --data ${await journalOf()}`)
+  t.regex(await expectExit(0, 'config get /shop/b'), /host +"db-1[^]*peer +"db-1/)
+  await expectExit(0, `journal verify --data ${await journalOf()}`)
 })

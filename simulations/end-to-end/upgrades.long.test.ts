@@ -7,17 +7,17 @@ async function kill(program: ChildProgram): Promise<void> {
   await program.exited
 }
 
-test('an upgrade and its way back outlive kill -9 of central and of the runner, and no apply is lost or doubled', async t => {
+test('an upgrade and its rollback survive kill -9 of central and the runner, with each apply run once', async t => {
   const policy = { waves: ['50%', '100%'], bake: '1s', promote: 'once', failureBudget: 0 }
   const platform = await startUpgrades(t, policy, ['first', 'a', 'b', 'c'])
-  const { says, release, put, take, appears, upgrade, world, up, runner } = platform
+  const { expectExit: says, release, put, take, appears, upgrade, world, up, runner } = platform
   const effectsOf = (number: number) =>
     world
       .effects()
       .slice(4)
       .filter(effect => effect.endsWith(` ${number}`))
 
-  // Central dies in the volunteer's apply, which ends while nobody leads.
+  // Kill central during the early adopter's apply, which finishes while there is no leader.
   put('hold-first')
   await release(2)
   await appears('in-first-2')
@@ -28,7 +28,7 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   t.regex(await says(1, 'rollout status offer/db'), /wave 1 of 3 is complete[^]*early adopters/)
   t.deepEqual(effectsOf(2), ['first 2'])
 
-  // Central dies right after the promotion, and the runner in the apply of the next wave.
+  // Kill central right after the promotion, and the runner during an apply of the next wave.
   for (const name of ['a', 'b', 'c']) put(`hold-${name}`)
   await says(0, 'rollout promote offer/db')
   await kill(central)
@@ -44,7 +44,7 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   await says(0, 'wait offer/db --for=succeeded')
   t.deepEqual(effectsOf(2).toSorted(), ['a 2', 'b 2', 'c 2', 'first 2'])
 
-  // Version 3 fails in the second wave, and central dies on the way back.
+  // Version 3 fails in the second wave. Kill central during the rollback.
   for (const name of ['a', 'b', 'c']) put(`fail-${name}-3`)
   await release(3)
   await upgrade('it waits for its promotion', ({ version, needsPerson }) => version === 3 && needsPerson)
@@ -55,10 +55,10 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   await kill(central)
   take('hold-first')
   await up()
-  const told = await says(8, 'rollout status offer/db')
-  t.log(told)
+  const output = await says(8, 'rollout status offer/db')
+  t.log(output)
   t.regex(
-    told,
+    output,
     /rolled-back: wave 2 exceeded the failure budget[^]*rolled-back +rolled back: version 3 failed in job/,
   )
   const tried = effectsOf(3).map(effect => effect.replace('3', '2'))
@@ -68,7 +68,7 @@ test('an upgrade and its way back outlive kill -9 of central and of the runner, 
   await says(1, 'wait offer/db --for=succeeded')
   t.regex(await says(0, 'deploy db /shop/new --wait'), /was rolled back, so \/shop\/new uses version 2/)
 
-  // Version 4 replaces: the owner's promotion lets no plan through.
+  // Version 4 replaces resources. The owner's promotion must not approve any plan.
   await release(4)
   t.regex(await says(1, 'rollout status offer/db'), /waiting for approvals of its deployments/)
   t.regex(await says(1, 'rollout status /shop/first'), /version 4 of db instead of 2/)

@@ -6,8 +6,8 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { startPlatform } from './platform.test.kit.ts'
 
 /**
- * One release of a module. Its apply notes the effect, waits while the world has the file `hold-NAME`, and fails where
- * the world has `fail-NAME-RELEASE`. From release 4 on its plan replaces.
+ * One release of a module. Its apply logs the effect, blocks while the world has the file `hold-NAME`, and fails if it
+ * has `fail-NAME-RELEASE`. From release 4, its plan replaces the resource.
  */
 const scripts = (world: string, release: number) => ({
   'm/plan': `#!/bin/sh
@@ -26,7 +26,10 @@ echo ${release} >"$KONOR_STATE"
   'm/outputs': `#!/bin/sh\necho '{ "release": ${release} }'\n`,
 })
 
-/** A real central and runner, and the offer `db` with the deployments `/shop/NAME`; the first volunteers. */
+/**
+ * Starts a real central and runner, and the offer `db` with the deployments `/shop/NAME`. The first is an early
+ * adopter.
+ */
 export async function startUpgrades(t: ExecutionContext, policy: object, names: readonly string[]) {
   const platform = await startPlatform(t, 'script')
   const { apply, ask, until, world } = platform
@@ -37,23 +40,23 @@ export async function startUpgrades(t: ExecutionContext, policy: object, names: 
       { name: 'db' },
       { engines: [{ script: 'm' }], files: scripts(world.folder, number), upgrade: { policy: 'careful' } },
     )
-  const says = async (code: number, words: string): Promise<string> => {
-    const ran = await platform.konor(words.split(' '))
-    t.is(ran.code, code, `${words}: ${ran.out}${ran.err}`)
+  const expectExit = async (code: number, commandLine: string): Promise<string> => {
+    const ran = await platform.konor(commandLine.split(' '))
+    t.is(ran.code, code, `${commandLine}: ${ran.out}${ran.err}`)
     return ran.out + ran.err
   }
   await apply('Policy', { name: 'careful' }, { uses: 'gradual', with: policy })
   await release(1)
   const firstRunner = await platform.runner('r1', 'runners')
-  const [volunteer, ...others] = names
-  await says(0, `deploy db /shop/${volunteer} --upgrade first --wait`)
+  const [earlyAdopter, ...others] = names
+  await expectExit(0, `deploy db /shop/${earlyAdopter} --upgrade first --wait`)
   for (const name of others)
     await platform.ended(await apply('Deployment', { path: `/shop/${name}` }, { uses: 'db' }))
   return {
     ...platform,
     firstRunner,
     release,
-    says,
+    expectExit,
     put: (name: string): void => writeFileSync(file(name), ''),
     take: (name: string): void => rmSync(file(name)),
     appears: (name: string) =>

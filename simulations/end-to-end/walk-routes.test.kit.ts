@@ -1,17 +1,17 @@
 import type { ExecutionContext } from 'ava'
 
-/** Stands in the names of what a team has, which a reader can guess. */
-export const NAMED = 'zebra'
-/** Stands in what those things hold. */
-export const HELD = 'okapi'
+/** Marker in the names of a team's resources, which a reader can guess. */
+export const NAME_MARKER = 'zebra'
+/** Marker in the contents of those resources. */
+export const CONTENT_MARKER = 'okapi'
 
 export interface Walk {
   readonly url: string
-  /** What is put in the place of each parameter of a path: paths, names, addresses, ids of jobs. */
+  /** Values to substitute for each path parameter: paths, names, addresses and job IDs. */
   readonly guesses: readonly string[]
-  /** A sequence at which all that is hidden was there. */
+  /** A sequence number at which all hidden resources existed. */
   readonly seq: number
-  /** Text of the newest event, which every reader gets. */
+  /** Text of the latest event, which every reader receives. */
   readonly lastEvent: string
 }
 
@@ -20,10 +20,10 @@ interface Operation {
 }
 
 /**
- * Asks every GET route of the OpenAPI document, and answers the routes that told a marker or a guess. What a refusal
- * repeats of the question does not count.
+ * Calls every GET route in the OpenAPI document and returns the routes that leaked a marker or a guess. Ignores
+ * request values that an error response echoes.
  */
-export async function routesThatTell(
+export async function leakingRoutes(
   t: ExecutionContext,
   walk: Walk,
   key: string,
@@ -31,26 +31,27 @@ export async function routesThatTell(
   const headers = { 'x-api-key': key }
   const document = await fetch(`${walk.url}/api/v1/openapi.json`, { headers })
   const { paths } = (await document.json()) as { paths: Record<string, { get?: Operation }> }
-  const telling = new Set<string>()
-  // A refused pull is audited. It comes last, or the caller would find its own guesses in the audit log.
+  const leaking = new Set<string>()
+  // Central audits a denied state pull. Call that route last, or the caller would find its own guesses in the audit
+  // log.
   const rank = ([route]: readonly [string, unknown]): number => Number(route.includes('engine-states'))
   for (const [route, { get }] of Object.entries(paths).sort((one, other) => rank(one) - rank(other)))
-    for (const { address, guess } of get === undefined ? [] : questionsOf(route, get, walk)) {
+    for (const { address, guess } of get === undefined ? [] : requestsOf(route, get, walk)) {
       const response = await fetch(`${walk.url}${address}`, { headers, redirect: 'manual' })
       t.not(response.status, 429, address)
       const text = await textOf(response, walk.lastEvent)
-      const told = response.ok || guess === '' ? text : withoutEcho(text, guess)
-      if ([NAMED, HELD, ...walk.guesses].some(one => told.includes(one))) telling.add(route)
+      const body = response.ok || guess === '' ? text : withoutEcho(text, guess)
+      if ([NAME_MARKER, CONTENT_MARKER, ...walk.guesses].some(one => body.includes(one))) leaking.add(route)
     }
-  return [...telling]
+  return [...leaking]
 }
 
-function questionsOf(route: string, { parameters = [] }: Operation, { guesses, seq }: Walk) {
+function requestsOf(route: string, { parameters = [] }: Operation, { guesses, seq }: Walk) {
   const has = (name: string): boolean => parameters.some(one => one.name === name)
   const queries = [
     has('since') ? '?since=1h' : '',
     ...(has('at') ? [`?at=${seq}`] : []),
-    ...(has('search') ? [`?search=${NAMED}`] : []),
+    ...(has('search') ? [`?search=${NAME_MARKER}`] : []),
     ...(has('shared') ? ['?shared=true'] : []),
   ]
   if (route.endsWith('{seq}')) return [{ address: route.replace('{seq}', String(seq)), guess: '' }]

@@ -3,20 +3,23 @@ import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
-/** Policies that do not go to all at once, with little patience. */
+/** Progressive policies with short timeouts. */
 const POLICIES = {
   gradual: { waves: [1, '100%'], bake: '2s' },
   canary: { cohort: 1, bake: '2s', then: 'eventual' },
   constrained: { every: '1s', then: { uses: 'gradual', with: { waves: [1, '100%'], bake: '2s' } } },
 } as const
 
-/** They differ in their charts, which the simulator plays every day; what processes and disks do is the same. */
+/**
+ * The policies differ only in their statecharts, which the default simulator run covers. Process and disk behaviour is
+ * the same.
+ */
 const played =
   process.env['KONOR_TEST'] === 'full' ? Object.entries(POLICIES) : [['gradual', POLICIES.gradual] as const]
 
 for (const [uses, options] of played)
   test.serial(
-    `${uses}: central dies in the middle of a wave; a good value goes on, a bad one goes back`,
+    `${uses}: after central is killed mid-wave, a good value commits and a bad one rolls back`,
     async t => {
       t.timeout(2 * 60_000)
       const groups = [{ name: 'web', uses, with: options }]

@@ -7,17 +7,17 @@ const POINTS_OF = {
   process: FAULT_POINTS.filter(point => point.startsWith('process.')),
 }
 
-/** Programs that end, or stand still. */
+/** Faults that kill or suspend programs. */
 export const CRASHES: Recipes<{
   crash: { readonly program: string; readonly downMs: number }
-  /** It is killed when it comes to that point of its code. */
+  /** Kills the program when it reaches the fault point. */
   'crash-at': { readonly program: string; readonly point: FaultPoint; readonly downMs: number }
   pause: { readonly program: string; readonly forMs: number }
 }> = {
   crash: {
     draw: draw => ({ program: draw.program(), downMs: draw.around(2_000) }),
-    tell: ({ program, downMs }) => `${program} is killed and restarts after ${seconds(downMs)}`,
-    begin({ cluster, once, later }, { program, downMs }) {
+    describe: ({ program, downMs }) => `${program} is killed and restarts after ${seconds(downMs)}`,
+    inject({ cluster, once, later }, { program, downMs }) {
       const running = cluster.program(program)
       if (running === undefined) return
       once()
@@ -31,9 +31,9 @@ export const CRASHES: Recipes<{
       const role = program.endsWith('/agent') ? 'agent' : program.includes('/') ? 'process' : 'central'
       return { program, point: draw.pick(POINTS_OF[role]), downMs: draw.around(2_000) }
     },
-    tell: ({ program, point, downMs }) =>
+    describe: ({ program, point, downMs }) =>
       `${program} is killed at ${point} and restarts after ${seconds(downMs)}`,
-    begin({ cluster, once, later, waits }, { program, point, downMs }) {
+    inject({ cluster, once, later, waits }, { program, point, downMs }) {
       const { world } = cluster
       const { onPoint } = world
       let isArmed = true
@@ -50,8 +50,8 @@ export const CRASHES: Recipes<{
   },
   pause: {
     draw: draw => ({ program: draw.program(), forMs: draw.around(8_000) }),
-    tell: ({ program, forMs }) => `${program} is suspended for ${seconds(forMs)}`,
-    begin({ cluster, lasts }, { program, forMs }) {
+    describe: ({ program, forMs }) => `${program} is suspended for ${seconds(forMs)}`,
+    inject({ cluster, lasts }, { program, forMs }) {
       const running = cluster.program(program)
       if (running === undefined) return
       lasts(forMs, () => running.resume())

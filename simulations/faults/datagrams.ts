@@ -1,6 +1,6 @@
 import { adminCaller } from '../cluster/simulated-central.ts'
 import { type DatagramConditions, GOOD_DATAGRAMS } from '../world/datagrams.ts'
-import { percent, type Recipes, seconds, type Strike } from './recipe.ts'
+import { percent, type Recipes, seconds, type Injection } from './recipe.ts'
 import type { Draw } from './draw.ts'
 
 export interface Shared {
@@ -9,17 +9,17 @@ export interface Shared {
   readonly forMs: number
 }
 
-/** What goes wrong for gossip alone; links and streams are as they were. The last four must hurt nobody. */
+/** Faults that affect only gossip datagrams, not links or streams. The last four must have no effect. */
 export const DATAGRAM_FAULTS: Recipes<{
   'datagram-loss': Shared
-  /** Each datagram may come twice, and late enough to be overtaken. */
+  /** Datagrams may be duplicated and reordered. */
   'datagram-late': { readonly machine: string; readonly spreadMs: number; readonly forMs: number }
-  /** Nothing of one machine reaches the other; the way back is open. */
+  /** Blocks datagrams from one machine to another, in that direction only. */
   'datagram-cut': { readonly machine: string; readonly to: string; readonly forMs: number }
-  /** Somebody records all datagrams of a machine and sends each again, under its address. */
+  /** Records a machine's datagrams and replays each from its address. */
   replay: { readonly machine: string; readonly echoMs: number; readonly forMs: number }
   garble: Shared
-  /** A member of the group says of others what only they can say of themselves. */
+  /** A member forges updates that only their subjects may send. */
   forge: { readonly machine: string; readonly forMs: number }
   'rotate-key': { readonly forMs: 0 }
 }> = {
@@ -29,9 +29,9 @@ export const DATAGRAM_FAULTS: Recipes<{
       share: draw.share(0, 0.8),
       forMs: draw.around(6_000),
     })),
-    tell: ({ machine, share, forMs }) =>
+    describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the datagrams to and from ${machine} are lost for ${seconds(forMs)}`,
-    begin: (strike, { machine, share, forMs }) => worsen(strike, machine, forMs, { loss: share }),
+    inject: (injection, { machine, share, forMs }) => worsen(injection, machine, forMs, { loss: share }),
   },
   'datagram-late': {
     draw: ifGossip(draw => ({
@@ -39,15 +39,15 @@ export const DATAGRAM_FAULTS: Recipes<{
       spreadMs: 1 + draw.integer(2_000),
       forMs: draw.around(6_000),
     })),
-    tell: ({ machine, spreadMs, forMs }) =>
+    describe: ({ machine, spreadMs, forMs }) =>
       `datagrams to and from ${machine} are delayed by up to ${spreadMs} ms, and some duplicated, for ${seconds(forMs)}`,
-    begin: (strike, { machine, spreadMs, forMs }) =>
-      worsen(strike, machine, forMs, { copies: 0.5, spreadMs }),
+    inject: (injection, { machine, spreadMs, forMs }) =>
+      worsen(injection, machine, forMs, { copies: 0.5, spreadMs }),
   },
   'datagram-cut': {
     draw: ifGossip(draw => ({ machine: draw.machine(), to: draw.machine(), forMs: draw.around(6_000) })),
-    tell: ({ machine, to, forMs }) => `no datagram from ${machine} reaches ${to} for ${seconds(forMs)}`,
-    begin({ cluster, lasts }, { machine, to, forMs }) {
+    describe: ({ machine, to, forMs }) => `no datagram from ${machine} reaches ${to} for ${seconds(forMs)}`,
+    inject({ cluster, lasts }, { machine, to, forMs }) {
       const { datagrams } = cluster.network
       datagrams.setConditions(machine, to, { ...GOOD_DATAGRAMS, loss: 1 })
       lasts(forMs, () => datagrams.setConditions(machine, to, GOOD_DATAGRAMS))
@@ -59,9 +59,9 @@ export const DATAGRAM_FAULTS: Recipes<{
       echoMs: 1 + draw.integer(40_000),
       forMs: draw.around(6_000),
     })),
-    tell: ({ machine, echoMs, forMs }) =>
+    describe: ({ machine, echoMs, forMs }) =>
       `datagrams to and from ${machine} are replayed within ${seconds(echoMs)}, for ${seconds(forMs)}`,
-    begin: (strike, { machine, echoMs, forMs }) => worsen(strike, machine, forMs, { echoMs }),
+    inject: (injection, { machine, echoMs, forMs }) => worsen(injection, machine, forMs, { echoMs }),
   },
   garble: {
     draw: ifGossip(draw => ({
@@ -69,29 +69,30 @@ export const DATAGRAM_FAULTS: Recipes<{
       share: draw.share(0, 0.8),
       forMs: draw.around(6_000),
     })),
-    tell: ({ machine, share, forMs }) =>
+    describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the datagrams of ${machine} are replayed with a flipped bit, for ${seconds(forMs)}`,
-    begin: (strike, { machine, share, forMs }) => worsen(strike, machine, forMs, { garbled: share }),
+    inject: (injection, { machine, share, forMs }) => worsen(injection, machine, forMs, { garbled: share }),
   },
   forge: {
     draw: ifGossip(draw => ({ machine: draw.machine(), forMs: draw.around(6_000) })),
-    tell: ({ machine, forMs }) => `${machine} forges gossip updates from other members for ${seconds(forMs)}`,
-    begin({ cluster: { gossip, world }, id, lasts }, { machine, forMs }) {
+    describe: ({ machine, forMs }) =>
+      `${machine} forges gossip updates from other members for ${seconds(forMs)}`,
+    inject({ cluster: { gossip, world }, id, lasts }, { machine, forMs }) {
       gossip.forgers.set(machine, world.random(`forger ${id}`))
       lasts(forMs, () => gossip.forgers.delete(machine))
     },
   },
   'rotate-key': {
     draw: ifGossip(() => ({ forMs: 0 })),
-    tell: () => 'an admin rotates the gossip key',
-    /** One rotation at a time: another is refused, and so is any while no central leads. */
-    begin({ cluster: { admin, central, world }, once }) {
+    describe: () => 'an admin rotates the gossip key',
+    /** Central rejects the request if a rotation is running or there is no leader. */
+    inject({ cluster: { admin, central, world }, once }) {
       once()
       central
         .request(admin, control => control.rotateGossipKey(adminCaller('rotation')))
         .then(
-          () => world.tell('admin', 'started to rotate the gossip key'),
-          (error: unknown) => world.tell('admin', `could not rotate the gossip key: ${String(error)}`),
+          () => world.record('admin', 'started to rotate the gossip key'),
+          (error: unknown) => world.record('admin', `could not rotate the gossip key: ${String(error)}`),
         )
     },
   },
@@ -102,7 +103,7 @@ function ifGossip<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Detai
 }
 
 function worsen(
-  { cluster: { network, machines }, lasts }: Strike,
+  { cluster: { network, machines }, lasts }: Injection,
   machine: string,
   forMs: number,
   worse: Partial<DatagramConditions>,

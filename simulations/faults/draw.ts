@@ -2,7 +2,7 @@ import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { centralNames } from '../cluster/centrals.ts'
 import type { NodePlan, Topology } from '../cluster/topology.ts'
 
-/** What one fault is drawn from: chance, and the parts of the cluster that can be harmed. */
+/** Draws a fault's parameters and targets from a random source and the cluster's topology. */
 export class Draw {
   readonly topology: Topology
   readonly centrals: readonly string[]
@@ -14,7 +14,7 @@ export class Draw {
     this.centrals = centralNames(topology.centrals ?? 1)
   }
 
-  /** A whole number below that one. */
+  /** Returns an integer in `[0, end)`. */
   integer(end: number): number {
     return this.#random.integer(end)
   }
@@ -25,12 +25,12 @@ export class Draw {
     return one
   }
 
-  /** A share in hundredths. */
+  /** Returns a fraction rounded to hundredths. */
   share(least: number, most: number): number {
     return Math.round((least + this.#random.fraction() * (most - least)) * 100) / 100
   }
 
-  /** Whole milliseconds, exponential with that mean, at least one and at most ten times as long. */
+  /** Returns whole milliseconds, exponentially distributed with this mean, from 1 to ten times the mean. */
   around(meanMs: number): number {
     return Math.min(meanMs * 10, 1 + Math.floor(-Math.log(1 - this.#random.fraction()) * meanMs))
   }
@@ -39,7 +39,7 @@ export class Draw {
     return this.pick(this.topology.nodes)
   }
 
-  /** Each central as often as any node. */
+  /** Picks uniformly among centrals and nodes. */
   machine(): string {
     return this.pick([...this.centrals, ...this.topology.nodes.map(({ name }) => name)])
   }
@@ -56,7 +56,7 @@ export class Draw {
     return role < 0.3 ? this.pick(this.centrals) : role < 0.7 ? `${this.node().name}/agent` : this.process()
   }
 
-  /** A process, or the agent where there is none. */
+  /** Picks a process on a random node, or its agent if it has none. */
   process(): string {
     const { name, processes } = this.node()
     return `${name}/${processes.length === 0 ? 'agent' : this.pick(processes).name}`

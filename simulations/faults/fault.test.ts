@@ -14,7 +14,7 @@ const several: Topology = { ...alone, centrals: 3, log: 'stream' }
 const draw = (topology: Topology, count: number) =>
   drawFaults(new SeededRandom('faults'), topology, { kinds: FAULT_KINDS, count, withinMs: 1_000 })
 
-test('every kind is drawn where it can harm, and told in words', t => {
+test('every applicable fault kind is drawn and has a readable description', t => {
   const faults = [...draw(alone, 1_500), ...draw(several, 1_500)]
   t.deepEqual(
     FAULT_KINDS.filter(kind => !faults.some(fault => fault.kind === kind)),
@@ -23,7 +23,7 @@ test('every kind is drawn where it can harm, and told in words', t => {
   for (const fault of faults) t.notRegex(describeFault(fault), /undefined|NaN|\[object/)
 })
 
-test('no fault moves another, and none that needs several centrals strikes one', t => {
+test('faults are drawn independently, and a single central gets no leader or log faults', t => {
   const few = draw(alone, 200)
   t.deepEqual(
     draw(alone, 400).filter(({ id }) => few.some(fault => fault.id === id)),

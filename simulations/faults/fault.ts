@@ -13,7 +13,7 @@ import { SOCKET_FAULTS } from './sockets.ts'
 import { STEP_FAULTS } from './steps.ts'
 import { Draw } from './draw.ts'
 
-/** All that can go wrong. Lists, plans, stories and sweeps follow from this table. */
+/** All fault kinds. Listings, plans, traces and sweeps derive from this table. */
 const FAULTS = {
   ...CRASHES,
   ...MACHINE_FAULTS,
@@ -31,45 +31,45 @@ export type FaultKind = keyof typeof FAULTS
 
 export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[]
 
-/** Programs are named as in stories: `central`, `n1/agent`, `n1/PROCESS`; machines by their names alone. */
+/** Programs have their trace names (`central`, `n1/agent`, `n1/PROCESS`). Machines have their plain names. */
 export type FaultDetail = {
   [Kind in FaultKind]: { readonly kind: Kind } & DetailOf<(typeof FAULTS)[Kind]>
 }[FaultKind]
 
 type DetailOf<Known> = Known extends Recipe<infer Detail> ? Detail : never
 
-/**
- * One thing that goes wrong, decided before the run begins. Its id names it in stories and when a run is
- * shrunk.
- */
+/** A fault that is planned before the run starts. Its ID identifies it in traces and during shrinking. */
 export type Fault = { readonly id: string; readonly atMs: number } & FaultDetail
 
-/** When a fault was there: open until it is taken back; one that passes at once is of no length. */
+/**
+ * The interval during which a fault was active. `toMs` is undefined until it ends. An instantaneous fault has zero
+ * length.
+ */
 export interface FaultSpan {
   readonly fault: Fault
   readonly fromMs: number
   toMs: number | undefined
 }
 
-/** The recipe of a kind; callers must give it details of that kind alone. */
+/** Returns the recipe of a kind. Callers must pass it only details of that kind. */
 export function recipeOf(kind: FaultKind): Recipe<object> {
   return FAULTS[kind] as unknown as Recipe<object>
 }
 
-/** A fault as a story tells it. */
+/** Describes a fault for the trace. */
 export function describeFault(fault: Fault): string {
-  return `${fault.id}: ${recipeOf(fault.kind).tell(fault)}`
+  return `${fault.id}: ${recipeOf(fault.kind).describe(fault)}`
 }
 
 export interface FaultPlanOptions {
   readonly kinds: readonly FaultKind[]
-  /** At most so many: a kind that has nothing to harm in this cluster is passed over. */
+  /** Maximum number of faults. A draw is skipped if its kind has no target in this cluster. */
   readonly count: number
-  /** Faults begin within so much time. */
+  /** All faults start within this time. */
   readonly withinMs: number
 }
 
-/** The faults of one run, earliest first. Each is drawn from a stream of its own: none moves another. */
+/** Draws the faults of one run, sorted by time. Each uses its own random stream, so none affects another. */
 export function drawFaults(
   random: SeededRandom,
   topology: Topology,

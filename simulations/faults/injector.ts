@@ -1,12 +1,12 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import { describeFault, type Fault, type FaultKind, type FaultSpan, recipeOf } from './fault.ts'
 
-/** Lets the faults of a plan happen, and takes them back: each after its time, all of them by `heal`. */
+/** Injects the faults of a plan. Each ends after its duration, or at `heal`. */
 export class Injector {
   readonly #cluster: Cluster
-  /** What ends the faults that are there, or wait for their moment. */
+  /** Callbacks that end the active and armed faults. */
   readonly #ends = new Set<() => void>()
-  /** All that happened so far. */
+  /** All faults injected so far. */
   readonly spans: FaultSpan[] = []
   #isHealed = false
 
@@ -14,27 +14,27 @@ export class Injector {
     this.#cluster = cluster
   }
 
-  /** How often each kind of fault found something to harm. */
-  get struck(): ReadonlyMap<FaultKind, number> {
+  /** Number of injected faults by kind. */
+  get injected(): ReadonlyMap<FaultKind, number> {
     const counts = new Map<FaultKind, number>()
     for (const { fault } of this.spans) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1)
     return counts
   }
 
   schedule(faults: readonly Fault[]): void {
-    for (const fault of faults) this.#later(fault.atMs, () => this.#strike(fault))
+    for (const fault of faults) this.#later(fault.atMs, () => this.#inject(fault))
   }
 
-  /** Everything is good again and everybody is started; what comes after is not forgiven. */
+  /** Ends all faults and starts all programs. No fault excuses a failure after this call. */
   heal(): void {
     this.#isHealed = true
     for (const end of this.#ends) end()
     this.#cluster.startAll()
   }
 
-  #strike(fault: Fault): void {
+  #inject(fault: Fault): void {
     const { world } = this.#cluster
-    recipeOf(fault.kind).begin(
+    recipeOf(fault.kind).inject(
       {
         cluster: this.#cluster,
         id: fault.id,
@@ -45,7 +45,7 @@ export class Injector {
           span.toMs = undefined
           this.#endAfter(forMs, () => {
             span.toMs = world.nowMs
-            world.tell('fault', `${fault.id} ended`, 'turn')
+            world.record('fault', `${fault.id} ended`, 'turn')
             undo()
           })
         },
@@ -58,7 +58,7 @@ export class Injector {
 
   #note(fault: Fault): FaultSpan {
     const { world } = this.#cluster
-    world.tell('fault', describeFault(fault), 'turn')
+    world.record('fault', describeFault(fault), 'turn')
     const span = { fault, fromMs: world.nowMs, toMs: world.nowMs }
     this.spans.push(span)
     return span
@@ -68,7 +68,7 @@ export class Injector {
     this.#cluster.world.after(afterMs, () => this.#isHealed || act())
   }
 
-  /** Once: after that time, or when all is healed before. */
+  /** Calls `end` once, after `forMs` or at `heal`, whichever comes first. */
   #endAfter(forMs: number, end: () => void): void {
     const once = (): void => void (this.#ends.delete(once) && end())
     this.#ends.add(once)

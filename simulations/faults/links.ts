@@ -4,7 +4,7 @@ import { adminCaller } from '../cluster/simulated-central.ts'
 import type { WireMessage } from '../world/world.ts'
 import { type Recipes, seconds } from './recipe.ts'
 
-/** Messages at which a link breaks. */
+/** Message types at which a link can be cut. */
 export const CUT_AT = [
   'redeem',
   'redeemed',
@@ -17,21 +17,21 @@ export const CUT_AT = [
   'chunk',
 ] as const
 
-/** What goes wrong on links between agents and central. */
+/** Faults of the links between agents and central. */
 export const LINK_FAULTS: Recipes<{
-  /** The connection is lost at a message of that name: on its way, or when its receiver has it and cannot answer. */
+  /** Drops the connection at a message of this type, either in transit or after receipt but before the response. */
   'cut-link': {
     readonly machine: string
     readonly at: (typeof CUT_AT)[number]
     readonly when: 'sent' | 'got'
-    /** So many of these pass before. */
+    /** Number of matching messages to let through first. */
     readonly after: number
     readonly forMs: number
   }
-  /** Nothing but the smallest messages is taken. */
+  /** The link's buffers accept only the smallest messages. */
   'full-link': { readonly machine: string; readonly forMs: number }
   'spoilt-bundles': { readonly machine: string; readonly forMs: number }
-  /** A central that was deposed answers the agent in the place of the one that leads. */
+  /** A deposed leader responds to the agent instead of the real leader. */
   'stale-central': { readonly machine: string; readonly forMs: number }
 }> = {
   'cut-link': {
@@ -39,13 +39,13 @@ export const LINK_FAULTS: Recipes<{
       machine: draw.node().name,
       at: draw.pick(CUT_AT),
       when: draw.pick(['sent', 'got']),
-      // A first message that is lost is one that many others follow: the rare ones are cut at once.
+      // Favour 0, so that rare message types are cut at their first occurrence.
       after: draw.integer(2) * draw.integer(6),
       forMs: draw.around(15_000),
     }),
-    tell: ({ machine, at, when }) =>
+    describe: ({ machine, at, when }) =>
       `the link of ${machine} drops ${when === 'sent' ? 'before' : 'after'} a ${at} message arrives`,
-    begin({ cluster: { world }, once, waits }, { machine, at, when, after, forMs }) {
+    inject({ cluster: { world }, once, waits }, { machine, at, when, after, forMs }) {
       let left = after
       const cut = ({ from, to, isSent, bytes }: WireMessage): boolean => {
         if (isSent !== (when === 'sent') || messageKind(bytes) !== at) return false
@@ -61,16 +61,16 @@ export const LINK_FAULTS: Recipes<{
   },
   'full-link': {
     draw: draw => ({ machine: draw.node().name, forMs: draw.around(2_000) }),
-    tell: ({ machine, forMs }) => `the link buffers of ${machine} are almost full for ${seconds(forMs)}`,
-    begin: ({ cluster: { network, world }, lasts }, { machine, forMs }) =>
-      lasts(forMs, network.troubles.jam(machine, world.nowMs)),
+    describe: ({ machine, forMs }) => `the link buffers of ${machine} are almost full for ${seconds(forMs)}`,
+    inject: ({ cluster: { network, world }, lasts }, { machine, forMs }) =>
+      lasts(forMs, network.linkFaults.jam(machine, world.nowMs)),
   },
   'spoilt-bundles': {
     draw: draw => ({ machine: draw.node().name, forMs: draw.around(8_000) }),
-    tell: ({ machine, forMs }) =>
+    describe: ({ machine, forMs }) =>
       `bundles reach ${machine} with a flipped bit for ${seconds(forMs)}, then admins retry`,
-    begin({ cluster, id, lasts }, { machine, forMs }) {
-      const { spoils } = cluster.network.troubles
+    inject({ cluster, id, lasts }, { machine, forMs }) {
+      const { spoils } = cluster.network.linkFaults
       spoils.set(machine, spoil)
       lasts(forMs, () => {
         spoils.delete(machine)
@@ -78,23 +78,23 @@ export const LINK_FAULTS: Recipes<{
           cluster.central
             .request(cluster.admin, control => control.rollout(name, 'retry', adminCaller(id)))
             .catch((error: unknown) =>
-              cluster.world.tell('admin', `retry of ${name} was rejected: ${String(error)}`),
+              cluster.world.record('admin', `retry of ${name} was rejected: ${String(error)}`),
             )
       })
     },
   },
   'stale-central': {
     draw: draw => ({ machine: draw.node().name, forMs: draw.around(5_000) }),
-    tell: ({ machine, forMs }) =>
+    describe: ({ machine, forMs }) =>
       `a deposed leader responds to the agent of ${machine} for ${seconds(forMs)}`,
-    begin({ cluster, lasts }, { machine, forMs }) {
-      const undo = cluster.staleCentral.answers(machine)
+    inject({ cluster, lasts }, { machine, forMs }) {
+      const undo = cluster.staleCentral.redirect(machine)
       if (undo !== undefined) lasts(forMs, undo)
     },
   },
 }
 
-/** One bit of a bundle differs from what its sender had stored. */
+/** Flips one bit of a bundle chunk. */
 function spoil(message: Uint8Array): void {
   if (messageKind(message) !== 'chunk') return
   const { bytes } = decodeCbor(message) as { readonly bytes: Uint8Array }

@@ -7,11 +7,11 @@ export interface Shared {
   readonly forMs: number
 }
 
-/** What goes wrong inside the log service that several centrals share. */
+/** Faults inside the log service that several centrals share. */
 export const LOG_FAULTS: Recipes<{
-  /** Nobody takes anything until another server leads; what was proposed is kept or dropped. */
+  /** The log accepts nothing until it elects a new leader. Pending proposals are kept or dropped. */
   'log-election': { readonly electionMs: number }
-  /** The server that leads is cut off from the others, with a central that hangs on it; it does not know yet. */
+  /** The log's leader and one connected central are partitioned from the rest, and the leader has not noticed yet. */
   'log-old-leader': { readonly central: string; readonly electionMs: number; readonly forMs: number }
   'log-lag': Shared
   'log-answers-lost': Shared
@@ -25,8 +25,9 @@ export const LOG_FAULTS: Recipes<{
 }> = {
   'log-election': {
     draw: ifStream(draw => ({ electionMs: 200 + draw.integer(5_000) })),
-    tell: ({ electionMs }) => `the log's leader fails, and a new one is elected after ${seconds(electionMs)}`,
-    begin({ cluster, once }, { electionMs }) {
+    describe: ({ electionMs }) =>
+      `the log's leader fails, and a new one is elected after ${seconds(electionMs)}`,
+    inject({ cluster, once }, { electionMs }) {
       once()
       cluster.central.sharedLog?.service?.changeLeader(electionMs)
     },
@@ -37,45 +38,45 @@ export const LOG_FAULTS: Recipes<{
       electionMs: 200 + draw.integer(5_000),
       forMs: draw.around(6_000),
     })),
-    tell: ({ central, forMs }) =>
+    describe: ({ central, forMs }) =>
       `the log's leader and ${central} are partitioned from the rest for ${seconds(forMs)}`,
-    begin({ cluster, lasts }, { central, electionMs, forMs }) {
+    inject({ cluster, lasts }, { central, electionMs, forMs }) {
       const service = cluster.central.sharedLog?.service
       service?.isolateLeader([central], electionMs)
       if (service !== undefined) lasts(forMs, () => service.healSides())
     },
   },
-  'log-lag': trouble('log replicas lag', share => ({ lagMs: share * 6_000 })),
-  'log-answers-lost': trouble('log responses are lost', share => ({ answersLost: share })),
-  'log-late': trouble('requests reach the log after they time out', share => ({
+  'log-lag': logFault('log replicas lag', share => ({ lagMs: share * 6_000 })),
+  'log-answers-lost': logFault('log responses are lost', share => ({ answersLost: share })),
+  'log-late': logFault('requests reach the log after they time out', share => ({
     requestsLate: share,
   })),
-  'log-in-flight': trouble('the log rejects appends while others are in flight', share => ({
+  'log-in-flight': logFault('the log rejects appends while others are in flight', share => ({
     inFlight: share,
   })),
-  'log-redelivery': trouble('the log duplicates some messages and skips others', share => ({
+  'log-redelivery': logFault('the log duplicates some messages and skips others', share => ({
     doubled: share,
     skipped: share / 4,
   })),
-  'log-stall': trouble('log consumers stall', share => ({ stalls: share })),
-  'log-words-lost': trouble('leader heartbeats are lost', share => ({ wordsLost: share })),
-  'log-forgets': trouble('the log does not deduplicate messages, and its responses are lost', share => ({
+  'log-stall': logFault('log consumers stall', share => ({ stalls: share })),
+  'log-words-lost': logFault('leader heartbeats are lost', share => ({ wordsLost: share })),
+  'log-forgets': logFault('the log does not deduplicate messages, and its responses are lost', share => ({
     dedupeMs: 0,
     answersLost: share,
   })),
-  'log-slow': trouble('the log is slow', share => ({ slowMs: share * 1_000 })),
+  'log-slow': logFault('the log is slow', share => ({ slowMs: share * 1_000 })),
 }
 
 function ifStream<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
   return draw => (draw.centrals.length > 1 && draw.topology.log === 'stream' ? recipe(draw) : undefined)
 }
 
-/** Something that happens to a share of all that the log does. */
-function trouble(what: string, worseBy: (share: number) => Partial<LogConditions>): Recipe<Shared> {
+/** Creates a fault that affects a share of the log's operations. */
+function logFault(what: string, worseBy: (share: number) => Partial<LogConditions>): Recipe<Shared> {
   return {
     draw: ifStream(draw => ({ share: draw.share(0.05, 0.5), forMs: draw.around(6_000) })),
-    tell: ({ share, forMs }) => `${what} (intensity ${percent(share)}) for ${seconds(forMs)}`,
-    begin({ cluster, lasts }, { share, forMs }) {
+    describe: ({ share, forMs }) => `${what} (intensity ${percent(share)}) for ${seconds(forMs)}`,
+    inject({ cluster, lasts }, { share, forMs }) {
       const conditions = cluster.central.sharedLog?.service?.conditions
       if (conditions === undefined) return
       const worse = worseBy(share)

@@ -1,10 +1,10 @@
 import { DISK_STEPS, type DiskStep, GOOD_DISK } from '../world/simulated-files.ts'
-import { percent, type Recipes, seconds, type Strike } from './recipe.ts'
+import { percent, type Recipes, seconds, type Injection } from './recipe.ts'
 
-/** Power, disks and clocks of machines. */
+/** Power, disk and clock faults. */
 export const MACHINE_FAULTS: Recipes<{
   power: { readonly machine: string; readonly downMs: number }
-  /** Power fails in the middle of a later step of that kind: so many go well before. */
+  /** Cuts the power during a disk step of this kind, after `after` such steps succeed. */
   'power-at': {
     readonly machine: string
     readonly step: DiskStep
@@ -19,8 +19,8 @@ export const MACHINE_FAULTS: Recipes<{
 }> = {
   power: {
     draw: draw => ({ machine: draw.machine(), downMs: draw.around(draw.pick([5_000, 5_000, 20_000])) }),
-    tell: ({ machine, downMs }) => `${machine} loses power for ${seconds(downMs)}`,
-    begin({ cluster, lasts }, { machine, downMs }) {
+    describe: ({ machine, downMs }) => `${machine} loses power for ${seconds(downMs)}`,
+    inject({ cluster, lasts }, { machine, downMs }) {
       if (cluster.machines.get(machine)?.isUp !== true) return
       lasts(downMs, () => cluster.regainPower(machine))
       cluster.losePower(machine)
@@ -33,9 +33,9 @@ export const MACHINE_FAULTS: Recipes<{
       after: draw.integer(6),
       forMs: draw.around(4_000),
     }),
-    tell: ({ machine, step, after }) =>
+    describe: ({ machine, step, after }) =>
       `${machine} loses power during disk ${step} number ${after + 1} from now`,
-    begin({ cluster, lasts }, { machine, step, after, forMs }) {
+    inject({ cluster, lasts }, { machine, step, after, forMs }) {
       const files = cluster.machines.get(machine)?.files
       if (files === undefined) return
       let left = after
@@ -54,8 +54,9 @@ export const MACHINE_FAULTS: Recipes<{
   },
   'slow-disk': {
     draw: draw => ({ machine: draw.node().name, syncMs: draw.around(300), forMs: draw.around(8_000) }),
-    tell: ({ machine, syncMs, forMs }) => `disk syncs on ${machine} take ${syncMs} ms for ${seconds(forMs)}`,
-    begin: (strike, { machine, syncMs, forMs }) => harmDisk(strike, machine, forMs, { syncMs }),
+    describe: ({ machine, syncMs, forMs }) =>
+      `disk syncs on ${machine} take ${syncMs} ms for ${seconds(forMs)}`,
+    inject: (injection, { machine, syncMs, forMs }) => harmDisk(injection, machine, forMs, { syncMs }),
   },
   'failing-disk': {
     draw: draw => ({
@@ -63,24 +64,24 @@ export const MACHINE_FAULTS: Recipes<{
       code: draw.pick(['ENOSPC', 'EIO']),
       forMs: draw.around(8_000),
     }),
-    tell: ({ machine, code, forMs }) =>
+    describe: ({ machine, code, forMs }) =>
       `the disk of ${machine} ${code === 'ENOSPC' ? 'is full' : 'cannot be read or written'} for ${seconds(forMs)}`,
-    begin: (strike, { machine, code, forMs }) => harmDisk(strike, machine, forMs, { failsWith: code }),
+    inject: (injection, { machine, code, forMs }) => harmDisk(injection, machine, forMs, { failsWith: code }),
   },
   'bit-rot': {
     draw: draw => ({ machine: draw.node().name, file: draw.pick(['generation', 'state']) }),
-    tell: ({ machine, file }) =>
+    describe: ({ machine, file }) =>
       `a bit flips in ${file === 'state' ? 'the agent state' : 'a stored bundle'} on ${machine}`,
-    begin({ cluster, once }, { machine, file }) {
+    inject({ cluster, once }, { machine, file }) {
       const place = file === 'state' ? '/state.' : '/generations/'
       if (cluster.machines.get(machine)?.files.rot(path => path.includes(place)) !== undefined) once()
     },
   },
   drift: {
     draw: draw => ({ machine: draw.machine(), rate: draw.share(0.8, 1.2), forMs: draw.around(8_000) }),
-    tell: ({ machine, rate, forMs }) =>
+    describe: ({ machine, rate, forMs }) =>
       `the clock of ${machine} runs at ${percent(rate)} speed for ${seconds(forMs)}`,
-    begin({ cluster, lasts }, { machine, rate, forMs }) {
+    inject({ cluster, lasts }, { machine, rate, forMs }) {
       const drifting = cluster.machines.get(machine)
       if (drifting === undefined) return
       drifting.drift(rate)
@@ -89,8 +90,8 @@ export const MACHINE_FAULTS: Recipes<{
   },
   'wall-jump': {
     draw: draw => ({ machine: draw.machine(), ms: draw.integer(7_200_000) - 3_600_000 }),
-    tell: ({ machine, ms }) => `the wall clock of ${machine} jumps by ${seconds(ms)}`,
-    begin({ cluster, once }, { machine, ms }) {
+    describe: ({ machine, ms }) => `the wall clock of ${machine} jumps by ${seconds(ms)}`,
+    inject({ cluster, once }, { machine, ms }) {
       once()
       cluster.machines.get(machine)?.jumpWallBy(ms)
     },
@@ -98,7 +99,7 @@ export const MACHINE_FAULTS: Recipes<{
 }
 
 function harmDisk(
-  { cluster, lasts }: Strike,
+  { cluster, lasts }: Injection,
   machine: string,
   forMs: number,
   worse: Partial<typeof GOOD_DISK>,

@@ -1,36 +1,36 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Draw } from './draw.ts'
 
-/** All there is to know of one kind of fault. */
+/** The definition of one fault kind. */
 export interface Recipe<Detail> {
-  /** Undefined where a cluster has nothing that could be harmed so. */
+  /** Draws the fault's details. Returns undefined if the cluster has no target for it. */
   draw(draw: Draw): Detail | undefined
-  /** As a story tells it. */
-  tell(fault: Detail): string
-  /** Does the harm, and says through `strike` how it is taken back. With nothing to harm it does not call `strike`. */
-  begin(strike: Strike, fault: Detail): void
+  /** Describes the fault for the trace. */
+  describe(fault: Detail): string
+  /** Injects the fault and registers its cleanup with `injection`. Does not call `injection` if there is no target. */
+  inject(injection: Injection, fault: Detail): void
 }
 
-/** A family of kinds, by name. */
+/** Recipes keyed by fault kind. */
 export type Recipes<Details> = { readonly [Kind in keyof Details]: Recipe<Details[Kind]> }
 
-/** One fault as it happens. */
-export interface Strike {
+/** The context of one fault's injection. */
+export interface Injection {
   readonly cluster: Cluster
   readonly id: string
-  /** How long the storm had lasted when it began. */
+  /** Time from the start of the storm to the fault. */
   readonly atMs: number
-  /** It found something to harm, and that was all: the story tells it, and a sweep counts it. */
+  /** Records an instantaneous fault in the trace and in the sweep's counts. */
   once(): void
-  /** The same, and it lasts: `undo` is called after that time, or when everything is healed before. */
+  /** Records a lasting fault. Calls `undo` after `forMs`, or earlier if the cluster is healed. */
   lasts(forMs: number, undo: () => void): void
-  /** Does something more after a while, unless everything is healed by then. */
+  /** Calls `act` after a delay, unless the cluster is healed by then. */
   later(afterMs: number, act: () => void): void
-  /** It waits for its moment, at most so long. */
+  /** Arms the fault for at most `forMs`, then calls `giveUp`. */
   waits(forMs: number, giveUp: () => void): void
 }
 
-/** Amounts as stories tell them. */
+/** Formats a duration for the trace. */
 export function seconds(ms: number): string {
   return `${Number((ms / 1_000).toFixed(1))} s`
 }

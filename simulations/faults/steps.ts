@@ -1,20 +1,20 @@
-import type { ReceiverMood } from '../cluster/simulated-receiver.ts'
+import type { ReceiverMode } from '../cluster/simulated-receiver.ts'
 import { type Recipes, seconds } from './recipe.ts'
 
-const MOODS: Readonly<Record<ReceiverMood, string>> = {
+const MODE_DESCRIPTIONS: Readonly<Record<ReceiverMode, string>> = {
   takes: 'responds slowly',
   refuses: 'rejects notifications',
   swallows: 'accepts notifications but never responds',
   away: 'is unreachable',
   fickle: 'fails intermittently',
 }
-/** More than an effect is tried, now and then. */
+/** High enough to sometimes exhaust an effect's attempts. */
 const FAILURES_MAX = 16
 
-/** What goes wrong with the steps of jobs, and with the receiver of alerts. */
+/** Faults of job steps and of the alert receiver. */
 export const STEP_FAULTS: Recipes<{
-  receiver: { readonly mood: ReceiverMood; readonly slowMs: number; readonly forMs: number }
-  /** The next so many steps fail, before they do anything or after they did it. */
+  receiver: { readonly mood: ReceiverMode; readonly slowMs: number; readonly forMs: number }
+  /** The next `times` steps fail, before or after their effect. */
   'failing-step': {
     readonly point: 'engine.before-effect' | 'engine.after-effect'
     readonly times: number
@@ -23,12 +23,12 @@ export const STEP_FAULTS: Recipes<{
 }> = {
   receiver: {
     draw: draw => ({
-      mood: draw.pick(Object.keys(MOODS) as ReceiverMood[]),
+      mood: draw.pick(Object.keys(MODE_DESCRIPTIONS) as ReceiverMode[]),
       slowMs: draw.integer(15_000),
       forMs: draw.around(20_000),
     }),
-    tell: ({ mood, forMs }) => `the alert receiver ${MOODS[mood]} for ${seconds(forMs)}`,
-    begin({ cluster: { receiver }, lasts }, { mood, slowMs, forMs }) {
+    describe: ({ mood, forMs }) => `the alert receiver ${MODE_DESCRIPTIONS[mood]} for ${seconds(forMs)}`,
+    inject({ cluster: { receiver }, lasts }, { mood, slowMs, forMs }) {
       if (receiver === undefined) return
       Object.assign(receiver, { mood, slowMs: mood === 'takes' ? slowMs : 0 })
       lasts(forMs, () => Object.assign(receiver, { mood: 'takes', slowMs: 0 }))
@@ -40,8 +40,9 @@ export const STEP_FAULTS: Recipes<{
       times: 1 + draw.integer(FAILURES_MAX),
       forMs: draw.around(20_000),
     }),
-    tell: ({ point, times, forMs }) => `the next ${times} steps fail at ${point}, within ${seconds(forMs)}`,
-    begin({ cluster: { central }, lasts }, { point, times, forMs }) {
+    describe: ({ point, times, forMs }) =>
+      `the next ${times} steps fail at ${point}, within ${seconds(forMs)}`,
+    inject({ cluster: { central }, lasts }, { point, times, forMs }) {
       central.failing.set(point, times)
       lasts(forMs, () => central.failing.delete(point))
     },

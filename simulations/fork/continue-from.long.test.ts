@@ -20,17 +20,17 @@ const EVENTUAL: GroupPlan['policy'] = { uses: 'eventual', with: { applyTimeout: 
 
 interface Past {
   readonly cluster: Cluster
-  /** The job that is under way. */
+  /** The running job. */
   readonly job: string
   readonly journal: MemoryJournal
 }
 
-/** A cluster in the middle of a rollout, which n3 with its slow disk holds up. */
+/** Creates a cluster in the middle of a rollout that waits for the slow disk of n3. */
 async function past(policy: GroupPlan['policy'], before?: (cluster: Cluster) => void): Promise<Past> {
   const cluster = new Cluster(new World('past'), webOf(policy))
   const { world, central } = cluster
   let begun = false
-  const beginning = cluster.begin().then(() => (begun = true))
+  const beginning = cluster.bootstrap().then(() => (begun = true))
   await world.run(60_000, () => begun)
   await beginning
   const files = cluster.machines.get('n3')?.files
@@ -39,14 +39,14 @@ async function past(policy: GroupPlan['policy'], before?: (cluster: Cluster) => 
   await world.run(30_000)
   if (files !== undefined) files.conditions.syncMs = 30_000
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const asked = cluster.insist(control => control.changeEntries(change, adminCaller('alice')))
+  const accepted = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('alice')))
   await world.run(200)
-  const { id } = await asked
+  const { id } = await accepted
   return { cluster, job: id, journal: new MemoryJournal({ disk: central.store.disk }) }
 }
 
 test.serial(
-  'a rollout goes on from a journal, on another timeline, and the journal stays as it was',
+  'a rollout continues from a journal on a new timeline and leaves the journal unchanged',
   async t => {
     const { journal, job } = await past(STRONG)
     const { disk } = journal
@@ -57,11 +57,11 @@ test.serial(
     t.deepEqual(violations, [])
     t.like(open, [{ id: job, state: 'succeeded', groups: [{ group: 'web', outcome: 'committed' }] }])
     t.true(records > before.records.length)
-    const told = story().map(({ who, what }) => `${who} ${what}`)
-    t.true(told.some(line => /^central became the leader at (?!1-)\d+-/.test(line)))
-    t.true(told.includes('web committed revision 2: staged by 3 of 3 nodes'))
+    const lines = story().map(({ who, what }) => `${who} ${what}`)
+    t.true(lines.some(line => /^central became the leader at (?!1-)\d+-/.test(line)))
+    t.true(lines.includes('web committed revision 2: staged by 3 of 3 nodes'))
     t.false(
-      told.some(line => line.includes('committed revision 1')),
+      lines.some(line => line.includes('committed revision 1')),
       'the past was told again',
     )
     t.true(stormAtMs > 0)
@@ -69,24 +69,21 @@ test.serial(
   },
 )
 
-test.serial(
-  'a node that was offline stays away: `strong` gives up after its stage timeout, and says so',
-  async t => {
-    const { journal, job } = await past(STRONG, cluster => cluster.losePower('n3'))
-    const origin = await originAt(journal, journal.disk.records.length)
-    const { open, violations, virtualMs } = await continueFrom(origin, 1, 'none')
-    t.deepEqual(violations, [])
-    t.like(open, [{ id: job, state: 'failed', groups: [{ group: 'web', outcome: 'rolled-back' }] }])
-    t.true(virtualMs > 290_000)
-  },
-)
+test.serial('an offline node stays offline, so `strong` rolls back after its stage timeout', async t => {
+  const { journal, job } = await past(STRONG, cluster => cluster.losePower('n3'))
+  const origin = await originAt(journal, journal.disk.records.length)
+  const { open, violations, virtualMs } = await continueFrom(origin, 1, 'none')
+  t.deepEqual(violations, [])
+  t.like(open, [{ id: job, state: 'failed', groups: [{ group: 'web', outcome: 'rolled-back' }] }])
+  t.true(virtualMs > 290_000)
+})
 
 for (const [name, policy] of [
   ['strong', STRONG],
   ['eventual', EVENTUAL],
 ] as const)
   test.serial(
-    `from each record of a rollout under \`${name}\`: every promise is kept, also under faults`,
+    `a fork at any record of a rollout under \`${name}\` meets all guarantees, even with faults`,
     async t => {
       const { journal, cluster } = await past(policy)
       await cluster.world.run(120_000)
@@ -102,19 +99,22 @@ for (const [name, policy] of [
     },
   )
 
-test.serial('the same journal, seed and faults give the same; another seed gives other faults', async t => {
-  const { journal } = await past(EVENTUAL)
-  const origin = await originAt(journal, journal.disk.records.length)
-  const [one, again, other] = [
-    await continueFrom(origin, 3, 'swarm'),
-    await continueFrom(origin, 3, 'swarm'),
-    await continueFrom(origin, 4, 'swarm'),
-  ]
-  t.is(again.traceHash, one.traceHash)
-  t.not(other.traceHash, one.traceHash)
-})
+test.serial(
+  'the same journal, seed and fault level give the same run, and another seed does not',
+  async t => {
+    const { journal } = await past(EVENTUAL)
+    const origin = await originAt(journal, journal.disk.records.length)
+    const [one, again, other] = [
+      await continueFrom(origin, 3, 'swarm'),
+      await continueFrom(origin, 3, 'swarm'),
+      await continueFrom(origin, 4, 'swarm'),
+    ]
+    t.is(again.traceHash, one.traceHash)
+    t.not(other.traceHash, one.traceHash)
+  },
+)
 
-test.serial('there is nothing to go on from before a node has joined, or beyond the head', async t => {
+test.serial('rejects a fork before any node has joined, or beyond the head', async t => {
   const { journal } = await past(EVENTUAL)
   await t.throwsAsync(originAt(journal, 2), { message: /no node had joined/ })
   await t.throwsAsync(originAt(journal, 9_999), { message: /cannot continue from record 9999/ })

@@ -6,34 +6,34 @@ import type { RunPlan } from '../run/run-plan.ts'
 import { simulate, type SimulationResult } from '../run/simulate.ts'
 import { optionsOfSeed, type SimulationOptions } from '../run/simulation-options.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import type { Origin } from './begin-fork.ts'
+import type { Origin } from './start-fork.ts'
 import { forkedCluster } from './forked-cluster.ts'
 import { readFork } from './journal-fork.ts'
 
-/** How much goes wrong after the fork. `swarm` draws kinds and count anew for each seed. */
+/** Fault levels after the fork. `swarm` draws the kinds and the count for each seed. */
 export const FORK_FAULTS = ['none', 'light', 'heavy', 'swarm'] as const
 export type ForkFaults = (typeof FORK_FAULTS)[number]
 
-/** Faults strike within so long; without any, it is passed over. */
+/** Faults start within this time. A run without faults skips the storm. */
 const STORM_MS = 30_000
-/** Rollouts wait for people and for timeouts of their policies: longer than this nobody waits here. */
-const PATIENCE_MS = 2 * 3_600_000
+/** Maximum wait for rollouts, which may be waiting for users or policy timeouts. */
+const SETTLE_TIMEOUT_MS = 2 * 3_600_000
 const LIGHT_KINDS = ['crash', 'pause', 'partition', 'slow-path', 'loss'] as const
 const LIGHT_COUNT = 4
 const HEAVY_COUNT = 30
 
 export interface Continued extends SimulationResult {
-  /** What became of the jobs that were open at the fork. */
+  /** Final state of the jobs that were open at the fork. */
   readonly open: readonly JobView[]
 }
 
-/** Reads a journal up to `seq` and finds the cluster in it. Throws as `readFork` does. */
+/** Reads a journal up to `seq` and derives its cluster. Throws the same errors as `readFork`. */
 export async function originAt(journal: Journal, seq: number): Promise<Origin> {
   const fork = await readFork(journal, seq)
   return { fork, cluster: forkedCluster(fork.state) }
 }
 
-/** Ids of the jobs that have not ended at the fork. */
+/** Returns the IDs of the jobs that are open at the fork. */
 export function openJobs({ fork }: Origin): readonly string[] {
   return fork.state
     .list('job')
@@ -41,7 +41,7 @@ export function openJobs({ fork }: Origin): readonly string[] {
     .map(({ address }) => address.slice('job/'.length))
 }
 
-/** Goes on from a journal under the faults of a seed, until everything is settled. The same arguments give the same. */
+/** Continues from a journal with a seed's faults until the cluster settles. The result is deterministic. */
 export async function continueFrom(origin: Origin, seed: number, faults: ForkFaults): Promise<Continued> {
   const options = optionsOf(seed, faults)
   const result = await simulate(options, planOf(origin, options))
@@ -63,11 +63,11 @@ function optionsOf(seed: number, faults: ForkFaults): SimulationOptions {
   return optionsOfSeed(seed, own)
 }
 
-/** Nodes that were offline stay away, whatever else happens. */
+/** Nodes that were offline stay offline for the whole run. */
 function planOf(origin: Origin, { seed, faults: kinds, faultCount: count }: SimulationOptions): RunPlan {
   const { topology, nodes } = origin.cluster
   const label = `from ${origin.fork.seq} ${seed}`
-  const present = { ...topology, nodes: nodes.filter(({ isAway }) => !isAway) }
+  const present = { ...topology, nodes: nodes.filter(({ isAbsent: isAway }) => !isAway) }
   const withinMs = count === 0 ? 1 : STORM_MS
   const random = new SeededRandom(label).fork('faults')
   return {
@@ -77,8 +77,8 @@ function planOf(origin: Origin, { seed, faults: kinds, faultCount: count }: Simu
     faults: present.nodes.length === 0 ? [] : drawFaults(random, present, { kinds, count, withinMs }),
     deeds: [],
     stormMs: withinMs,
-    lost: nodes.filter(({ isAway }) => isAway).map(({ name }) => name),
+    lost: nodes.filter(({ isAbsent: isAway }) => isAway).map(({ name }) => name),
     finale: 'settle',
-    patienceMs: PATIENCE_MS,
+    settleTimeoutMs: SETTLE_TIMEOUT_MS,
   }
 }

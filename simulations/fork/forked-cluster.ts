@@ -1,6 +1,6 @@
 import type { GroupContext } from '../../actors/group/context.ts'
-import type { NodeContext } from '../../actors/node/chart.ts'
-import type { SubscriptionContext } from '../../actors/subscription/chart.ts'
+import type { NodeContext } from '../../actors/node/statechart.ts'
+import type { SubscriptionContext } from '../../actors/subscription/statechart.ts'
 import { CLUSTER, policyAddress, subscriptionAddress } from '../../actors/vocabulary/addresses.ts'
 import type { Address } from '../../actors/vocabulary/address.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -10,13 +10,13 @@ import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { actorState } from '../../runtime/core/replay/actor-view.ts'
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 
-/** A node as the journal knows it. */
+/** A node as the journal describes it. */
 export interface ForkedNode extends NodePlan {
-  /** Its public key, by which central knows it. */
+  /** The public key that identifies the node to central. */
   readonly key: Uint8Array
   readonly reportSeq: number
-  /** Counted as offline, or gone: nobody stands in for it. */
-  readonly isAway: boolean
+  /** The node is offline, left or gone, and gets no substitute agent. */
+  readonly isAbsent: boolean
   readonly subscriptions: readonly SubscriptionContext[]
 }
 
@@ -27,9 +27,12 @@ export interface ForkedCluster {
   readonly groups: ReadonlyMap<string, GroupContext>
 }
 
-const AWAY = /offline|left|gone/
+const ABSENT_STATES = /offline|left|gone/
 
-/** The cluster that a journal speaks of: its groups and policies, its nodes, and as many processes as they reported. */
+/**
+ * Derives a cluster from a journal's state: its groups, policies and nodes, and as many processes as the nodes
+ * reported.
+ */
 export function forkedCluster(state: KernelState): ForkedCluster {
   const born = state.get(CLUSTER)
   const groups = state
@@ -74,7 +77,7 @@ function nodeOf(state: KernelState, context: NodeContext, stateName: string): Fo
     processes,
     key: Uint8Array.from(Buffer.from(key, 'hex')),
     reportSeq,
-    isAway: AWAY.test(stateName),
+    isAbsent: ABSENT_STATES.test(stateName),
     subscriptions,
   }
 }
@@ -84,7 +87,7 @@ function contextAt<Kind extends ActorKind>(state: KernelState, address: Address<
   return record === undefined || isDone(record) ? [] : [contextOf(record)]
 }
 
-/** The content that a group rolled out under that digest, for its size. */
+/** Returns the size of the group's bundle with this digest. */
 export function sizeOf({ groups }: ForkedCluster, group: string, digest: string): number {
   const context = groups.get(group)
   const known = [context?.committed, context?.previous, context?.candidate, ...(context?.revisions ?? [])]

@@ -8,24 +8,24 @@ import { stateAt } from '../../runtime/core/replay/open-replay.ts'
 import type { JournalStore } from '../world/simulated-journal.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
-/** Records of a journal that a simulation can go on from: all of them are held in memory, and judged in each run. */
+/** Maximum journal length for a fork. Every run holds all records in memory and checks them. */
 export const FORK_RECORDS_MAX = 100_000
 
-/** A journal up to a point, and the state there. Nobody changes it: many runs may go on from it. */
+/** An immutable journal prefix and its state. Many runs may share it. */
 export interface JournalFork {
   readonly seq: number
   readonly records: readonly JournalRecord[]
-  /** In rising order of `seq`. */
+  /** In ascending order of `seq`. */
   readonly checkpoints: readonly Checkpoint[]
-  /** Every blob that the state names. */
+  /** Every blob that the state references. */
   readonly blobs: ReadonlyMap<Digest, Uint8Array>
   readonly state: KernelState
 }
 
 /**
- * Reads a journal up to `seq`, and verifies all of it. Read beforehand, since the clock of a world stands still while a
- * real disk is waited for. Throws `KONOR_REPLAY_BEYOND_HEAD`, `KONOR_REPLAY_TOO_LONG`, and the journal's errors:
- * `KONOR_JOURNAL_COMPACTED` when its beginning was dropped.
+ * Reads and verifies a journal up to `seq`. Call it before the run, because virtual time does not advance during real
+ * disk I/O. Throws `KONOR_REPLAY_BEYOND_HEAD`, `KONOR_REPLAY_TOO_LONG` and journal errors, such as
+ * `KONOR_JOURNAL_COMPACTED` if early records were deleted.
  */
 export async function readFork(base: Journal, seq: number): Promise<JournalFork> {
   if (seq > FORK_RECORDS_MAX)
@@ -47,8 +47,8 @@ export async function readFork(base: Journal, seq: number): Promise<JournalFork>
   }
 }
 
-/** Lays the fork down in the store of a central, on a timeline of its own, as a restore does. */
-export function layDown({ records, checkpoints, blobs }: JournalFork, store: JournalStore): void {
+/** Loads the fork into a central's store on a new journal timeline, as a restore does. */
+export function loadFork({ records, checkpoints, blobs }: JournalFork, store: JournalStore): void {
   const { disk } = store
   for (const record of records) {
     disk.records.push(record)
@@ -82,7 +82,7 @@ async function blobsOf(journal: Journal, state: KernelState): Promise<ReadonlyMa
   return blobs
 }
 
-/** Whatever looks like a digest, wherever it stands: those that name no blob do no harm. */
+/** Collects every string that has the form of a digest. False positives are harmless. */
 function collectDigests(value: unknown, into: Set<Digest>): void {
   if (typeof value === 'string') {
     if (isDigest(value)) into.add(value)

@@ -15,11 +15,11 @@ export interface DuelOptions {
   readonly preset: PresetName
 }
 
-/** What one side of a duel showed. */
+/** Results of one implementation in a comparison. */
 export interface DuelSide {
   readonly name: string
   readonly rounds: readonly KillRound[]
-  /** For each member and second while nothing happened; undefined where it could not have a network to itself. */
+  /** Idle usage per member and second. Undefined without a dedicated network namespace. */
   readonly idle: Rate | undefined
   readonly falseDeaths: number
   readonly minutes: number
@@ -27,44 +27,44 @@ export interface DuelSide {
 
 export interface Duel {
   readonly ours: DuelSide
-  /** Undefined where there is no serf. */
+  /** Undefined if serf is not installed. */
   readonly serf: DuelSide | undefined
 }
 
-/** After everyone saw everyone: what is still told of it has been told by then. */
-const SETTLE_MS = 15_000
+/** Time after convergence for the remaining join gossip to drain. */
+const DRAIN_MS = 15_000
 
 /**
- * Our members and serf's agents, as many, each a process, side by side on this machine, each pack with a loopback of
- * its own: both idle at the same time, and then one of each is killed in the same moment, again and again, so that
- * whatever disturbs the machine disturbs both.
+ * Compares our gossip with serf, using the same number of processes and a separate loopback for each. Both idle at the
+ * same time, then each round kills one member of each simultaneously, so that noise on the machine affects both
+ * equally.
  */
 export async function duel(
   t: TeardownContext,
   options: DuelOptions,
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<Duel> {
   const namespaces = await findNamespaces()
-  if (namespaces.missing !== undefined) say(namespaces.missing)
+  if (namespaces.missing !== undefined) print(namespaces.missing)
   const place = async (): Promise<{ namespace?: string }> =>
     namespaces.make === undefined ? {} : { namespace: await namespaces.make(t) }
   const serf = await needSystemProgram('serf')
-  if (serf.missing !== undefined) say(serf.missing)
+  if (serf.missing !== undefined) print(serf.missing)
   const ours = new OurPack(t, { preset: options.preset, ...(await place()) })
   const packs: Pack[] = [ours]
   if (serf.path !== undefined) packs.push(new SerfPack(t, serf.path, (await place()).namespace))
   for (const pack of packs) await fillPack(pack, options.members)
-  await pass(SETTLE_MS)
+  await sleep(DRAIN_MS)
   const beganMs = performance.now()
   const idle = await idleRates(packs, options)
   const rounds = packs.map((): KillRound[] => [])
   for (let round = 0; round < options.kills; round++) {
     const found = await Promise.all(packs.map(pack => killOnce(pack, () => pack.add())))
     found.forEach((one, index) => rounds[index]?.push(one))
-    say(`${options.members}: ${found.map(({ firstMs }) => (firstMs / 1_000).toFixed(1)).join(' s, ')} s`)
+    print(`${options.members}: ${found.map(({ firstMs }) => (firstMs / 1_000).toFixed(1)).join(' s, ')} s`)
   }
   for (const { by, of } of ours.sightings.falseDeaths)
-    say(`${by} declared ${of} dead, whose longest stall was ${ours.longestStallMs(of)} ms`)
+    print(`${by} declared ${of} dead, whose longest stall was ${ours.longestStallMs(of)} ms`)
   const minutes = (performance.now() - beganMs) / 60_000
   const [our, their] = packs.map((pack, index): DuelSide => {
     const { falseDeaths } = pack.sightings
@@ -83,7 +83,7 @@ export async function duel(
 
 async function idleRates(packs: readonly Pack[], { idleMs, members }: DuelOptions): Promise<Rate[]> {
   const before = await Promise.all(packs.map(readUsage))
-  await pass(idleMs)
+  await sleep(idleMs)
   const after = await Promise.all(packs.map(readUsage))
   return before.flatMap((usage, index) => {
     const later = after[index]
@@ -91,7 +91,7 @@ async function idleRates(packs: readonly Pack[], { idleMs, members }: DuelOption
   })
 }
 
-/** Lets so much time go by: for experiments in which nothing is to happen, or a fault is to last. */
-export function pass(ms: number): Promise<void> {
+/** Sleeps for a fixed time, for idle periods and for faults that must last. */
+export function sleep(ms: number): Promise<void> {
   return new Promise(resume => setTimeout(resume, ms))
 }

@@ -6,18 +6,18 @@ import { findNamespaces } from './namespaces.ts'
 
 const run = promisify(execFile)
 
-/** One host of a test network: a network namespace with an address of its own. */
+/** A test host: a network namespace with its own address. */
 export interface TestHost {
   readonly namespace: string
   readonly address: string
 }
 
-/** Either a maker of networks of so many hosts, or a sentence that says why there can be none here. */
+/** A factory for test networks, or the reason why this machine cannot create them. */
 export type HostNetworks =
   | { readonly missing: string; readonly create?: never }
   | { readonly create: (t: TeardownContext, count: number) => Promise<HostNetwork>; readonly missing?: never }
 
-/** Whether this machine has what a network of hosts is made of; tried with one of two hosts. */
+/** Checks whether this machine supports test networks by creating one with two hosts. */
 export async function findHostNetworks(): Promise<HostNetworks> {
   const namespaces = await findNamespaces()
   if (namespaces.make === undefined) return { missing: namespaces.missing }
@@ -39,8 +39,8 @@ export async function findHostNetworks(): Promise<HostNetworks> {
 }
 
 /**
- * Hosts on one switch, all of it inside namespaces of this test, so that packets can be lost between them as between
- * machines. Losses are the receiving side's: rules of iptables on what comes in from an address.
+ * Hosts on one bridge, in network namespaces that the test owns. Packet loss uses iptables INPUT rules on the
+ * receiving host.
  */
 export class HostNetwork {
   readonly hosts: readonly TestHost[]
@@ -70,17 +70,17 @@ export class HostNetwork {
     return new HostNetwork(hosts, iptables)
   }
 
-  /** Nothing passes between the two sides. */
+  /** Blocks all traffic between the two sides. */
   async partition(left: readonly number[], right: readonly number[]): Promise<void> {
     for (const a of left) for (const b of right) await Promise.all([this.cut(a, b), this.cut(b, a)])
   }
 
-  /** What `from` sends does not reach `to`; the other way is open. */
+  /** Blocks traffic from `from` to `to`, in that direction only. */
   async cut(from: number, to: number): Promise<void> {
     await this.#rule(to, ['-s', this.#host(from).address, '-j', 'DROP'])
   }
 
-  /** Every host loses such a part of what comes in. */
+  /** Drops this fraction of inbound packets on every host. */
   async loseEverywhere(fraction: number): Promise<void> {
     const chance = ['-m', 'statistic', '--mode', 'random', '--probability', String(fraction)]
     await Promise.all(
@@ -88,12 +88,12 @@ export class HostNetwork {
     )
   }
 
-  /** Pulls the plug of a host, or puts it in again: down, its own system refuses to send. */
+  /** Brings a host's interface up or down. While it is down, sends fail locally. */
   async plug(at: number, state: 'up' | 'down'): Promise<void> {
     await run('ip', ['-n', this.#host(at).namespace, 'link', 'set', 'eth0', state])
   }
 
-  /** All rules are gone. */
+  /** Removes all rules. */
   async heal(): Promise<void> {
     await Promise.all(
       this.hosts.map(({ namespace }) =>
@@ -102,9 +102,9 @@ export class HostNetwork {
     )
   }
 
-  async #rule(at: number, words: readonly string[]): Promise<void> {
+  async #rule(at: number, ruleArgs: readonly string[]): Promise<void> {
     const { namespace } = this.#host(at)
-    await run('ip', ['netns', 'exec', namespace, this.#iptables, '-w', '-A', 'INPUT', ...words])
+    await run('ip', ['netns', 'exec', namespace, this.#iptables, '-w', '-A', 'INPUT', ...ruleArgs])
   }
 
   #host(index: number): TestHost {

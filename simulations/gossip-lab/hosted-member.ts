@@ -7,7 +7,7 @@ import { createMemberIdentity } from '../../runtime/network/gossip/wire/member-i
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { FIRST_KEY, type Report, type SightKind, type MemberNews } from './member-words.ts'
+import { INITIAL_KEY, type Report, type SightKind, type SelfEvent } from './member-protocol.ts'
 
 const CLUSTER_ID = 'c-gossip-lab'
 
@@ -23,24 +23,24 @@ export interface HostedMemberOptions {
   readonly bind: string
   readonly advertise?: string
   readonly config: GossipConfig
-  readonly say: (report: Report) => void
+  readonly emit: (report: Report) => void
 }
 
-/** The lab's keys are made of names: nothing that they protect is a secret. */
+/** Derives a key from a name. The lab's keys protect no secrets. */
 export function labKey(name: string): Uint8Array {
   return new SeededRandom(`gossip lab key ${name}`).bytes(32)
 }
 
-/** One member as the product would run it, on real sockets, that says what it sees. */
+/** Starts a production gossip member on real sockets and reports its events. */
 export async function startHostedMember(options: HostedMemberOptions): Promise<UdpHost<Member>> {
-  const { name, bind, advertise, config, say } = options
+  const { name, bind, advertise, config, emit } = options
   const identity = createMemberIdentity(new SeededRandom(`gossip lab ${name}`).bytes(32))
   return UdpHost.start({
     bind,
     ...(advertise === undefined ? {} : { advertise }),
     clusterId: CLUSTER_ID,
     identity,
-    keyring: createKeyring([labKey(FIRST_KEY)]),
+    keyring: createKeyring([labKey(INITIAL_KEY)]),
     clock: nodeClock,
     random: nodeRandom,
     createMember: ({ id, address, nowMs, seal }) =>
@@ -48,15 +48,15 @@ export async function startHostedMember(options: HostedMemberOptions): Promise<U
     onEvent: event => {
       const sight = SIGHTS[event.type]
       if (sight !== undefined && 'member' in event)
-        say({ type: 'SEEN', by: name, sight, of: event.member.id })
-      const what = toldOf(event)
+        emit({ type: 'SEEN', by: name, sight, of: event.member.id })
+      const what = selfEventOf(event)
       const lag = event.type === 'SELF_STALLED' ? { lagMs: event.lagMs } : {}
-      if (what !== undefined) say({ type: 'TOLD', by: name, what, ...lag })
+      if (what !== undefined) emit({ type: 'TOLD', by: name, what, ...lag })
     },
   })
 }
 
-function toldOf(event: MemberEvent): MemberNews | undefined {
+function selfEventOf(event: MemberEvent): SelfEvent | undefined {
   switch (event.type) {
     case 'MEMBER_CONFLICT':
     case 'SELF_WELCOMED':

@@ -1,33 +1,30 @@
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Pack } from './pack.ts'
 
-/** What one death and one arrival took, in milliseconds. */
+/** Timings of one kill and one join, in milliseconds. */
 export interface KillRound {
-  /** From the blow until the first member said dead. */
+  /** From the kill to the first declaration of death. */
   readonly firstMs: number
-  /** From then until the last one said so. */
+  /** From the first declaration to the last. */
   readonly agreementMs: number
-  /** From the start of a new member until everyone saw it. */
+  /** From the start of a new member until all members see it. */
   readonly joinMs: number
 }
 
-/** Longer than any suspicion: beyond it something is broken. */
-const PATIENCE_MS = 180_000
+/** Longer than any suspicion timeout, so reaching it indicates a bug. */
+const TIMEOUT_MS = 180_000
 
-export async function untilAgreed(pack: Pack, timeoutMs = PATIENCE_MS): Promise<void> {
+export async function untilAgreed(pack: Pack, timeoutMs = TIMEOUT_MS): Promise<void> {
   await until(pack, 'every member sees every other', () => pack.sightings.agreed, timeoutMs)
 }
 
-/** Starts so many members, each a process, and waits until all see all. */
+/** Starts member processes and waits until all of them see each other. */
 export async function fillPack(pack: Pack, members: number): Promise<void> {
   for (let index = 0; index < members; index++) await pack.add()
   await untilAgreed(pack)
 }
 
-/**
- * Kills one member, waits until every other one holds it dead, and puts a new one in its place with `replace`. The
- * one that has been there longest has its turn.
- */
+/** Kills the oldest member, waits until all others declare it dead, and starts a new one with `replace`. */
 export async function killOnce(pack: Pack, replace: (victim: string) => Promise<string>): Promise<KillRound> {
   const victim = pack.members[0] ?? ''
   const { sightings } = pack
@@ -47,7 +44,7 @@ export async function killOnce(pack: Pack, replace: (victim: string) => Promise<
   }
 }
 
-async function until(pack: Pack, what: string, holds: () => boolean, timeoutMs = PATIENCE_MS): Promise<void> {
+async function until(pack: Pack, what: string, holds: () => boolean, timeoutMs = TIMEOUT_MS): Promise<void> {
   await pollUntil(`${what}, of ${pack.name}`, () => pack.crashes.length > 0 || holds(), {
     timeoutMs,
     onTimeout: () => pack.describe(),

@@ -3,16 +3,16 @@ import type { Member } from '../../runtime/network/gossip/core/member.ts'
 import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import type { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
 import { labKey, startHostedMember } from './hosted-member.ts'
-import type { Command, ProcessBoot, Report } from './member-words.ts'
+import type { Command, ProcessBoot, Report } from './member-protocol.ts'
 
-// A process that hosts members of a gossip cluster, one or many. `member-words.ts` says what it is told and tells.
+// A process that hosts one or more gossip members. `member-protocol.ts` defines its commands and reports.
 
 const boot = JSON.parse(process.argv[2] ?? '') as ProcessBoot
 const config = { ...PRESETS[boot.preset], ...boot.change }
 const hosts = new Map<string, UdpHost<Member>>()
 let load: NodeJS.Timeout | undefined
 
-const say = (report: Report): void => void process.stdout.write(`${JSON.stringify(report)}\n`)
+const emit = (report: Report): void => void process.stdout.write(`${JSON.stringify(report)}\n`)
 
 async function start(command: Extract<Command, { do: 'start' }>): Promise<void> {
   const { name, port, seeds, advertise } = command
@@ -21,11 +21,11 @@ async function start(command: Extract<Command, { do: 'start' }>): Promise<void> 
     name,
     bind,
     config,
-    say,
+    emit,
     ...(advertise === undefined ? {} : { advertise }),
   })
   hosts.set(name, host)
-  say({ type: 'STARTED', by: name, id: host.member.self.id, address: host.address })
+  emit({ type: 'STARTED', by: name, id: host.member.self.id, address: host.address })
   if (seeds.length > 0) host.join(seeds)
 }
 
@@ -51,7 +51,7 @@ function changeKeys(how: 'install' | 'use' | 'remove', key: string): void {
   }
 }
 
-async function obey(command: Command): Promise<void> {
+async function handleCommand(command: Command): Promise<void> {
   switch (command.do) {
     case 'start':
       return start(command)
@@ -62,11 +62,12 @@ async function obey(command: Command): Promise<void> {
     case 'load':
       return setLoad(command.everyMs)
     case 'rotation':
-      for (const [by, host] of hosts) say({ type: 'ROTATION', by, rotation: host.rotation(command.withinMs) })
+      for (const [by, host] of hosts)
+        emit({ type: 'ROTATION', by, rotation: host.rotation(command.withinMs) })
       return
     case 'stats':
       for (const [by, host] of hosts)
-        say({ type: 'STATS', by, stats: host.stats, live: host.member.liveCount })
+        emit({ type: 'STATS', by, stats: host.stats, live: host.member.liveCount })
       return
     default:
       return changeKeys(command.do, command.key)
@@ -74,6 +75,6 @@ async function obey(command: Command): Promise<void> {
 }
 
 const input = createInterface({ input: process.stdin })
-input.on('line', line => void obey(JSON.parse(line) as Command))
+input.on('line', line => void handleCommand(JSON.parse(line) as Command))
 input.once('close', () => process.exit())
-say({ type: 'READY' })
+emit({ type: 'READY' })

@@ -6,21 +6,23 @@ import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 
 const run = promisify(execFile)
 
-/** Namespaces that begin so are ours, and nobody else's are ever touched: `konor-lab-PID-SECONDS-NAME`. */
+/** The lab touches only namespaces with this prefix: `konor-lab-PID-SECONDS-NAME`. */
 const PREFIX = 'konor-lab-'
-/** A namespace whose maker is gone is swept when it is older than this: it may just be going. */
+/** Minimum age for deleting an orphaned namespace. A newer one may still be in teardown. */
 const STALE_AFTER_S = 60
 
 const made = new Set<string>()
 let watching = false
 let count = 0
 
-/** Either a maker of network namespaces, or a sentence that says why there can be none here. */
+/** A factory for network namespaces, or the reason why this machine cannot create them. */
 export type Namespaces =
   | { readonly missing: string; readonly make?: never }
   | { readonly make: (t: TeardownContext) => Promise<string>; readonly missing?: never }
 
-/** Whether this process may make network namespaces: on Linux, as root, where the machine lets it. */
+/**
+ * Checks whether this process can create network namespaces, which requires Linux, root and the machine's permission.
+ */
 export async function findNamespaces(): Promise<Namespaces> {
   const ip = await needSystemProgram('ip')
   if (ip.path === undefined) return { missing: ip.missing }
@@ -35,7 +37,7 @@ export async function findNamespaces(): Promise<Namespaces> {
   return { make: makeNamespace }
 }
 
-/** The command that runs a program inside a namespace; by itself where there is none. The process id stays the same. */
+/** Returns the command that runs a program in the namespace, if there is one. The PID stays the same. */
 export function insideNamespace(
   namespace: string | undefined,
   file: string,
@@ -44,7 +46,7 @@ export function insideNamespace(
   return namespace === undefined ? [file, args] : ['ip', ['netns', 'exec', namespace, file, ...args]]
 }
 
-/** A namespace of its own with a loopback that is up. It is removed with the context, or with this process. */
+/** Creates a namespace with its loopback up. It is deleted at teardown or when this process exits. */
 async function makeNamespace(t: TeardownContext): Promise<string> {
   const name = `${PREFIX}${process.pid}-${seconds()}-${count++}`
   removeAtExit()
@@ -68,7 +70,7 @@ function remove(name: string): void {
   spawnSync('ip', ['netns', 'del', name])
 }
 
-/** Removes what runs that were killed have left behind. */
+/** Deletes namespaces that killed runs left behind. */
 async function sweepStale(): Promise<void> {
   const { stdout } = await run('ip', ['netns', 'list'])
   for (const line of stdout.split('\n')) {

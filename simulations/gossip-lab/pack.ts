@@ -1,25 +1,25 @@
 import type { ChildProgram } from '../kit/child-program.test.kit.ts'
 import type { Sightings } from './sightings.ts'
 
-/** Real processes that watch one another: ours, or somebody else's beside them. */
+/** A cluster of real gossip processes, either ours or another implementation's. */
 export interface Pack {
   readonly name: string
   readonly sightings: Sightings
-  /** The living members, oldest first. */
+  /** The live members, oldest first. */
   readonly members: readonly string[]
-  /** The processes, for their use of the processor. */
+  /** Process IDs, for measuring CPU usage. */
   readonly pids: readonly number[]
-  /** Processes that ended although nobody struck them, and what they said: an experiment with one is void. */
+  /** Output of processes that exited without being killed. Any entry invalidates the experiment. */
   readonly crashes: readonly string[]
-  /** A new member, joining by some of those that are there; gives its name when its process runs. */
+  /** Starts a member that joins through existing ones. Resolves with its name once its process runs. */
   add(): Promise<string>
-  /** Ends a member as a crash would; `Sightings` has been told before. Gives the instant of the blow. */
+  /** Notifies `Sightings`, then kills a member. Returns the time of the kill. */
   kill(member: string): Promise<number>
   signal(member: string, signal: 'SIGSTOP' | 'SIGCONT'): void
   describe(): string
 }
 
-/** Adds to `crashes` when the process ends and `isExpected` does not hold by then. */
+/** Appends to `crashes` if the process exits while `isExpected` is false. */
 export function watchForCrash(process: ChildProgram, isExpected: () => boolean, crashes: string[]): void {
   const note = (): void => {
     if (!isExpected()) crashes.push(process.describe())
@@ -27,8 +27,8 @@ export function watchForCrash(process: ChildProgram, isExpected: () => boolean, 
   process.exited.then(note, note)
 }
 
-/** Monotonic milliseconds of the driver, by which everything is timed. */
+/** The driver's monotonic clock in milliseconds, used for all timings. */
 export const nowMs = (): number => performance.now()
 
-/** How many members a newcomer asks to let it in. */
+/** Number of existing members that a new member joins through. */
 export const SEEDS = 3

@@ -1,21 +1,21 @@
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Answer, OurPack } from './our-pack.ts'
-import { FIRST_KEY } from './member-words.ts'
+import { INITIAL_KEY } from './member-protocol.ts'
 
-/** Long enough for every member to have heard every other since a step began: one probe each, and the odd one more. */
+/** Long enough for every member to receive a packet from every other: one probe each, plus some slack. */
 const STEP_TIMEOUT_MS = 300_000
 const LOAD_EVERY_MS = 200
 
 export interface RotationOutcome {
-  /** Packets that were refused for their key after everybody had begun to use the new one. */
+  /** Packets rejected for an unknown key after all members started to use the new key. */
   readonly refusedAfterUse: number
-  /** Packets that did not verify, from the first step to the last. */
+  /** Packets that failed verification during the whole rotation. */
   readonly unsealed: number
 }
 
 /**
- * Install, use, remove, each everywhere before the next, while every member broadcasts. A step is through when every
- * member has heard it from every peer that it has heard at all since.
+ * Runs the install, use and remove steps while every member broadcasts. The next step starts when every member has
+ * seen the current one from all the peers that have contacted it since.
  */
 export async function rotateKeys(pack: OurPack): Promise<RotationOutcome> {
   const before = await countersOf(pack)
@@ -23,7 +23,7 @@ export async function rotateKeys(pack: OurPack): Promise<RotationOutcome> {
   await step(pack, 'install', 'second', 'sameKeys')
   const installed = await countersOf(pack)
   await step(pack, 'use', 'second', 'samePrimary')
-  await step(pack, 'remove', FIRST_KEY, 'sameKeys')
+  await step(pack, 'remove', INITIAL_KEY, 'sameKeys')
   pack.command({ do: 'load', everyMs: 0 })
   const after = await countersOf(pack)
   return {
@@ -41,11 +41,12 @@ async function step(
   pack.command({ do: how, key })
   const beganMs = performance.now()
   const others = pack.members.length - 1
-  const isThrough = (answer: Answer): boolean =>
+  const isComplete = (answer: Answer): boolean =>
     answer.type === 'ROTATION' && answer.rotation.peers === others && answer.rotation[count] === others
   await pollUntil(
     `the step ${how} is through everywhere`,
-    async () => (await pack.ask({ do: 'rotation', withinMs: performance.now() - beganMs })).every(isThrough),
+    async () =>
+      (await pack.query({ do: 'rotation', withinMs: performance.now() - beganMs })).every(isComplete),
     { timeoutMs: STEP_TIMEOUT_MS },
   )
 }
@@ -53,7 +54,7 @@ async function step(
 async function countersOf(
   pack: OurPack,
 ): Promise<{ readonly unknownKey: number; readonly unsealed: number }> {
-  const answers = await pack.ask({ do: 'stats' })
+  const answers = await pack.query({ do: 'stats' })
   const refused = answers.flatMap(answer => (answer.type === 'STATS' ? [answer.stats.channel.refused] : []))
   return {
     unknownKey: refused.reduce((sum, each) => sum + each['unknown-key'], 0),

@@ -9,7 +9,7 @@ function pair(): Sightings {
   return sightings
 }
 
-test('they agree when every one sees every other and nobody else', t => {
+test('members agree when each sees exactly the other live members', t => {
   const sightings = pair()
   t.true(sightings.agreed)
   sightings.began('c', 3)
@@ -20,7 +20,7 @@ test('they agree when every one sees every other and nobody else', t => {
   t.true(sightings.agree(['a'], ['a', 'b', 'c']))
 })
 
-test('a death that was dealt is true, one of the living is false', t => {
+test('the death of a killed member is expected, and that of a live member is false', t => {
   const sightings = pair()
   sightings.ends('b')
   sightings.add({ by: 'a', sight: 'down', of: 'b', atMs: 5 })

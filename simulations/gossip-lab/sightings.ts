@@ -1,6 +1,6 @@
-import type { SightKind } from './member-words.ts'
+import type { SightKind } from './member-protocol.ts'
 
-/** What one member came to believe of another, and when the driver heard of it. */
+/** One member's observation of another, with the time at which the driver received it. */
 export interface Sighting {
   readonly by: string
   readonly sight: SightKind
@@ -9,7 +9,7 @@ export interface Sighting {
   readonly atMs: number
 }
 
-/** Which members see which others, and the members that were declared dead while they lived. */
+/** Tracks each member's view of the others, and false deaths. */
 export class Sightings {
   readonly #began = new Map<string, number>()
   readonly #views = new Map<string, Set<string>>()
@@ -19,7 +19,7 @@ export class Sightings {
   readonly #falseDeaths: Sighting[] = []
   #suspicions = 0
 
-  /** A member begins, or begins again, and sees itself alone. */
+  /** Registers a started or restarted member with an empty view. */
   began(name: string, atMs: number): void {
     this.#expectedDown.delete(name)
     this.#views.set(name, new Set())
@@ -30,7 +30,7 @@ export class Sightings {
     return this.#began.get(name) ?? Number.NaN
   }
 
-  /** A member is about to end: what is said of it from now on is true, and what it says counts no more. */
+  /** Marks a member as about to stop. Reports of its death are then expected, and its own reports are ignored. */
   ends(name: string): void {
     this.#expectedDown.add(name)
     this.#views.delete(name)
@@ -51,43 +51,41 @@ export class Sightings {
     if (!this.#expectedDown.has(of)) this.#falseDeaths.push(sighting)
   }
 
-  /** Members that were declared dead while they lived, each time that somebody did. */
+  /** Every declaration of a live member as dead. */
   get falseDeaths(): readonly Sighting[] {
     return this.#falseDeaths
   }
 
-  /** Suspicions of members that lived. */
+  /** Number of suspicions of live members. */
   get falseSuspicions(): number {
     return this.#suspicions
   }
 
-  /** When each of the living came to hold it dead, in order. */
+  /** Returns the times at which members declared this one dead, in order. */
   deathTimesMs(of: string): number[] {
     return (this.#downs.get(of) ?? []).map(({ atMs }) => atMs)
   }
 
-  /** When each of the others came to see it, in order. */
+  /** Returns the times at which members saw this one join, in order. */
   arrivalTimesMs(of: string): number[] {
     return (this.#ups.get(of) ?? []).map(({ atMs }) => atMs)
   }
 
-  /** Whether every member sees every other, and nobody else. */
+  /** Whether every member sees exactly the other live members. */
   get agreed(): boolean {
     const living = [...this.#views.keys()]
     return living.every(name => this.#holds(name, living))
   }
 
-  /** Whether every one of `observers` sees the other ones of `seen` and nobody else. */
+  /** Returns whether each observer sees exactly the other members of `seen`. */
   agree(observers: readonly string[], seen: readonly string[]): boolean {
     return observers.every(name => this.#holds(name, seen))
   }
 
-  /** Whether everyone else sees it. */
   isSeenByAll(of: string): boolean {
     return [...this.#views].every(([name, view]) => name === of || view.has(of))
   }
 
-  /** Whether nobody sees it any more. */
   isSeenByNone(of: string): boolean {
     return [...this.#views.values()].every(view => !view.has(of))
   }

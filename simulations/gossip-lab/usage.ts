@@ -2,18 +2,18 @@ import { readFile } from 'node:fs/promises'
 import { processorMs } from '../kit/resources.test.kit.ts'
 import { nowMs, type Pack } from './pack.ts'
 
-/** What a pack has used, by counters of the kernel; differences of two say what it used in between. */
+/** Cumulative kernel counters for a pack. Subtract two readings to get the usage between them. */
 export interface Usage {
   readonly atMs: number
-  /** Processor time of all its processes, user and system. */
+  /** User and system CPU time of all its processes. */
   readonly cpuMs: number
   /** UDP datagrams sent in its network namespace. */
   readonly datagrams: number
-  /** Bytes sent over the loopback of the namespace, with the headers of IP, UDP and TCP. */
+  /** Bytes sent over the namespace's loopback, including IP, UDP and TCP headers. */
   readonly bytes: number
 }
 
-/** Reads the counters; those of the network mean something only when the pack has a namespace to itself. */
+/** Reads the counters. The network counters are meaningful only if the pack has its own namespace. */
 export async function readUsage(pack: Pack): Promise<Usage> {
   const pids = [...pack.pids]
   const cpuMs = await processorMs(...pids)
@@ -27,9 +27,9 @@ export async function readUsage(pack: Pack): Promise<Usage> {
   }
 }
 
-/** A pack's use between two readings, for each member and second. */
+/** Usage per member and second between two readings. */
 export interface Rate {
-  /** Share of one processor. */
+  /** Fraction of one CPU. */
   readonly cpu: number
   readonly datagrams: number
   readonly bytes: number

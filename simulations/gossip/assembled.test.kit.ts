@@ -7,13 +7,13 @@ import { World } from './world.ts'
 export interface Assembled {
   readonly network: Network
   readonly world: World<OurMessage>
-  /** By number: a restart puts the new process in the place of the old one. */
+  /** Indexed by member number. A restart replaces the entry. */
   readonly participants: readonly OurParticipant[]
-  /** The next process of that member: a new epoch, and it joins again. */
+  /** Restarts a member with a new epoch and rejoins it. */
   restart(number: number): void
 }
 
-/** Members that know nobody but three seeds, and have just begun to join. */
+/** Creates members that know only three seeds and have just started to join. */
 export function assemble(members: number, seed: string, config: GossipConfig = PRESETS.lan): Assembled {
   const random = new SeededRandom(seed)
   const network = new Network(random.fork('network'))
@@ -34,7 +34,7 @@ export function assemble(members: number, seed: string, config: GossipConfig = P
       return participant
     }
   const join = (number: number) =>
-    world.poke(number, () => participants[number]?.tell(world.nowMs, { kind: 'join', seeds }))
+    world.poke(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
   for (let number = 0; number < members; number++) {
     world.add(create(number, 1))
     join(number)
@@ -46,8 +46,8 @@ export function assemble(members: number, seed: string, config: GossipConfig = P
   return { network, participants, restart, world }
 }
 
-/** Whether all know all, and hold the same of them. */
-export function isWhole(participants: readonly OurParticipant[]): boolean {
+/** Returns whether all members know each other and have the same view. */
+export function isConverged(participants: readonly OurParticipant[]): boolean {
   const [first] = participants
   return participants.every(
     ({ member }) => member.liveCount === participants.length && member.viewHash === first?.member.viewHash,

@@ -4,13 +4,13 @@ import { ours } from './detection-table.ts'
 
 const full = process.env.KONOR_TEST === 'full'
 
-/** The scenario of Rapid (Suresh et al., USENIX ATC 2018): some hear little of what is sent to them. */
-test('members that miss four datagrams of five take nobody along, and do not come and go', t => {
+/** The scenario from Rapid (Suresh et al., USENIX ATC 2018): some members lose most inbound packets. */
+test('members with 80% inbound loss do not flap or get healthy members removed', t => {
   t.timeout(1_800_000)
   const members = full ? 1_000 : 100
   const deaf = members / 100
   let removedHealthy = 0
-  /** Announcements that change whether a deaf member counts, by observer and subject. */
+  /** Number of transitions of a lossy member between alive and dead, by observer and subject. */
   const changes = new Map<string, number>()
   const dead = new Set<string>()
   const cluster = createCluster(ours('lan'), {
@@ -35,7 +35,7 @@ test('members that miss four datagrams of five take nobody along, and do not com
   t.log(`${members} members, ${deaf} of them deaf: at most ${most} changes of one of them`)
 })
 
-test('over long and lossy links wan calls nobody dead who lives, and finds who does not', t => {
+test('wan has no false deaths and detects a real one over slow, lossy links', t => {
   const members = full ? 200 : 40
   let falseDeaths = 0
   let found = 0
@@ -51,7 +51,7 @@ test('over long and lossy links wan calls nobody dead who lives, and finds who d
   })
   cluster.runUntil(600_000)
   cluster.crash(0)
-  // A probe of its turn, the shortest suspicion of 6 · log10 N · T, and some for confirmations.
+  // Time until the member is probed, plus the minimum suspicion of 6 · log10 N · T, plus slack for confirmations.
   const boundMs = 5_000 * (6 + 6 * Math.log10(members)) + 60_000
   cluster.runUntil(600_000 + boundMs, () => found === members - 1)
   t.is(found, members - 1)

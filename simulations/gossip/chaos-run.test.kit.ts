@@ -11,25 +11,28 @@ export interface ChaosOptions {
   readonly members?: number
   readonly sealed?: boolean
   readonly config?: GossipConfig
-  /** Added to every member's own time. */
+  /** Offset for the members' local clocks. */
   readonly originMs?: number
 }
 
 export interface ChaosResult {
-  /** Of every event of every member, in order. */
+  /** Hash of all members' events, in order. */
   readonly eventHash: string
   readonly steps: number
-  /** The members that disagree with the truth after the calm, in words. */
+  /** Descriptions of the views that are still wrong after the quiet period. */
   readonly disagreements: readonly string[]
   readonly faults: number
 }
 
 const FAULTS = 14
 const FAULT_EVERY_MS = 5_000
-/** Calm at the end: both suspicion and the comparison of digests have had their time, and the healer some tries. */
+/** Final quiet period. It allows for suspicion timeouts, digest comparison and several healing attempts. */
 const CALM_MS = 400_000
 
-/** A few members under loss, duplicates, reordering, stalls, crashes, restarts, farewells and partitions, then calm. */
+/**
+ * Runs a few members under loss, duplication, reordering, stalls, crashes, restarts, graceful leaves and partitions,
+ * followed by a quiet period.
+ */
 export function runChaos(options: ChaosOptions): ChaosResult {
   const { members = 7, sealed = true, seed } = options
   const random = new SeededRandom(seed)
@@ -65,7 +68,7 @@ export function runChaos(options: ChaosOptions): ChaosResult {
   }
   const seeds = [addressOf(0), addressOf(1), addressOf(2)]
   const join = (number: number) =>
-    world.poke(number, () => participants[number]?.tell(world.nowMs, { kind: 'join', seeds }))
+    world.poke(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
   for (let number = 0; number < members; number++) {
     world.add(create(number))
     join(number)
@@ -90,7 +93,7 @@ export function runChaos(options: ChaosOptions): ChaosResult {
     } else if (kind === 1) restart(victim)
     else if (kind === 2) {
       gone.add(victim)
-      world.poke(victim, () => participants[victim]?.tell(world.nowMs, { kind: 'leave' }))
+      world.poke(victim, () => participants[victim]?.submit(world.nowMs, { kind: 'leave' }))
     } else if (kind === 3) {
       world.pause(victim)
       world.at(world.nowMs + forMs, () => world.resume(victim))
@@ -100,7 +103,7 @@ export function runChaos(options: ChaosOptions): ChaosResult {
       world.at(world.nowMs + 3 * forMs, () => {
         network.isCut = () => false
       })
-    } else world.poke(victim, () => participants[victim]?.tell(world.nowMs, { kind: 'suspended' }))
+    } else world.poke(victim, () => participants[victim]?.submit(world.nowMs, { kind: 'suspended' }))
     faults++
     world.runUntil(world.nowMs + FAULT_EVERY_MS)
   }

@@ -4,7 +4,7 @@ import { runChaos } from './chaos-run.test.kit.ts'
 const runs = process.env.KONOR_TEST === 'full' ? 600 : 12
 
 for (const sealed of [true, false]) {
-  test(`no story of faults breaks an invariant, and calm brings agreement (${sealed ? 'signed' : 'unsigned'})`, t => {
+  test(`random faults violate no invariant, and views converge afterwards (${sealed ? 'signed' : 'unsigned'})`, t => {
     t.timeout(3_600_000)
     for (let run = 0; run < runs; run++) {
       const seed = `chaos/${run}`
@@ -19,13 +19,13 @@ for (const sealed of [true, false]) {
   })
 }
 
-test('the same seed tells the same story, event by event, and another seed another one', t => {
+test('the same seed reproduces every event, and another seed does not', t => {
   const first = runChaos({ seed: 'again' })
   t.is(runChaos({ seed: 'again' }).eventHash, first.eventHash)
   t.not(runChaos({ seed: 'other' }).eventHash, first.eventHash)
 })
 
-test('where a machine’s clock stands changes nothing', t => {
+test("a machine's clock offset has no effect", t => {
   const hourMs = 2 ** 22
   t.is(
     runChaos({ seed: 'clock', originMs: hourMs }).eventHash,

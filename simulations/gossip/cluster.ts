@@ -8,7 +8,7 @@ import { Network, type NetworkOptions } from './network.ts'
 import { idOf, type OurMessage, OurParticipant, sharedBase, simulatedSeal } from './our-participant.ts'
 import type { TableBase } from '../../runtime/network/gossip/core/member-table.ts'
 
-/** Something that one member came to believe of another. */
+/** A change in one member's view of another. */
 export type Belief = 'alive' | 'suspect' | 'dead' | 'updated'
 
 export interface ClusterOptions {
@@ -18,7 +18,7 @@ export interface ClusterOptions {
   readonly onBelief: (observer: number, belief: Belief, subject: number, nowMs: number) => void
 }
 
-/** A cluster of either protocol, so that one experiment runs on both. */
+/** A common interface to both protocols, so that one experiment runs on either. */
 export interface Cluster {
   readonly network: Network
   readonly traffic: Traffic
@@ -28,11 +28,11 @@ export interface Cluster {
   crash(number: number): void
   pause(number: number): void
   resume(number: number): void
-  /** The member changes its metadata, which all others are to learn. */
+  /** Changes the member's metadata, which must then reach all others. */
   update(number: number): void
 }
 
-/** Which protocol, and how it is set. */
+/** A protocol and its configuration. */
 export type Protocol =
   | { readonly kind: 'ours'; readonly name: string; readonly config: GossipConfig }
   | { readonly kind: 'memberlist'; readonly name: string; readonly config: MemberlistConfig }
@@ -43,7 +43,7 @@ export function createCluster(protocol: Protocol, options: ClusterOptions): Clus
     : createMemberlist(protocol.config, options)
 }
 
-/** Bases by size: members of many runs share them. */
+/** Member table bases by cluster size, shared across runs. */
 const bases = new Map<number, TableBase>()
 
 function baseOf(members: number): TableBase {
@@ -83,7 +83,7 @@ function createOurs(config: GossipConfig, options: ClusterOptions): Cluster {
   }
   return asCluster(world, network, number => {
     const participant = participants[number]
-    participant?.tell(world.nowMs, { kind: 'describe', metaHash: idOf(world.nowMs).slice(0, 16) })
+    participant?.submit(world.nowMs, { kind: 'describe', metaHash: idOf(world.nowMs).slice(0, 16) })
   })
 }
 

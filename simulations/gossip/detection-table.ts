@@ -5,7 +5,7 @@ import { createCluster, type Protocol } from './cluster.ts'
 import { MEMBERLIST_LAN } from './memberlist/memberlist-config.ts'
 import type { NetworkOptions } from './network.ts'
 
-/** One protocol at one size, over many seeds. Times in ms. */
+/** Results for one protocol and cluster size over many seeds. Times are in ms. */
 export interface DetectionRow {
   readonly protocol: string
   readonly members: number
@@ -28,13 +28,13 @@ export function ours(preset: PresetName): Protocol {
   return { kind: 'ours', name: preset, config: PRESETS[preset] }
 }
 
-/** What came of one seed. */
+/** Results for one seed. */
 export interface DetectionRun {
   readonly crash: CrashRun
   readonly spread: SpreadRun
 }
 
-/** Crashes a member of one cluster, and spreads a change in another. */
+/** Crashes a member in one cluster, and disseminates a change in another. */
 export function detectOnce(protocol: Protocol, members: number, seed: string): DetectionRun {
   return { crash: runCrash(protocol, members, seed), spread: runSpread(protocol, members, seed) }
 }
@@ -82,7 +82,7 @@ interface Goal {
   readonly deadP99Ms: number
 }
 
-/** What each preset is held to, by members, in ms. */
+/** Detection goals in ms, by preset and cluster size. */
 export const DETECTION_GOALS: Readonly<Record<'lan' | 'fast', Readonly<Record<number, Goal>>>> = {
   lan: {
     10: { deadMeanMs: 4_900, deadP99Ms: 7_700 },
@@ -98,7 +98,7 @@ export const DETECTION_GOALS: Readonly<Record<'lan' | 'fast', Readonly<Record<nu
   },
 }
 
-/** Until all members have heard of a change: median and 99th percentile, by members, in ms. */
+/** Goals for the time until all members receive a change, in ms, by cluster size. */
 export const SPREAD_GOALS: Readonly<Record<number, { readonly medianMs: number; readonly p99Ms: number }>> = {
   10: { medianMs: 100, p99Ms: 400 },
   100: { medianMs: 300, p99Ms: 650 },
@@ -107,28 +107,31 @@ export const SPREAD_GOALS: Readonly<Record<number, { readonly medianMs: number; 
 }
 
 export interface CrashRun {
-  /** From the crash to the first member that suspects it. */
+  /** From the crash to the first suspicion. */
   readonly firstSuspectMs: number
-  /** From the crash to the first member that calls it dead. */
+  /** From the crash to the first declaration of death. */
   readonly firstDeadMs: number
-  /** From then until all living members do. */
+  /** From the first declaration until all live members have declared it dead. */
   readonly allDeadMs: number
-  /** Deaths of members that live. */
+  /** Number of times that a live member was declared dead. */
   readonly falseDeaths: number
-  /** Before the crash, for each member and second. */
+  /** Traffic per member and second before the crash. */
   readonly datagramsPerSecond: number
   readonly bytesPerSecond: number
 }
 
-/** Undisturbed time before the crash, at least; traffic is counted in it. */
+/** Minimum quiet time before the crash. Traffic is measured during it. */
 const CRASH_CALM_MS = 5_000
-/** The crash comes at random within some passes of a small cluster; a large one is far from its second pass anyway. */
+/**
+ * Randomizes the crash time over several probe passes in a small cluster. A large cluster is still far from its second
+ * pass.
+ */
 const CRASH_JITTER_MS = 40_000
 const CRASH_JITTER_MEMBERS_MAX = 200
-/** After that the run has failed. */
+/** The run fails if detection takes longer than this. */
 const CRASH_GIVE_UP_MS = 120_000
 
-/** Lets one member of a calm cluster crash, at a random moment. */
+/** Crashes one member of an idle cluster at a random time. */
 function runCrash(protocol: Protocol, members: number, seed: string, network: NetworkOptions = {}): CrashRun {
   const victim = 0
   const spreadMs = members <= CRASH_JITTER_MEMBERS_MAX ? CRASH_JITTER_MS : 0
@@ -167,23 +170,23 @@ function runCrash(protocol: Protocol, members: number, seed: string, network: Ne
 }
 
 export interface SpreadRun {
-  /** Until the last member has heard of the change; Infinity when some did not in time. */
+  /** Time until the last member receives the change. Infinity on a timeout. */
   readonly allMs: number
-  /** Copies of the news that each member sent, on average, on top of its steady traffic. */
+  /** Mean number of datagrams that each member sent above its steady traffic. */
   readonly extraDatagrams: number
 }
 
 const SPREAD_CALM_MS = 3_000
 const SPREAD_GIVE_UP_MS = 60_000
 
-/** One member changes its metadata: how fast, and with how many datagrams, do all others learn of it? */
+/** Changes one member's metadata, and measures the time and the datagrams needed to reach all others. */
 export function runSpread(
   protocol: Protocol,
   members: number,
   seed: string,
   network: NetworkOptions = {},
 ): SpreadRun {
-  const heard = new Set<number>()
+  const received = new Set<number>()
   let lastMs = 0
   const cluster = createCluster(protocol, {
     members,
@@ -191,7 +194,7 @@ export function runSpread(
     network,
     onBelief: (observer, belief, subject, nowMs) => {
       if (belief !== 'updated' || subject !== 0) return
-      heard.add(observer)
+      received.add(observer)
       lastMs = nowMs
     },
   })
@@ -199,9 +202,9 @@ export function runSpread(
   const steady = cluster.traffic.datagrams / SPREAD_CALM_MS
   cluster.update(0)
   const before = cluster.traffic.datagrams
-  cluster.runUntil(SPREAD_CALM_MS + SPREAD_GIVE_UP_MS, () => heard.size === members - 1)
-  const allMs = heard.size === members - 1 ? lastMs - SPREAD_CALM_MS : Infinity
-  // What is still queued goes out too.
+  cluster.runUntil(SPREAD_CALM_MS + SPREAD_GIVE_UP_MS, () => received.size === members - 1)
+  const allMs = received.size === members - 1 ? lastMs - SPREAD_CALM_MS : Infinity
+  // Let the queued updates drain.
   const settleMs = cluster.nowMs + 3_000
   cluster.runUntil(settleMs)
   const extra = cluster.traffic.datagrams - before - steady * (settleMs - SPREAD_CALM_MS)

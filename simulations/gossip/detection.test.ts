@@ -3,7 +3,7 @@ import { DETECTION_GOALS, measureDetection, ours, PEER, SPREAD_GOALS } from './d
 import { peerSuspicionMs } from './memberlist/memberlist-config.ts'
 import { MEMBERLIST_LAN } from './memberlist/memberlist-config.ts'
 
-/** All of this is virtual time and fixed seeds: it comes out the same on every machine. */
+/** These tests use virtual time and fixed seeds, so the results are the same on every machine. */
 const full = process.env.KONOR_TEST === 'full'
 const P99_RUNS_MIN = 300
 const SIZES: readonly (readonly [members: number, runs: number])[] = full
@@ -21,7 +21,7 @@ for (const [members, runs] of SIZES) {
   let measured: ReturnType<typeof measureDetection> | undefined
   const ofPeer = () => (measured ??= measureDetection(PEER, members, runs))
 
-  test(`${members} members: the model of memberlist behaves as its formulas say`, t => {
+  test(`${members} members: the memberlist model matches its formulas`, t => {
     t.timeout(3_600_000)
     const row = ofPeer()
     const expectedMs = 2_000 + peerSuspicionMs(MEMBERLIST_LAN, members)
@@ -30,7 +30,7 @@ for (const [members, runs] of SIZES) {
     t.is(row.falseDeaths, 0)
   })
 
-  test(`${members} members: lan and fast detect within their goals, sooner than the peer`, t => {
+  test(`${members} members: lan and fast meet their detection goals and beat memberlist`, t => {
     t.timeout(3_600_000)
     const peer = ofPeer()
     for (const preset of ['lan', 'fast'] as const) {
@@ -38,7 +38,7 @@ for (const [members, runs] of SIZES) {
       const goal = DETECTION_GOALS[preset][members]
       const spread = SPREAD_GOALS[members]
       t.true(row.firstDeadMeanMs <= (goal?.deadMeanMs ?? 0), `${preset} mean ${row.firstDeadMeanMs}`)
-      // With fewer runs the 99th percentile is one unlucky run.
+      // With fewer runs, one unlucky run determines the 99th percentile.
       if (runs >= P99_RUNS_MIN)
         t.true(row.firstDeadP99Ms <= (goal?.deadP99Ms ?? 0), `${preset} p99 ${row.firstDeadP99Ms}`)
       t.true(row.spreadMedianMs <= (spread?.medianMs ?? 0), `${preset} spread ${row.spreadMedianMs}`)
@@ -49,7 +49,7 @@ for (const [members, runs] of SIZES) {
     }
   })
 
-  test(`${members} members: lan costs hardly more datagrams than the peer`, t => {
+  test(`${members} members: lan sends about as many datagrams as memberlist`, t => {
     t.timeout(3_600_000)
     const row = measureDetection(ours('lan'), members, runs / 4)
     t.true(row.datagramsPerSecond <= 2.1, `${row.datagramsPerSecond} datagrams`)

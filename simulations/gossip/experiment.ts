@@ -2,9 +2,9 @@ import { createCluster, type Protocol } from './cluster.ts'
 import { detectOnce, type DetectionRun, ours, PEER } from './detection-table.ts'
 import { MODES, runStalls, type StallPoint, type StallRun } from './lifeguard-table.ts'
 
-/** One run of one protocol, in words that can be sent to another thread. */
+/** A serializable description of one run, for a worker thread. */
 export type Experiment = {
-  /** A preset of ours, `memberlist`, or `swim` and `lifeguard` as the Lifeguard paper compares them. */
+  /** One of our presets, `memberlist`, or the `swim` and `lifeguard` variants from the Lifeguard paper. */
   readonly protocol: string
   readonly seed: string
 } & (
@@ -17,7 +17,7 @@ export type ExperimentResult = DetectionRun | StallRun | LossyRun
 
 const PROTOCOLS: readonly Protocol[] = [PEER, ...MODES, ours('safe'), ours('fast'), ours('wan')]
 
-/** The same experiment gives the same result wherever it runs. */
+/** Runs an experiment. The result is deterministic. */
 export function runExperiment(experiment: Experiment): ExperimentResult {
   const protocol = PROTOCOLS.find(({ name }) => name === experiment.protocol)
   if (protocol === undefined) throw new RangeError(`Unknown protocol ${experiment.protocol}`)
@@ -34,15 +34,15 @@ export function runExperiment(experiment: Experiment): ExperimentResult {
 
 export interface LossyRun {
   readonly nodeHours: number
-  /** Deaths told of members that live, by anyone. */
+  /** Number of times that any member declared a live member dead. */
   readonly falseDeaths: number
-  /** Times that a member called another suspect, by its own or by another's word. */
+  /** Number of times that a member marked another as suspect, from its own probe or from gossip. */
   readonly suspicions: number
 }
 
 const HOUR_MS = 3_600_000
 
-/** A cluster in which nobody fails runs for hours while datagrams are lost. */
+/** Runs a cluster without failures for hours under datagram loss. */
 export function runLossy(
   protocol: Protocol,
   members: number,

@@ -10,26 +10,26 @@ import { PRESETS, suspicionMinMs } from '../../runtime/network/gossip/core/confi
 
 interface Seen {
   readonly records: Map<string, MemberRecord>
-  /** Ids that have spoken to it themselves. */
+  /** IDs of the members that have contacted this one directly. */
   readonly met: Set<string>
   readonly suspectSinceMs: Map<string, number>
-  /** Most accusers on whose word it was told of one death. */
+  /** Highest number of accusers in any received declaration of a death. */
   readonly declarers: Map<string, number>
 }
 
-/** Rounding of virtual time. */
+/** Tolerance for rounding of virtual time. */
 const ROUNDING_MS = 1e-6
 
 /**
- * What must hold after every step of every member, checked by its own bookkeeping. The numbers are those of the
- * protocol's list of invariants in the README. Throws what does not hold.
+ * Checks the protocol's invariants after every step of every member, using independent bookkeeping. The numbers refer
+ * to the invariant list in the README. Throws on a violation.
  */
 export class Invariants {
   readonly #seen = new Map<Member, Seen>()
-  /** The true present life of every id, and the epochs in which it said farewell. */
+  /** Each member's actual epoch and incarnation, and the epochs in which it left gracefully. */
   readonly #truth = new Map<string, Life>()
-  readonly #farewells = new Set<string>()
-  /** Whether hearsay makes no members: without signatures only a meeting does. */
+  readonly #leaves = new Set<string>()
+  /** Whether records are signed. Without signatures, only direct contact may add a member. */
   readonly #sealed: boolean
   steps = 0
 
@@ -42,7 +42,7 @@ export class Invariants {
     const seen = this.#of(member)
     const { id } = member.self
     this.#truth.set(id, { epoch: member.self.epoch, incarnation: member.self.incarnation })
-    if (input.kind === 'leave') this.#farewells.add(`${id}/${member.self.epoch}`)
+    if (input.kind === 'leave') this.#leaves.add(`${id}/${member.self.epoch}`)
     if (input.kind === 'message') this.#note(seen, input.from.id, updatesOf(input))
     let count = 0
     for (const record of member.records()) {
@@ -72,7 +72,7 @@ export class Invariants {
     const truth = this.#truth.get(record.id)
     if (truth !== undefined && compareLives(record, truth) > 0)
       throw new Error(`S3: ${who} knows a later life than its subject`)
-    if (record.status === 'left' && !this.#farewells.has(`${record.id}/${record.epoch}`))
+    if (record.status === 'left' && !this.#leaves.has(`${record.id}/${record.epoch}`))
       throw new Error(`S3: ${who} says left of one that did not leave`)
     if (before === undefined || before === record) return
     const later = compareLives(record, before)

@@ -5,7 +5,7 @@ import { ours } from './detection-table.ts'
 import { LIFEGUARD, PLAIN_SWIM } from './memberlist/memberlist-config.ts'
 import type { NetworkOptions } from './network.ts'
 
-/** The same cluster three times: without Lifeguard, with it, and ours. */
+/** The compared protocols: plain SWIM, SWIM with Lifeguard, and ours. */
 export const MODES: readonly Protocol[] = [
   { kind: 'memberlist', name: 'swim', config: PLAIN_SWIM },
   { kind: 'memberlist', name: 'lifeguard', config: LIFEGUARD },
@@ -17,10 +17,10 @@ export interface LifeguardRow {
   readonly runs: number
   readonly falseDeaths: number
   readonly falseDeathsByHealthy: number
-  /** Over the runs in which one that stood still was called dead. */
+  /** Covers only the runs in which a stalled member was declared dead. */
   readonly firstDeadMedianMs: number
   readonly firstDeadP99Ms: number
-  /** Runs in which that happened. */
+  /** Number of runs in which a stalled member was declared dead. */
   readonly detected: number
   readonly megabytes: number
 }
@@ -34,7 +34,7 @@ export interface GridOptions {
   readonly seeds: number
 }
 
-/** The paper's grid, thinned: its corners and its middle. */
+/** A subset of the paper's grid: its corners and its middle. */
 export const GRID: GridOptions = {
   members: 128,
   concurrent: [1, 4, 16, 32],
@@ -44,7 +44,7 @@ export const GRID: GridOptions = {
   seeds: 2,
 }
 
-/** Every point of the grid, once for each seed. */
+/** Returns every grid point once per seed. */
 export function gridPoints(grid: GridOptions): { readonly point: StallPoint; readonly seed: string }[] {
   const { concurrent, forMs, intervalsMs, members, seeds, stallsMs } = grid
   return concurrent.flatMap(together =>
@@ -79,29 +79,31 @@ export function summariseGrid(protocol: string, runs: readonly StallRun[]): Life
   }
 }
 
-/** One point of the Lifeguard grid (arXiv 1707.00788, section V): how many stand still, how long, how often. */
+/**
+ * One point of the Lifeguard grid (arXiv 1707.00788, section V): how many members stall, for how long and how often.
+ */
 export interface StallPoint {
   readonly members: number
   readonly concurrent: number
   readonly stallMs: number
-  /** How long they run between two stalls. */
+  /** Running time between two stalls. */
   readonly intervalMs: number
   readonly forMs: number
 }
 
 export interface StallRun {
-  /** Deaths of members that never stood still, told by anyone. */
+  /** Number of times that any member declared a never-stalled member dead. */
   readonly falseDeaths: number
-  /** Of these, told by members that never stood still themselves. */
+  /** The false deaths that never-stalled members declared. */
   readonly falseDeathsByHealthy: number
-  /** From the first stall until a healthy member calls a stalled one dead; Infinity when none does. */
+  /** From the first stall until a healthy member declares a stalled one dead. Infinity if none does. */
   readonly firstDeadMs: number
   readonly bytes: number
 }
 
 const CALM_MS = 15_000
 
-/** Some members stand still together, run for a while, and stand still again, for as long as the run lasts. */
+/** Repeatedly stalls and resumes a set of members together for the whole run. */
 export function runStalls(
   protocol: Protocol,
   point: StallPoint,

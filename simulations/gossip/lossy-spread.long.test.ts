@@ -5,7 +5,7 @@ import { quantile } from '../kit/statistics.test.kit.ts'
 const full = process.env.KONOR_TEST === 'full'
 const LOSS = 0.25
 
-/** Until half of the runs have told all, in ms; what gossip itself misses is repaired by comparing views. */
+/** Goals for the median time to reach all members, in ms. Digest comparison repairs updates that gossip misses. */
 const GOALS: readonly (readonly [members: number, runs: number, medianMs: number])[] = full
   ? [
       [10, 1_000, 200],
@@ -18,14 +18,14 @@ const GOALS: readonly (readonly [members: number, runs: number, medianMs: number
     ]
 
 for (const [members, runs, medianMs] of GOALS) {
-  test(`${members} members: a change reaches all although a quarter of all datagrams is lost`, t => {
+  test(`${members} members: a change reaches all members despite 25% datagram loss`, t => {
     t.timeout(600_000)
     const spreads = Array.from({ length: runs }, (_, run) =>
       runSpread(ours('lan'), members, `lossy ${members}/${run}`, { loss: LOSS }),
     )
     const times = spreads.map(({ allMs }) => allMs)
     t.true(quantile(times, 0.5) <= medianMs, `${quantile(times, 0.5)}`)
-    // A run ends after a minute: a member that was missed learned of it before, by a digest.
+    // A run ends after a minute. A member that gossip missed must learn of the change earlier, through a digest.
     t.true(quantile(times, 1) < 30_000, `${quantile(times, 1)}`)
   })
 }

@@ -1,13 +1,13 @@
 import test from 'ava'
-import { assemble, isWhole } from './assembled.test.kit.ts'
+import { assemble, isConverged } from './assembled.test.kit.ts'
 import { createCluster } from './cluster.ts'
 import { ours } from './detection-table.ts'
 
 const full = process.env.KONOR_TEST === 'full'
-/** serf's bound on what a member sends at its defaults: 1,400 bytes to 3 others in 200 ms, both ways. */
+/** serf's send limit per member at its defaults: 1,400 bytes to 3 peers every 200 ms, in both directions. */
 const SERF_BOUND_BYTES_PER_SECOND = 328_100 / 8
 
-test('many who join at once know one another within seconds', t => {
+test('many members that join at once converge within seconds', t => {
   t.timeout(1_800_000)
   const members = full ? 2_000 : 150
   const { participants, world } = assemble(members, 'crowd')
@@ -16,15 +16,15 @@ test('many who join at once know one another within seconds', t => {
   for (let atMs = 100; atMs <= boundMs; atMs += 100) {
     world.runUntil(atMs)
     for (const { member } of participants) views.add(member.viewHash)
-    if (isWhole(participants)) break
+    if (isConverged(participants)) break
   }
-  t.true(isWhole(participants))
+  t.true(isConverged(participants))
   t.log(
     `${members} members: whole after ${world.nowMs} ms, ${views.size} views on the way, looked at in tenths`,
   )
 })
 
-test('when a tenth dies at once all of them are found, nobody else, and the news costs a bounded rate', t => {
+test('when 10% of members die at once, exactly those are detected, at a bounded traffic rate', t => {
   t.timeout(1_800_000)
   const members = full ? 1_000 : 100
   const lost = members / 10

@@ -1,30 +1,30 @@
 import type { GossipRandom } from '../../runtime/network/gossip/core/config.ts'
 
-/** What the network does to datagrams. Streams repeat what is lost and take longer; partitions cut both. */
+/** Network conditions for datagrams. Streams retransmit after a loss, which adds delay. Partitions block both. */
 export interface NetworkOptions {
-  /** One way. */
+  /** One-way latency. */
   readonly latencyMs?: number
-  /** Added to each datagram, uniform: more than the latency reorders them. */
+  /** Uniform extra delay per datagram. A value above the latency reorders datagrams. */
   readonly jitterMs?: number
   readonly loss?: number
   readonly duplication?: number
 }
 
-/** Time that a stream waits before it repeats a lost segment; doubles each time. */
+/** Initial retransmission timeout of a stream. It doubles on each loss. */
 const RETRANSMISSION_MS = 200
-/** One-way trips of a handshake before the first byte counts. */
+/** One-way trips that a handshake takes before the first payload byte. */
 const HANDSHAKE_TRIPS = 2
 
-/** Decides what becomes of each datagram, from its own stream of chance. */
+/** Decides each datagram's delay, loss and duplication from its own random stream. */
 export class Network {
   readonly #random: GossipRandom
   readonly #latencyMs: number
   readonly #jitterMs: number
   readonly #duplication: number
   loss: number
-  /** Whether nothing passes from one to the other; the rule of a partition. */
+  /** Defines a partition. Returns whether traffic from `from` to `to` is blocked. */
   isCut: (from: number, to: number) => boolean = () => false
-  /** Further loss on the way in, of some members. */
+  /** Additional inbound loss per member. */
   lossInto: (to: number) => number = () => 0
 
   constructor(random: GossipRandom, options: NetworkOptions = {}) {
@@ -35,7 +35,7 @@ export class Network {
     this.loss = options.loss ?? 0
   }
 
-  /** How long each copy that arrives takes; none when it is lost. */
+  /** Returns the delay of each copy that arrives. The list is empty if the datagram is lost. */
   datagram(from: number, to: number): readonly number[] {
     if (this.isCut(from, to)) return []
     const lost = (this.loss > 0 && this.#chance(this.loss)) || this.#chance(this.lossInto(to))
@@ -43,7 +43,7 @@ export class Network {
     return this.#chance(this.#duplication) ? [this.#trip(), this.#trip()] : [this.#trip()]
   }
 
-  /** How long a message on a fresh stream takes; undefined when no stream can be opened. */
+  /** Returns the delay of a message on a new stream, or undefined if no stream can be opened. */
   stream(from: number, to: number): number | undefined {
     if (this.isCut(from, to) || this.isCut(to, from)) return undefined
     let tookMs = this.#trip()
@@ -63,12 +63,12 @@ export class Network {
   }
 }
 
-/** Steps of virtual time in a millisecond: a power of two, so that sums of them are exact. */
+/** Virtual time steps per millisecond. A power of two keeps floating-point sums exact. */
 const STEPS_PER_MS = 64
 
 /**
- * The next point of the grid on which virtual time lies. Timers of a host have a grain too; here it makes a run
- * independent of where a member's own time begins.
+ * Rounds up to the next step of virtual time. Real timers also have a granularity. Here it makes a run independent of
+ * a member's clock offset.
  */
 export function onGrid(timeMs: number): number {
   return Math.ceil(timeMs * STEPS_PER_MS) / STEPS_PER_MS

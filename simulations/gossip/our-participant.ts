@@ -14,24 +14,24 @@ import { messageSizeBytes } from '../../runtime/network/gossip/core/message-size
 import { onGrid } from './network.ts'
 import type { Participant, Wire } from './world.ts'
 
-/** What our processes say to one another: messages with their sender, and the probe of a stream. */
+/** Traffic between simulated members: protocol messages with their sender, and stream probes. */
 export type OurMessage =
   | { readonly kind: 'message'; readonly from: Sender; readonly message: Message }
   | { readonly kind: 'stream-probe'; readonly seq: number }
   | { readonly kind: 'stream-answer'; readonly seq: number; readonly from: Sender }
 
-/** Bytes of a stream's question or answer, handshake included. */
+/** Size of a stream probe or its response, including the handshake. */
 const STREAM_PROBE_BYTES = 200
-/** Public key and Ed25519 signature, as on the wire. */
+/** A public key and an Ed25519 signature, as on the wire. */
 const PROOF = new Uint8Array(96)
 
-/** In a simulation without liars every proof is its subject's; its bytes are those of a real one. */
+/** A stub seal for simulations without forgers. Its proofs have the size of real ones. */
 export const simulatedSeal: RecordSeal = {
   sign: () => PROOF,
   verify: ({ signature }) => signature === PROOF,
 }
 
-/** An id whose digits look like a digest's, different for each number. */
+/** Returns a distinct ID for each number, with digits that resemble a digest. */
 export function idOf(number: number): MemberId {
   const word = Math.imul(number + 1, 0x9e3779b1) >>> 0
   return word.toString(16).padStart(8, '0').repeat(4)
@@ -43,7 +43,7 @@ export function addressOf(number: number): MemberAddress {
 
 const numbers = new Map<MemberAddress, number>()
 
-/** The number whose address it is; simulations send a million datagrams, so it is worked out once. */
+/** Returns the member number of an address. The result is cached, because simulations send millions of datagrams. */
 export function numberAt(address: MemberAddress): number {
   const known = numbers.get(address)
   if (known !== undefined) return known
@@ -53,7 +53,7 @@ export function numberAt(address: MemberAddress): number {
   return number
 }
 
-/** The view in which `count` members know one another, shared by all of them. */
+/** Returns a shared base view in which `count` members know each other. */
 export function sharedBase(count: number, sealed = true): TableBase {
   return new TableBase(
     Array.from({ length: count }, (_, number) => ({
@@ -77,14 +77,14 @@ export interface OurOptions {
   readonly base?: TableBase
   readonly epoch?: number
   readonly seal?: RecordSeal
-  /** Origin of this member's own time: no two machines agree on it, and nothing may depend on it. */
+  /** Offset of this member's local clock. It differs between machines, and no behaviour may depend on it. */
   readonly originMs?: number
   readonly onEvent: (number: number, event: MemberEvent, nowMs: number) => void
-  /** Sees every step, to check what must always hold. */
+  /** Called after every step, to check invariants. */
   readonly onStep?: (number: number, member: Member, input: Input, result: StepResult) => void
 }
 
-/** Our protocol in a simulated process. */
+/** Runs our protocol in a simulated process. */
 export class OurParticipant implements Participant<OurMessage> {
   readonly drainsFirst = true
   readonly member: Member
@@ -129,7 +129,7 @@ export class OurParticipant implements Participant<OurMessage> {
     this.act({ kind: 'tick', nowMs: nowMs + this.#originMs, loopLagMs: lagMs })
   }
 
-  /** Gives the member one input, in its own time, and does what it says. */
+  /** Steps the member with an input in local time, and performs its outputs. */
   act(input: Input): void {
     const result = this.member.step(input)
     this.#options.onStep?.(this.#number, this.member, input, result)
@@ -150,8 +150,8 @@ export class OurParticipant implements Participant<OurMessage> {
       this.#options.onEvent(this.#number, event, input.nowMs - this.#originMs)
   }
 
-  /** An input of the host at the time of the world. */
-  tell(nowMs: number, input: { readonly [K in Input['kind']]: HostInput<K> }[Input['kind']]): void {
+  /** Submits an input at world time, which it converts to local time. */
+  submit(nowMs: number, input: { readonly [K in Input['kind']]: HostInput<K> }[Input['kind']]): void {
     this.act({ ...input, nowMs: nowMs + this.#originMs } as Input)
   }
 

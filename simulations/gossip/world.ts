@@ -1,16 +1,16 @@
 import type { Network } from './network.ts'
 
-/** One simulated process: a protocol with its host. */
+/** One simulated process: a protocol and its runtime. */
 export interface Participant<M> {
   readonly nextWakeMs: number
   receive(nowMs: number, from: number, message: M): void
-  /** @param lagMs how long the process stood still before it. */
+  /** @param lagMs How long the process was stalled before this tick. */
   tick(nowMs: number, lagMs: number): void
-  /** After standing still: whether what had arrived is read before timers fire, or the other way round. */
+  /** Whether the process reads queued messages before its timers fire after a stall. */
   readonly drainsFirst: boolean
 }
 
-/** How a participant speaks; the others are known by number. */
+/** Sends messages to other participants by number. */
 export interface Wire<M> {
   datagram(to: number, message: M, sizeBytes: number): void
   stream(to: number, message: M, sizeBytes: number): void
@@ -24,7 +24,7 @@ interface Process<M> {
   wakeMs: number
 }
 
-/** What the processes sent, all together. */
+/** Total traffic of all processes. */
 export interface Traffic {
   datagrams: number
   bytes: number
@@ -38,8 +38,8 @@ type Event<M> =
   | { readonly kind: 'call'; readonly call: () => void }
 
 /**
- * Runs processes on virtual time: a heap of events, no clock, no threads. Two runs with the same seed are the same,
- * event by event.
+ * A deterministic discrete-event simulator that runs processes in virtual time. The same seed gives the same sequence
+ * of events.
  */
 export class World<M> {
   readonly #heap = new EventHeap<Event<M>>()
@@ -56,7 +56,7 @@ export class World<M> {
     return this.#nowMs
   }
 
-  /** Adds a process; its number is its place in the order of adding. */
+  /** Adds a process and returns its number, which is its index in order of addition. */
   add(create: (wire: Wire<M>, number: number) => Participant<M>): number {
     const number = this.#processes.length
     this.#processes.push(this.#begin(create, number))
@@ -64,7 +64,7 @@ export class World<M> {
     return number
   }
 
-  /** Starts it again, as a new process at the same place. */
+  /** Replaces a process with a new one under the same number. */
   restart(number: number, create: (wire: Wire<M>, number: number) => Participant<M>): void {
     this.#processes[number] = this.#begin(create, number)
     this.#schedule(number)
@@ -75,7 +75,7 @@ export class World<M> {
     return { participant, backlog: [], crashed: false, pausedSinceMs: undefined, wakeMs: Infinity }
   }
 
-  /** The machine is gone: it answers nothing and refuses nothing. */
+  /** Simulates a dead machine, which drops messages without a response or a reset. */
   crash(number: number): void {
     const process = this.#at(number)
     process.crashed = true
@@ -86,7 +86,7 @@ export class World<M> {
     return this.#at(number).crashed
   }
 
-  /** The process stands still; what arrives waits. */
+  /** Stalls the process. Incoming messages are queued. */
   pause(number: number): void {
     this.#at(number).pausedSinceMs ??= this.#nowMs
   }
@@ -111,13 +111,13 @@ export class World<M> {
     this.#heap.push(atMs, { kind: 'call', call })
   }
 
-  /** Lets a process act from outside: join, leave. */
+  /** Runs an external action on a process, such as a join or leave, and reschedules it. */
   poke(number: number, act: () => void): void {
     act()
     this.#schedule(number)
   }
 
-  /** Runs until the time has come, or until the condition holds after some event. */
+  /** Runs until `untilMs`, or until `isDone` holds after an event. */
   runUntil(untilMs: number, isDone: () => boolean = () => false): void {
     while (this.#heap.nextMs <= untilMs) {
       this.#nowMs = this.#heap.nextMs
@@ -187,7 +187,7 @@ interface Node<T> {
   readonly item: T
 }
 
-/** What is to happen, earliest first; at the same time, first in first out, so that a run is reproducible. */
+/** A min-heap of events by time. Ties are FIFO, which keeps runs reproducible. */
 class EventHeap<T> {
   readonly #nodes: Node<T>[] = []
   #order = 0

@@ -4,19 +4,19 @@ import type { Readable, Writable } from 'node:stream'
 import { holds, type Holding, pollUntil, type PollOptions } from './poll-until.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 
-/** What is kept of a program's output; a program that says more has its oldest words dropped. */
+/** Maximum retained output per stream. The oldest output is dropped first. */
 const CHILD_OUTPUT_CHARACTERS_MAX = 1024 * 1024
-/** How long a program may take to end after SIGTERM before it is killed. */
+/** Time between SIGTERM and SIGKILL. */
 const STOP_GRACE_MS = 10_000
-const CLOSE_PATIENCE_MS = 500
+const CLOSE_TIMEOUT_MS = 500
 
 export interface ChildOptions {
-  /** Added to the environment of the test; `undefined` removes a variable. */
+  /** Overrides for the test's environment. `undefined` removes a variable. */
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly cwd?: string
-  /** Called with each line of the standard output as it comes, without its end. */
+  /** Called with each line of standard output, without its newline. */
   readonly onLine?: (line: string) => void
-  /** The same of the standard error. */
+  /** Called with each line of standard error, without its newline. */
   readonly onErrorLine?: (line: string) => void
 }
 
@@ -30,8 +30,8 @@ export interface ChildExit {
 }
 
 /**
- * A program that runs as a process of its own, in a process group of its own. When the test ends, however it
- * ends, the whole group is killed: nothing that a test started outlives it.
+ * A child process in its own process group. The whole group is killed when the test ends for any reason, so no process
+ * outlives its test.
  */
 export class ChildProgram {
   readonly pid: number
@@ -51,27 +51,27 @@ export class ChildProgram {
       detached: true,
     })
     this.exited = this.#watchExit()
-    // A test that never asks how the program ended need not hear that it did not start; one that waits for output sees
-    // it there.
+    // Avoid an unhandled rejection if the spawn fails and the test never awaits `exited`. A wait for output reports
+    // the failure.
     this.exited.catch(() => {})
     this.pid = this.#child.pid ?? 0
-    const tellOut = linesTo(options.onLine)
-    const tellError = linesTo(options.onErrorLine)
+    const emitStdout = linesTo(options.onLine)
+    const emitStderr = linesTo(options.onErrorLine)
     this.#child.stdout.setEncoding('utf8').on('data', (text: string) => {
       this.#stdout = (this.#stdout + text).slice(-CHILD_OUTPUT_CHARACTERS_MAX)
-      tellOut(text)
+      emitStdout(text)
     })
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-CHILD_OUTPUT_CHARACTERS_MAX)
-      tellError(text)
+      emitStderr(text)
     })
-    // Writing to a program that has just ended is no failure of the test: its exit tells the story.
+    // A write to a program that has just exited is not a test failure. Its exit status shows what happened.
     this.#child.stdin.on('error', () => {})
     const forget = killAtEnd(this.pid)
     t.teardown(async () => {
       killGroup(this.pid)
       if (this.pid !== 0) await this.exited
-      // Again, for what the program was starting while it was killed.
+      // Kill again, in case the program was spawning a child during the first kill.
       killGroup(this.pid)
       forget()
     })
@@ -89,10 +89,7 @@ export class ChildProgram {
     return this.#exit === undefined
   }
 
-  /**
-   * Waits until the output (of both streams) matches; fails at once when the program ends without having said
-   * it.
-   */
+  /** Waits until stdout or stderr matches. Fails immediately if the program exits without a match. */
   async waitForOutput(pattern: RegExp, options: PollOptions = {}): Promise<RegExpExecArray> {
     return this.waitUntil(
       `its output matches ${pattern}`,
@@ -101,7 +98,7 @@ export class ChildProgram {
     )
   }
 
-  /** `pollUntil` that gives up when the program ends, and shows its output when it gives up. */
+  /** Like `pollUntil`, but fails when the program exits, and includes its output in the error. */
   async waitUntil<T>(
     description: string,
     check: () => T | Promise<T>,
@@ -110,7 +107,7 @@ export class ChildProgram {
     const outcome = await pollUntil<Found<T> | 'ended' | undefined>(
       `${description}, of \`${this.#name}\``,
       async () => {
-        // Asked before the check: what a program said just before it ended still counts.
+        // Read this before the check, so that output written just before the exit still counts.
         const ended = !this.running
         const found = await check()
         if (holds(found)) return { found }
@@ -122,7 +119,7 @@ export class ChildProgram {
     return outcome.found
   }
 
-  /** Its command line, how it ended and what it said: for the messages of failing tests. */
+  /** Returns the command line, exit status and output, for a test's failure message. */
   describe(): string {
     const state =
       this.#exit === undefined ? `running as ${this.pid}` : `ended by ${this.#exit.signal ?? this.#exit.code}`
@@ -137,18 +134,18 @@ export class ChildProgram {
     this.#child.stdin.end()
   }
 
-  /** Sends a signal to this process alone, by its id. Await `exited` for its effect. */
+  /** Sends a signal to only this process, not its group. Await `exited` for the result. */
   signal(name: NodeJS.Signals): void {
     this.#child.kill(name)
   }
 
-  /** SIGKILL: what a power failure leaves of a process. */
+  /** Sends SIGKILL, which simulates a power failure for the process. */
   async kill(): Promise<ChildExit> {
     this.signal('SIGKILL')
     return this.exited
   }
 
-  /** SIGTERM, and SIGKILL when it has not ended after a grace period. */
+  /** Sends SIGTERM, then SIGKILL after a grace period. */
   async stop(): Promise<ChildExit> {
     this.signal('SIGTERM')
     const timer = setTimeout(() => this.signal('SIGKILL'), STOP_GRACE_MS)
@@ -174,20 +171,20 @@ export class ChildProgram {
   }
 
   /**
-   * `close` comes after the last output: a test that awaited the exit may read all that was said. But a program that
-   * this one started may hold its streams open for long, so there is a bound to it.
+   * Waits for `close`, which follows the last output, so that the output is complete once `exited` resolves. The wait
+   * is bounded because a grandchild may hold the streams open.
    */
   async #lastOutput(closed: Promise<void>): Promise<void> {
     let timer: NodeJS.Timeout | undefined
-    const patience = new Promise<void>(resume => {
-      timer = setTimeout(resume, CLOSE_PATIENCE_MS)
+    const timeout = new Promise<void>(resume => {
+      timer = setTimeout(resume, CLOSE_TIMEOUT_MS)
     })
-    await Promise.race([closed, patience])
+    await Promise.race([closed, timeout])
     clearTimeout(timer)
   }
 }
 
-/** Cuts what comes in pieces into lines. */
+/** Returns a function that splits text chunks into lines. */
 function linesTo(onLine: ((line: string) => void) | undefined): (text: string) => void {
   let unfinished = ''
   return text => {
@@ -198,14 +195,13 @@ function linesTo(onLine: ((line: string) => void) | undefined): (text: string) =
   }
 }
 
-/** Process groups that are to die with this process, by the id of their leader. */
+/** IDs of the process groups to kill when this process exits. */
 const groups = new Set<number>()
 let watching = false
 
 /**
- * Has the process group killed when this process ends in any way that it can notice: the end of the test run,
- * an uncaught exception, or SIGTERM, with which AVA ends a test file that takes too long. Returns how to
- * forget it.
+ * Kills the process group when this process exits: at the end of the run, on an uncaught exception, or on the SIGTERM
+ * that AVA sends after a timeout. Returns a function that cancels this.
  */
 function killAtEnd(groupId: number): () => void {
   watchEnd()
@@ -215,9 +211,9 @@ function killAtEnd(groupId: number): () => void {
   }
 }
 
-/** Kills a whole process group; one that is gone, or never was, is fine. */
+/** Kills a process group. Ignores a group that does not exist. */
 export function killGroup(groupId: number): void {
-  // 0 would name the group of this process itself.
+  // 0 would target this process's own group.
   if (groupId === 0) return
   try {
     process.kill(-groupId, 'SIGKILL')
@@ -233,7 +229,7 @@ function watchEnd(): void {
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
     process.once(signal, () => {
       groups.forEach(killGroup)
-      // The handler is gone by now: the second time, the signal does what it does by default.
+      // The handler has been removed, so the signal now has its default effect.
       process.kill(process.pid, signal)
     })
   }

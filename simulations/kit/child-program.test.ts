@@ -7,7 +7,7 @@ import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 const node = process.execPath
 
-/** A `t` whose end the test itself decides. */
+/** Returns a teardown context that the test runs manually. */
 function manualTeardown(): TeardownContext & { run(): Promise<void> } {
   const teardowns: (() => void | Promise<void>)[] = []
   return {
@@ -18,11 +18,8 @@ function manualTeardown(): TeardownContext & { run(): Promise<void> } {
   }
 }
 
-/**
- * Whether something listens there: unlike a process id, that says no of a process that is dead but not yet
- * reaped.
- */
-async function answers(port: number): Promise<boolean> {
+/** Returns whether the port accepts connections. Unlike a PID check, this is false for a zombie process. */
+async function isListening(port: number): Promise<boolean> {
   const socket = connect(port, '127.0.0.1')
   try {
     await once(socket, 'connect')
@@ -34,7 +31,7 @@ async function answers(port: number): Promise<boolean> {
   }
 }
 
-test('collects both streams and tells how a program ended', async t => {
+test('collects both streams and reports the exit status', async t => {
   const child = new ChildProgram(t, node, ['-e', 'console.log("out"); console.error("err"); process.exit(3)'])
   t.deepEqual(await child.exited, { code: 3, signal: null })
   t.is(child.stdout, 'out\n')
@@ -42,7 +39,7 @@ test('collects both streams and tells how a program ended', async t => {
   t.false(child.running)
 })
 
-test('hands in the environment and the input, and waits for what is said', async t => {
+test('passes the environment and input, and waits for output', async t => {
   const echo = 'process.stdin.on("data", text => console.log(process.env.GREETING + " " + text))'
   const child = new ChildProgram(t, node, ['-e', echo], { env: { GREETING: 'hello' } })
   child.write('world')
@@ -52,7 +49,7 @@ test('hands in the environment and the input, and waits for what is said', async
   t.deepEqual(await child.exited, { code: 0, signal: null })
 })
 
-test('a wait in vain shows what the program said', async t => {
+test("a wait that times out shows the program's output", async t => {
   const child = new ChildProgram(t, node, ['-e', 'console.log("not that"); process.stdin.resume()'])
   await child.waitForOutput(/not that/)
   const error = await t.throwsAsync(child.waitForOutput(/ready/, { timeoutMs: 1 }))
@@ -60,18 +57,18 @@ test('a wait in vain shows what the program said', async t => {
   t.regex(error.message, /--- stdout\nnot that/)
 })
 
-test('a wait for a program that has ended fails without waiting for the timeout', async t => {
+test('a wait fails immediately if the program has exited', async t => {
   const child = new ChildProgram(t, node, ['-e', 'console.error("no such flag")'])
   const error = await t.throwsAsync(child.waitForOutput(/ready/, { timeoutMs: 600_000 }))
   t.regex(error.message, /no such flag/)
 })
 
-test('a program that cannot be started says so', async t => {
+test('reports a program that cannot be started', async t => {
   const child = new ChildProgram(t, '/no/such/program', [])
   await t.throwsAsync(child.exited, { code: 'ENOENT' })
 })
 
-test('stop lets a program end by itself, kill does not', async t => {
+test('stop lets a program exit gracefully, and kill does not', async t => {
   const program =
     'process.on("SIGTERM", () => process.exit(7)); console.log("up"); setInterval(() => {}, 1e6)'
   const stopped = new ChildProgram(t, node, ['-e', program])
@@ -82,7 +79,7 @@ test('stop lets a program end by itself, kill does not', async t => {
   t.deepEqual(await killed.kill(), { code: null, signal: 'SIGKILL' })
 })
 
-test('the end of a test takes a program and the programs that it started', async t => {
+test('teardown kills a program and its children', async t => {
   const scope = manualTeardown()
   const grandchild = `
     const server = require('node:net').createServer().listen(0, '127.0.0.1', () => {
@@ -94,8 +91,8 @@ test('the end of a test takes a program and the programs that it started', async
     setInterval(() => {}, 1e6)`
   const child = new ChildProgram(scope, node, ['-e', program], { env: { GRANDCHILD: grandchild } })
   const [, port] = await child.waitForOutput(/port (\d+)/)
-  t.true(await answers(Number(port)))
+  t.true(await isListening(Number(port)))
   await scope.run()
   t.false(child.running)
-  await pollUntil('the grandchild is gone', async () => !(await answers(Number(port))))
+  await pollUntil('the grandchild is gone', async () => !(await isListening(Number(port))))
 })

@@ -4,16 +4,16 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 /**
- * Systems give ports above these to outgoing connections: a test that opens thousands of connections would take
- * the port of another test between its choice and its use, or while a program that had it is started again.
+ * Stay below the ephemeral port range. Otherwise a test with thousands of outgoing connections could take another
+ * test's port before it is bound, or while its program restarts.
  */
 const FROM = 20_000
 const BELOW = 32_768
 const TRIES_MAX = 100
 
 /**
- * A port of 127.0.0.1 that nobody used a moment ago. Prefer port 0 and asking what was bound; this is for
- * programs that must know their port, or each other's, before they start.
+ * Returns a port on 127.0.0.1 that was free a moment ago. Prefer binding port 0. Use this only for programs that must
+ * know their own or each other's ports before they start.
  */
 export async function freePort(protocol: 'tcp' | 'udp' = 'tcp'): Promise<number> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {

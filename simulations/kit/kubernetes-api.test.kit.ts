@@ -18,11 +18,14 @@ type Start = (program: string, flags: Flags) => ChildProgram
 
 export interface KubernetesApi {
   readonly kubeconfig: string
-  /** A body with `PATCH` is a merge patch, by the manager `by-hand`. Undefined for 404; throws for other refusals. */
+  /**
+   * Calls the API. A `PATCH` body is a merge patch by the field manager `by-hand`. Returns undefined on 404 and throws
+   * on other errors.
+   */
   call<Answer>(method: string, path: string, body?: object): Promise<Answer | undefined>
 }
 
-/** A sentence that says what this machine lacks for tests with Kubernetes; undefined where it has all. */
+/** Returns a message that lists the missing programs for Kubernetes tests, or undefined if none are missing. */
 export function missingForKubernetes(): string | undefined {
   const missing = PROGRAMS.filter(name => findProgram(name) === undefined)
   if (missing.length === 0) return undefined
@@ -30,8 +33,8 @@ export function missingForKubernetes(): string | undefined {
 }
 
 /**
- * A real API server on loopback, with the garbage collector and no other controller. The collector learns of new kinds
- * only twice a minute, so it starts after `definitions` are there.
+ * Starts a real API server on loopback, with the garbage collector as its only controller. The collector discovers new
+ * kinds only twice a minute, so it starts after `definitions` are created.
  */
 export async function startKubernetes(
   t: TeardownContext,
@@ -115,12 +118,12 @@ function callerOf(server: string, token: string): KubernetesApi['call'] {
       const headers = { authorization: `Bearer ${token}`, 'content-type': type, 'user-agent': 'by-hand' }
       request(server + path, { method, headers, rejectUnauthorized: false }, response => {
         const { statusCode = 500 } = response
-        const read = (said: string) =>
+        const read = (responseText: string) =>
           statusCode === 404
             ? resolve(undefined)
             : statusCode < 300
-              ? resolve(JSON.parse(said))
-              : reject(new Error(said))
+              ? resolve(JSON.parse(responseText))
+              : reject(new Error(responseText))
         text(response).then(read).catch(reject)
       })
         .on('error', reject)

@@ -1,4 +1,4 @@
-// A Kubernetes cluster of one node on which pods really run. For tests only: the kubelet and etcd need no credentials.
+// A single-node Kubernetes cluster that runs real pods. For tests only: the kubelet and etcd require no credentials.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram } from './child-program.test.kit.ts'
@@ -20,8 +20,8 @@ const { address, pods, services } = NODE_NETWORK
 
 export interface KubernetesNode {
   /**
-   * Runs a line of `sh` on the node, where `kubectl`, `helm` and `ctr` are configured. The working directory is a
-   * temporary one. Returns the standard output, and throws if the exit code is not 0.
+   * Runs an `sh` command in a temporary directory on the node, where `kubectl`, `helm` and `ctr` are configured.
+   * Returns standard output, and throws on a nonzero exit code.
    */
   shell(line: string, input?: string): Promise<string>
 }
@@ -36,7 +36,7 @@ export function missingForKubernetesNode(): string | undefined {
   return `The tests with pods need ${missing.join(', ')}: docs/CONTRIBUTING.md explains how to install them.`
 }
 
-/** Resolves when a pod has reached a Service by its name. The node has the image `busybox:1.37` and eight volumes. */
+/** Resolves when a pod has reached a Service by name. The node has the image `busybox:1.37` and eight volumes. */
 export async function startKubernetesNode(t: TeardownContext): Promise<KubernetesNode> {
   const folder = tempDir(t)
   const [enter, ...prefix] = await isolateNode(t, folder)
@@ -81,9 +81,12 @@ export async function startKubernetesNode(t: TeardownContext): Promise<Kubernete
   for (const image of [busyboxImage(folder, 'busybox:1.37'), busyboxImage(folder, 'pause:1', pause)])
     await shell(`ctr images import ${image}`)
   await until('kubectl get --raw /readyz')
-  const alone = { kubeconfig, 'secure-port': 0, 'leader-elect': 'false' }
-  start('kube-controller-manager', { ...alone, 'flex-volume-plugin-dir': '/var/lib/kubelet/volume-plugins' })
-  start('kube-scheduler', alone)
+  const controllerFlags = { kubeconfig, 'secure-port': 0, 'leader-elect': 'false' }
+  start('kube-controller-manager', {
+    ...controllerFlags,
+    'flex-volume-plugin-dir': '/var/lib/kubelet/volume-plugins',
+  })
+  start('kube-scheduler', controllerFlags)
   start('kubelet', { kubeconfig, config: 'kubelet.json', 'node-ip': address })
   start('kube-proxy', { kubeconfig, 'cluster-cidr': pods, 'conntrack-max-per-core': 0 })
   start('coredns', { conf: 'Corefile' })
@@ -142,7 +145,7 @@ cni = { bin_dir = "/usr/lib/cni", conf_dir = "${folder}/cni" }
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
 }
 
-/** There is no provisioner: each claim of the default class takes one of these local volumes. */
+/** There is no provisioner. Each claim of the default class binds one of these local volumes. */
 function storage(folder: string): readonly object[] {
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
   const anyNode = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }

@@ -44,9 +44,12 @@ export interface LocalPod {
   container(name: string): ChildProgram
   /** Resolves when every probe of readiness passes. */
   ready(): Promise<void>
-  /** `kubectl exec … -- konor ARGS` in the first container; resolves with what it printed, and throws when it fails. */
+  /**
+   * Emulates `kubectl exec … -- konor ARGS` in the first container. Resolves with standard output, and throws on
+   * failure.
+   */
   konor(args: readonly string[], input?: string): Promise<string>
-  /** SIGTERM to programs first and sidecars last; resolves with their exit codes by name. */
+  /** Sends SIGTERM to the main containers, then the sidecars. Resolves with their exit codes by name. */
   end(): Promise<Record<string, number | null>>
 }
 
@@ -58,9 +61,9 @@ const IMAGE_VARIABLES = [
 const LONG = { timeoutMs: 120_000 }
 
 /**
- * Starts the commands, arguments and variables of pods as processes, in the order and behind the probes that a kubelet
- * would. Volumes are folders, each pod has a loopback address, and ports are free ones. `POD.….svc` is that pod, and
- * `SERVICE.NAMESPACE.svc` is the pod `SERVICE-0`. Images, users and mounts themselves are not played.
+ * Runs pod specs as local processes, with the start order and probes of a kubelet. Volumes are folders, each pod has a
+ * loopback address, and ports map to free ones. `POD.….svc` resolves to that pod, and `SERVICE.NAMESPACE.svc` to the
+ * pod `SERVICE-0`. Images, users and real mounts are not emulated.
  */
 export class LocalPods {
   /** Secret → key → content. */
@@ -83,7 +86,7 @@ export class LocalPods {
     return new LocalPods(t, ports)
   }
 
-  /** A pod that is started under the same name again finds its volumes as it left them. */
+  /** Starts a pod. A pod that restarts under the same name retains its volumes. */
   async start(name: string, spec: PodSpec): Promise<LocalPod> {
     const running = new Map<Container, ChildProgram>()
     for (const container of [...(spec.initContainers ?? []), ...spec.containers]) {
@@ -121,9 +124,9 @@ export class LocalPods {
   #run(pod: string, spec: PodSpec, container: Container): ChildProgram | undefined {
     const { env, local } = this.#inPod(pod, spec, container)
     const [first = '', ...rest] = [...(container.command ?? []), ...(container.args ?? [])].map(local)
-    // The folders are ours already.
+    // The test already owns the folders.
     if (first === 'chown') return undefined
-    // Only the single file can copy itself: a script that starts this build stands in for the copy.
+    // Only the single executable can copy itself, so write a script that starts this build instead.
     if (first === 'agent' && rest[0] === 'copy') {
       writeFileSync(rest[1] ?? '', `#!/bin/sh\nexec "${process.execPath}" "${KONOR_MAIN}" "$@"\n`, {
         mode: 0o755,
@@ -135,7 +138,7 @@ export class LocalPods {
     return spawnKonor(this.#t, [first, ...rest], { env })
   }
 
-  /** The variables of a container, and what becomes of a text in it. */
+  /** Returns a container's environment, and a function that maps its paths and addresses to local ones. */
   #inPod(pod: string, spec: PodSpec, container: Container | undefined) {
     const fields: Readonly<Record<string, string>> = {
       'metadata.name': pod,

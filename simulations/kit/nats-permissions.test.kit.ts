@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** The `permissions { … }` that the guide to several centrals gives, word for word. */
+/** Returns the `permissions { … }` block from the high availability guide, verbatim. */
 export function permissionsOfGuide(): string {
   const guide = readFileSync('docs/guides/operate/high-availability.md', 'utf8')
   const [block] = /^permissions \{.*?^\}/ms.exec(guide) ?? []
@@ -8,12 +8,12 @@ export function permissionsOfGuide(): string {
   return block
 }
 
-/** Settings by which a server takes every client for one user with these permissions. */
+/** Returns server settings that treat every client as one user with these permissions. */
 export function onlyUser(permissions: string): string {
   return `authorization { users: [{ user: central, password: unused, ${permissions} }] }\nno_auth_user: central`
 }
 
-/** The same settings without one permission. */
+/** Returns the settings with one permission removed. */
 export function withoutPermission(settings: string, operation: string, subject: string): string {
   const at = settings.indexOf(`"${subject}"`, settings.indexOf(`${operation}:`))
   return `${settings.slice(0, at)}"something.else"${settings.slice(at + subject.length + 2)}`

@@ -6,7 +6,7 @@ import { pollUntil } from './poll-until.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 import { tempDir } from './temp-dir.test.kit.ts'
 
-/** One server of a log service, whose process can be killed and started again on the same files. */
+/** One NATS server. It can be killed and restarted on the same files. */
 export class NatsServer {
   readonly port: number
   readonly #t: TeardownContext
@@ -30,7 +30,7 @@ export class NatsServer {
     this.#child = this.#spawn()
   }
 
-  /** Changes the file of its settings, and has it read them anew. */
+  /** Edits the server's configuration file and makes the server reload it. */
   reconfigure(change: (settings: string) => string): void {
     writeFileSync(this.#configFile, change(readFileSync(this.#configFile, 'utf8')))
     this.#child.signal('SIGHUP')
@@ -43,17 +43,17 @@ export class NatsServer {
 
 export interface NatsServers {
   readonly servers: readonly NatsServer[]
-  /** As `konor up --journal` takes it. */
+  /** The value for `konor up --journal`. */
   readonly url: string
 }
 
-/** Further settings of each server: those inside `jetstream { … }`, and all others. */
+/** Extra settings for each server, inside and outside `jetstream { … }`. */
 export interface NatsSettings {
   readonly jetstream?: string
   readonly others?: string
 }
 
-/** A cluster of servers on loopback, or one alone, that syncs whatever it acknowledges. */
+/** Starts one server or a cluster on loopback. The servers fsync every write before they acknowledge it. */
 export async function startNats(
   t: TeardownContext,
   program: string,

@@ -14,7 +14,7 @@ export const NODE_NETWORK = { address: '10.244.0.1', pods: '10.244.0.0/24', serv
 
 /**
  * Creates the namespaces and cgroups of a node that has no route to the machine's network. Returns a command prefix
- * that runs a program on that node, in `folder`. Needs root and cgroup v1.
+ * that runs a program on that node, in `folder`. Requires root and cgroup v1.
  */
 export async function isolateNode(
   t: TeardownContext,

@@ -6,10 +6,10 @@ import { text } from 'node:stream/consumers'
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 
-/** What a token says besides its issuer, audience and times. */
+/** A token's claims other than its issuer, audience and timestamps. */
 export type TestClaims = Readonly<Record<string, unknown>>
 
-interface Asked {
+interface AuthorizationRequest {
   readonly challenge: string
   readonly nonce: string
   readonly redirect: string
@@ -17,40 +17,40 @@ interface Asked {
 }
 
 export const CLIENT = { clientId: 'konor', clientSecret: (): string => 'of-the-client' }
-/** A client without a secret. Its ID tokens hold all claims, and each of its refresh tokens is good once. */
+/** A public client without a secret. Its ID tokens contain all claims, and its refresh tokens are single-use. */
 export const TERMINAL_CLIENT_ID = 'konor-cli'
 
-/** Documented behaviour of real providers towards the client for terminals. */
+/** Documented behaviour of real providers toward the CLI client. */
 export interface Quirks {
-  /** Entra ID dates `iat` back. */
+  /** Entra ID backdates `iat`. */
   readonly backdatedMs?: number
-  /** Entra ID, where users may not consent, refuses `prompt=consent`. */
+  /** Entra ID rejects `prompt=consent` if users may not give consent. */
   readonly refusesConsent?: boolean
   /** Google requires this secret, and its device response has `verification_url`. */
   readonly googleSecret?: string
   /** Keycloak can require PKCE in the device flow. */
   readonly requiresDevicePkce?: boolean
-  /** Keycloak lists `offline_access`, but refuses it to a user without that role. */
+  /** Keycloak advertises `offline_access`, but denies it to a user without that role. */
   readonly refusesOffline?: boolean
 }
 
 /**
- * An identity provider on loopback for one test: it signs tokens, and lets a browser in as the person in `as`. It
- * refuses what a real one refuses: a wrong verifier, another address to return to, a code that was used.
+ * An OIDC provider on loopback for one test. It signs tokens and signs browsers in as the user in `as`. Like a real
+ * provider, it rejects a wrong PKCE verifier, a different redirect URI and a reused code.
  */
 export class TestOidcProvider {
-  /** Who is signed in at its page; undefined: nobody, so it sends browsers back with a refusal. */
+  /** The signed-in user. If undefined, the provider redirects with `access_denied`. */
   as: TestClaims | undefined
-  /** How far its clock is ahead of everybody else's. */
+  /** How far the provider's clock runs ahead. */
   aheadMs = 0
   refreshes = 0
   quirks: Quirks = {}
-  /** The parameters of the last authorization request, by browser or by device. */
+  /** Parameters of the last browser or device authorization request. */
   lastRequest = new URLSearchParams()
-  /** Those that are good now. */
+  /** The currently valid refresh tokens. */
   readonly refreshTokens = new Map<string, TestClaims>()
-  readonly #codes = new Map<string, Asked>()
-  readonly #people = new Map<string, TestClaims>()
+  readonly #codes = new Map<string, AuthorizationRequest>()
+  readonly #claimsByAccessToken = new Map<string, TestClaims>()
   #keys: readonly JWK[] = []
   #sign: (claims: TestClaims) => Promise<string> = async () => ''
   #url = ''
@@ -58,7 +58,7 @@ export class TestOidcProvider {
 
   static async start(t: TeardownContext): Promise<TestOidcProvider> {
     const provider = new TestOidcProvider()
-    const server = createServer((request, response) => void provider.#answer(request, response))
+    const server = createServer((request, response) => void provider.#handle(request, response))
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
     provider.#url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
@@ -74,7 +74,7 @@ export class TestOidcProvider {
     return this.#url
   }
 
-  /** From now on another key signs, and the one before is not published any more. */
+  /** Switches to a new signing key and stops publishing the old one. */
   async rotate(): Promise<void> {
     const { publicKey, privateKey } = await generateKeyPair('ES256')
     const kid = `k${++this.#made}`
@@ -82,16 +82,16 @@ export class TestOidcProvider {
     this.#sign = claims => new SignJWT(claims).setProtectedHeader({ alg: 'ES256', kid }).sign(privateKey)
   }
 
-  /** A token for the client, good for an hour from `atMs`; claims take the place of what it would say. */
+  /** Signs a token for the client, valid for an hour from `atMs`. `claims` override the defaults. */
   async token(claims: TestClaims, atMs: number): Promise<string> {
     const iat = Math.floor(atMs / 1_000)
     return this.#sign({ iss: this.#url, aud: CLIENT.clientId, iat, exp: iat + 3_600, ...claims })
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? '/', this.#url)
     if (url.pathname === '/authorize') {
-      response.writeHead(302, { location: this.#letIn(url.searchParams) }).end()
+      response.writeHead(302, { location: this.#authorize(url.searchParams) }).end()
       return
     }
     const [status, body] = await this.#bodyFor(url.pathname, request)
@@ -105,7 +105,7 @@ export class TestOidcProvider {
     if (path === '/token') return this.#exchange(request, form)
     if (path === '/revoke') return [200, { wasKnown: this.refreshTokens.delete(form.get('token') ?? '') }]
     if (path === '/device') return this.#beginDevice(form)
-    const known = this.#people.get(request.headers.authorization?.replace('Bearer ', '') ?? '')
+    const known = this.#claimsByAccessToken.get(request.headers.authorization?.replace('Bearer ', '') ?? '')
     return path === '/userinfo' && known !== undefined ? [200, known] : [404, { error: 'not_found' }]
   }
 
@@ -145,19 +145,19 @@ export class TestOidcProvider {
     }
   }
 
-  #letIn(asked: URLSearchParams): string {
-    const redirect = new URL(asked.get('redirect_uri') ?? '')
-    redirect.searchParams.set('state', asked.get('state') ?? '')
-    this.lastRequest = asked
-    if (this.as === undefined || (this.quirks.refusesConsent && asked.has('prompt'))) {
+  #authorize(authRequest: URLSearchParams): string {
+    const redirect = new URL(authRequest.get('redirect_uri') ?? '')
+    redirect.searchParams.set('state', authRequest.get('state') ?? '')
+    this.lastRequest = authRequest
+    if (this.as === undefined || (this.quirks.refusesConsent && authRequest.has('prompt'))) {
       redirect.searchParams.set('error', 'access_denied')
       return redirect.href
     }
     const code = `code-${++this.#made}`
     this.#codes.set(code, {
-      challenge: asked.get('code_challenge') ?? '',
-      nonce: asked.get('nonce') ?? '',
-      redirect: asked.get('redirect_uri') ?? '',
+      challenge: authRequest.get('code_challenge') ?? '',
+      nonce: authRequest.get('nonce') ?? '',
+      redirect: authRequest.get('redirect_uri') ?? '',
       claims: this.as,
     })
     redirect.searchParams.set('code', code)
@@ -189,21 +189,21 @@ export class TestOidcProvider {
       return this.#forTerminal(claims, 'invalid_grant')
     }
     const code = form.get('code') ?? ''
-    const asked = this.#codes.get(code)
+    const authRequest = this.#codes.get(code)
     this.#codes.delete(code)
     const proof = atob(request.headers.authorization?.replace('Basic ', '') ?? '')
     const isTerminal = form.get('client_id') === TERMINAL_CLIENT_ID
     if (!isTerminal && decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret()}`)
       return [401, { error: 'invalid_client' }]
-    if (asked?.challenge !== challengeOf(form) || asked.redirect !== form.get('redirect_uri'))
+    if (authRequest?.challenge !== challengeOf(form) || authRequest.redirect !== form.get('redirect_uri'))
       return [400, { error: 'invalid_grant' }]
-    if (isTerminal) return this.#forTerminal(asked.claims, '', asked.nonce)
+    if (isTerminal) return this.#forTerminal(authRequest.claims, '', authRequest.nonce)
     const access = `access-${++this.#made}`
-    this.#people.set(access, asked.claims)
-    // As many do it: the token says who it is, and the rest is asked for.
-    const { sub } = asked.claims
+    this.#claimsByAccessToken.set(access, authRequest.claims)
+    // Like many providers, put only `sub` in the ID token. The client fetches other claims from userinfo.
+    const { sub } = authRequest.claims
     const nowMs = Date.now() + this.aheadMs
-    const idToken = await this.token({ sub, nonce: asked.nonce, nbf: Math.floor(nowMs / 1_000) }, nowMs)
+    const idToken = await this.token({ sub, nonce: authRequest.nonce, nbf: Math.floor(nowMs / 1_000) }, nowMs)
     return [200, { access_token: access, token_type: 'Bearer', expires_in: 3_600, id_token: idToken }]
   }
 }

@@ -13,7 +13,7 @@ export interface CollectedSpan {
 
 export interface TestCollector {
   url: string
-  /** What it answers; undefined: nothing, ever. It keeps spans only with 200. */
+  /** The response status. Undefined means that it never responds. Spans are stored only with 200. */
   status: number | undefined
   body?: object
   headers?: Record<string, string>
@@ -24,7 +24,7 @@ interface Exported {
   readonly resourceSpans: readonly { readonly scopeSpans: readonly { readonly spans: CollectedSpan[] }[] }[]
 }
 
-/** Takes OTLP/HTTP in JSON on loopback, for one test. */
+/** Starts an OTLP/HTTP JSON collector on loopback for one test. */
 export async function startCollector(t: TeardownContext): Promise<TestCollector> {
   const collector: TestCollector = { url: '', status: 200, spans: [] }
   const server = createServer((request, response) => {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 
-/** Runs a line in a shell, as on a machine where `konor` is installed. */
+/** Runs a shell command as if `konor` were installed. */
 export function paste(t: TeardownContext, line: string): void {
   const home = mkdtempSync(join(tmpdir(), 'konor-'))
   const konor = `konor() { exec "${process.execPath}" build/runtime/cli/main.js "$@"; }`

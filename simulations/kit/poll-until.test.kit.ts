@@ -1,25 +1,21 @@
-/** Generous: it bounds a hang, it measures nothing. Machines that run tests are slow and noisy. */
+/** Deliberately generous, because test machines are slow and noisy. It only limits a hang. */
 export const POLL_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 15
 
 export interface PollOptions {
   readonly timeoutMs?: number
-  /** What a person needs to see when the condition never came true, such as the output of a program. */
+  /** Returns diagnostics for the timeout message, such as a program's output. */
   readonly onTimeout?: () => string
 }
 
-/**
- * What a check may give when it came true: anything but `undefined`, `false` and `null`, which mean "not
- * yet".
- */
+/** The result of a successful check: any value except `undefined`, `false` and `null`. */
 export type Holding<T> = Exclude<T, undefined | false | null>
 
 /**
- * Calls `check` until it gives something other than `undefined`, `false` or `null`, and returns that. A throw
- * means "not yet" and becomes the `cause` of the timeout, so that a client may be asked before its server is
- * up.
+ * Polls `check` until it returns a value other than `undefined`, `false` or `null`, and returns that value. A throw
+ * counts as "not yet" and becomes the timeout's `cause`, so a client can poll before its server is up.
  *
- * @throws Error naming `description` once `timeoutMs` (default 30 s) has passed.
+ * @throws Error with `description` after `timeoutMs` (default 30 s).
  */
 export async function pollUntil<T>(
   description: string,
@@ -39,14 +35,14 @@ export async function pollUntil<T>(
     }
     await new Promise(resume => setTimeout(resume, POLL_INTERVAL_MS))
   } while (performance.now() < deadlineMs)
-  const told = options.onTimeout?.() ?? ''
+  const diagnostics = options.onTimeout?.() ?? ''
   throw new Error(
-    `Waited ${timeoutMs} ms in vain until ${description}.${told === '' ? '' : `\n${told}`}`,
+    `Waited ${timeoutMs} ms in vain until ${description}.${diagnostics === '' ? '' : `\n${diagnostics}`}`,
     failure === undefined ? undefined : { cause: failure },
   )
 }
 
-/** Whether a check came true. */
+/** Returns whether a check succeeded. */
 export function holds<T>(outcome: T): outcome is Holding<T> {
   return outcome !== undefined && outcome !== false && outcome !== null
 }

@@ -1,13 +1,13 @@
 import test from 'ava'
 import { pollUntil } from './poll-until.test.kit.ts'
 
-test('returns the first thing that is neither undefined, false nor null', async t => {
+test('returns the first value that is not undefined, false or null', async t => {
   const answers = [undefined, false, null, 0]
   t.is(await pollUntil('an answer comes', () => answers.shift()), 0)
   t.deepEqual(answers, [])
 })
 
-test('a check that throws is asked again', async t => {
+test('retries a check that throws', async t => {
   let calls = 0
   const outcome = await pollUntil('the server answers', () => {
     calls += 1
@@ -18,7 +18,7 @@ test('a check that throws is asked again', async t => {
   t.is(calls, 3)
 })
 
-test('a condition that never holds ends with its description, what was seen, and the last error', async t => {
+test('a timeout reports the description, the diagnostics and the last error', async t => {
   const cause = new Error('connection refused')
   const check = () => {
     throw cause

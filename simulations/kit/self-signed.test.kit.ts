@@ -9,13 +9,13 @@ export interface SelfSigned {
   readonly key: Buffer
 }
 
-/** A certificate that nobody vouches for, good for `days`; a second one of the same name replaces the first. */
+/** Creates a self-signed certificate that is valid for `days`. Overwrites an earlier one with the same name. */
 export function selfSigned(openssl: string, directory: string, name = 'localhost', days = 1): SelfSigned {
   const certFile = join(directory, `${name}.cert.pem`)
   const keyFile = join(directory, `${name}.key.pem`)
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
   const files = ['-keyout', keyFile, '-out', certFile]
-  const said = [
+  const subject = [
     '-days',
     String(days),
     '-subj',
@@ -23,6 +23,6 @@ export function selfSigned(openssl: string, directory: string, name = 'localhost
     '-addext',
     `subjectAltName=DNS:${name},IP:127.0.0.1`,
   ]
-  execFileSync(openssl, ['req', '-x509', ...curve, ...files, ...said], { stdio: 'ignore' })
+  execFileSync(openssl, ['req', '-x509', ...curve, ...files, ...subject], { stdio: 'ignore' })
   return { certFile, keyFile, cert: readFileSync(certFile), key: readFileSync(keyFile) }
 }

@@ -10,15 +10,12 @@ import { testWithout } from './test-with.test.kit.ts'
 const run = promisify(execFile)
 const SMALL_DISK_BYTES = 24 * 1024 * 1024
 
-/**
- * Declares tests with a disk that fills up without harming anybody, which needs the right to mount; see
- * `testWithout` for the others.
- */
+/** Declares tests that need a small disk to fill safely. Without permission to mount, they use `testWithout`. */
 export const testWithSmallDisk = (await canMount())
   ? test
   : testWithout('A disk that fills up needs `mount -t tmpfs`: run as root on Linux.')
 
-/** A file system of 24 MiB of this test alone. */
+/** Mounts a private 24 MiB file system for this test. */
 export async function smallDisk(t: TeardownContext): Promise<string> {
   const disk = join(tempDir(t), 'disk')
   mkdirSync(disk)
@@ -27,7 +24,7 @@ export async function smallDisk(t: TeardownContext): Promise<string> {
   return disk
 }
 
-/** The same files on a read-only mount. Only for tests of `testWithSmallDisk`, which may mount. */
+/** Mounts a directory read-only. Use it only within `testWithSmallDisk`, which ensures permission to mount. */
 export async function readOnlyView(t: TeardownContext, directory: string): Promise<string> {
   const view = join(tempDir(t), 'view')
   mkdirSync(view)

@@ -3,12 +3,12 @@ import { type ChildOptions, ChildProgram } from './child-program.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 import { journalVariables } from './test-journal.test.kit.ts'
 
-/** The built `konor`, beside the built file that this is. */
+/** Path of the built `konor`, in the same build as this file. */
 export const KONOR_MAIN = fileURLToPath(new URL('../../runtime/cli/main.js', import.meta.url))
 
 /**
- * Starts the built `konor` as a process of its own: `spawnKonor(t, ['up', '--data', dir])`. Variables
- * `KONOR_*` of the surroundings do not reach it: a test says itself what its programs are to know.
+ * Starts the built `konor` as a child process: `spawnKonor(t, ['up', '--data', dir])`. It inherits no `KONOR_*`
+ * variables, so tests must set them explicitly.
  */
 export function spawnKonor(
   t: TeardownContext,
@@ -17,7 +17,7 @@ export function spawnKonor(
 ): ChildProgram {
   const inherited = Object.keys(process.env).filter(name => name.startsWith('KONOR_'))
   const removed = Object.fromEntries(inherited.map(name => [name, undefined]))
-  // Any port: clusters of other tests run beside this one.
+  // Gossip binds any free port, because other tests' clusters run concurrently.
   const journal = journalVariables(args, options.cwd)
   const env = { ...removed, NO_COLOR: '1', KONOR_GOSSIP: '127.0.0.1:0', ...journal, ...options.env }
   return new ChildProgram(t, process.execPath, [main, ...args], { ...options, env })

@@ -4,14 +4,14 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
-/** Where a program comes from: a package of Debian, or Go's own installer where Debian's is too old. */
+/** A program's source: a Debian package, or `go install` if Debian's version is too old. */
 interface Source {
   readonly debianPackage?: string
   readonly goPackage?: string
   readonly elsewhere: string
 }
 
-/** Programs that no npm package holds. */
+/** Programs that are not available from npm. */
 const PROGRAMS = {
   age: { debianPackage: 'age', elsewhere: 'https://age-encryption.org' },
   'ansible-playbook': { debianPackage: 'ansible-core', elsewhere: 'https://docs.ansible.com' },
@@ -39,21 +39,20 @@ const PROGRAMS = {
 
 export type SystemProgramName = keyof typeof PROGRAMS
 
-/** Either where the program is, or a sentence that says what is missing and how to get it. */
+/** The program's path, or a message that explains how to install it. */
 export type SystemProgram =
   | { readonly path: string; readonly missing?: never }
   | { readonly missing: string; readonly path?: never }
 
-/** Below AVA's own limit of three minutes, so that an installation that hangs is named. */
+/** Below AVA's three-minute limit, so that a hung installation gets its own error. */
 const INSTALL_TIMEOUT_S = 150
 const DEBIAN_VERSION_FILE = '/etc/debian_version'
-/** Daemons live in directories that are not on everybody's path. */
+/** Daemon directories that are not on every user's PATH. */
 const EXTRA_DIRECTORIES = ['/usr/local/sbin', '/usr/sbin', '/sbin']
 
 /**
- * Runs under one lock for all processes of the machine. The package lists are fetched once in a while, not
- * once for each program; no service of an installed package is started (run level 1), because the tests start
- * their own.
+ * Runs under a machine-wide lock. Refreshes the package lists periodically instead of once per program. Run level 1
+ * keeps the installed services from starting, because tests start their own.
  */
 const INSTALL_SCRIPT = `
   set -eu
@@ -64,11 +63,10 @@ const INSTALL_SCRIPT = `
 `
 
 /**
- * Finds a program of the system. Where it is absent and this is Debian and root, installs its package;
- * everywhere else returns what is missing, in words for a person.
+ * Finds a system program. If it is missing, installs it when running as root on Debian. Otherwise returns a message
+ * for the user.
  *
- * @throws Error with the same words under `CI=true`: there a test that does not run must not look like one
- * that passed.
+ * @throws Error with that message under `CI=true`, so that a skipped test cannot appear to pass.
  */
 export async function needSystemProgram(name: SystemProgramName): Promise<SystemProgram> {
   const source: Source = PROGRAMS[name]
@@ -90,7 +88,7 @@ export async function needSystemProgram(name: SystemProgramName): Promise<System
   return { missing }
 }
 
-/** What to tell a person who lacks the program; `failure` is why it could not be installed for them. */
+/** Returns installation instructions. `failure` is the reason why automatic installation failed. */
 export function describeMissing(name: SystemProgramName, failure?: string): string {
   const { debianPackage, goPackage, elsewhere }: Source = PROGRAMS[name]
   const why = failure === undefined ? '' : ` Installing it failed: ${failure}`
@@ -101,7 +99,7 @@ export function describeMissing(name: SystemProgramName, failure?: string): stri
   return `The program \`${name}\` is missing. ${how}; elsewhere see ${elsewhere}.${why}`
 }
 
-/** The first executable of that name on the path, or where daemons are. */
+/** Returns the first executable with this name on the PATH or in the daemon directories. */
 export function findProgram(
   name: string,
   searchPath: string = process.env['PATH'] ?? '',
@@ -126,7 +124,7 @@ function canInstall(): boolean {
   return existsSync(DEBIAN_VERSION_FILE) && process.getuid?.() === 0
 }
 
-/** Where Go puts what it installs. */
+/** Returns the target directory of `go install`. */
 function goBinDirectory(): string {
   const { GOBIN, GOPATH } = process.env
   return GOBIN || join(GOPATH?.split(delimiter)[0] || join(homedir(), 'go'), 'bin')
@@ -143,7 +141,7 @@ function installPackage(debianPackage: string): Promise<string | undefined> {
   return installLocked('konor-apt.lock', ['sh', '-c', INSTALL_SCRIPT, 'sh', lists, debianPackage])
 }
 
-/** One at a time on this machine. Returns why it failed, or nothing. */
+/** Runs an installation under a machine-wide lock. Returns the failure reason, or undefined on success. */
 async function installLocked(lock: string, command: readonly string[]): Promise<string | undefined> {
   const bounded = ['timeout', '--kill-after=5', `${INSTALL_TIMEOUT_S}`, ...command]
   const child = spawn('flock', ['--timeout', `${INSTALL_TIMEOUT_S}`, join(tmpdir(), lock), ...bounded], {

@@ -16,7 +16,7 @@ testWithPromtool('promtool is installed when it is missing, and runs', async (t,
   t.regex(stdout + stderr, /promtool, version/)
 })
 
-test('a program is found on the path when it may be executed', t => {
+test('finds a program on the path only if it is executable', t => {
   const directory = tempDir(t)
   const file = join(directory, 'a-program')
   writeFileSync(file, '#!/bin/sh\n')
@@ -25,7 +25,7 @@ test('a program is found on the path when it may be executed', t => {
   t.is(findProgram('a-program', `/no/such:${directory}`), file)
 })
 
-test('what is missing is named with how to get it, and why it could not be installed', t => {
+test('the message for a missing program has install instructions and the failure reason', t => {
   const message = describeMissing('promtool', 'no network')
   t.regex(message, /`promtool` is missing/)
   t.regex(message, /apt-get install prometheus/)

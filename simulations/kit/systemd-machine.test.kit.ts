@@ -12,7 +12,7 @@ import { tempDir } from './temp-dir.test.kit.ts'
 const DEBIAN_RELEASE = 'bookworm'
 const BOOT_TIMEOUT_MS = 180_000
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin'
-/** The programs that the host needs, with their Debian packages. */
+/** Required host programs and their Debian packages. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   debootstrap: 'debootstrap',
   'systemd-nspawn': 'systemd-container',
@@ -21,7 +21,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
 }
 
 export interface SystemdMachine {
-  /** Runs a line of `sh` as root on the machine. Returns the standard output, and throws unless it exits with 0. */
+  /** Runs an `sh` command as root on the machine. Returns standard output, and throws on a nonzero exit code. */
   readonly shell: (line: string) => Promise<string>
 }
 

@@ -1,6 +1,6 @@
 /**
- * The part of AVA's `t` with which the kit cleans up after a test. AVA runs teardowns last in, first out: a
- * program that was started in a directory is gone before the directory is.
+ * The part of AVA's `t` that the kit uses for cleanup. AVA runs teardowns in LIFO order, so a program exits before its
+ * directory is removed.
  */
 export interface TeardownContext {
   teardown(fn: () => void | Promise<void>): void

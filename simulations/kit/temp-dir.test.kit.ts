@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /**
- * An empty directory of this test alone. Its path is short: Unix socket paths hold hardly more than 100
+ * Creates an empty directory for this test. The path is short because Unix socket paths are limited to about 100
  * bytes.
  */
 export function tempDir(t: TeardownContext): string {

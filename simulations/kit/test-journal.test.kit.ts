@@ -4,18 +4,20 @@ import { join, resolve } from 'node:path'
 import { newClusterKey } from '../../runtime/server/central/keys/cluster-keys.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 
-/** `KONOR_TEST_JOURNAL=nats://HOST:PORT`: the centrals of all tests keep their journals there, and not in files. */
+/**
+ * With `KONOR_TEST_JOURNAL=nats://HOST:PORT`, the centrals of all tests store their journals in NATS instead of files.
+ */
 const URL_VARIABLE = 'KONOR_TEST_JOURNAL'
 
-/** Runs a verb of `konor` to its end. */
+/** Runs a `konor` command to completion. */
 type Run = (args: readonly string[]) => Promise<{ readonly code: number | null }>
 
-/** What a test of a journal in the data directory asks first. */
+/** Returns whether journals are in the data directory. Tests that depend on that must check it first. */
 export function isJournalInFiles(): boolean {
   return process.env[URL_VARIABLE] === undefined
 }
 
-/** The variables by which `konor up` finds the journal that belongs to its data directory. Nothing for other verbs. */
+/** Returns the variables that point `konor up` to its data directory's journal. Empty for other commands. */
 export function journalVariables(args: readonly string[], cwd = '.'): Readonly<Record<string, string>> {
   const url = process.env[URL_VARIABLE]
   const dataDir = args[args.indexOf('--data') + 1]
@@ -29,18 +31,18 @@ export function journalVariables(args: readonly string[], cwd = '.'): Readonly<R
   return { KONOR_JOURNAL: url, KONOR_JOURNAL_NAME: nameOf(directory), KONOR_CLUSTER_KEY: keyFile }
 }
 
-/** A data directory with the journal of a central that is stopped: its own, or a copy. */
+/** Returns a data directory with a stopped central's journal: its own, or a copy from NATS. */
 export async function journalDirectory(run: Run, dataDir: string): Promise<string> {
   const url = process.env[URL_VARIABLE]
   if (url === undefined) return dataDir
   const copy = `${dataDir}-copy-${nodeRandom.fraction()}`
   await mustRun(run, ['journal', 'copy', url, copy, '--journal-name', nameOf(dataDir)])
-  // A central knows its agents by these, and a backup takes them along.
+  // A central needs these keys to recognize its agents, and a backup includes them.
   for (const key of ['admin.key', 'cluster.key']) copyFileSync(join(dataDir, key), join(copy, key))
   return copy
 }
 
-/** Puts the journal of a data directory to where a central that begins with this directory looks for it. */
+/** Copies a data directory's journal to where a central with that directory expects it. */
 export async function placeJournal(run: Run, dataDir: string): Promise<void> {
   const url = process.env[URL_VARIABLE]
   if (url !== undefined)

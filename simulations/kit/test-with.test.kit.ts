@@ -4,10 +4,9 @@ import { needSystemProgram, type SystemProgramName } from './system-program.test
 export type TestBody = (t: ExecutionContext, path: string) => void | Promise<void>
 
 /**
- * Declares tests that need a program of the system: each body receives its path. Where the program cannot be
- * had, the tests are reported as skipped and what is missing is printed; under `CI=true` the whole test file
- * fails instead. Await it before the first test is declared: AVA begins soon after that, and an
- * installation takes a while.
+ * Returns a function that declares tests that need a system program. Each body receives the program's path. If the
+ * program is unavailable, the tests are skipped with the reason, or the file fails under `CI=true`. Await it before
+ * declaring any test, because AVA starts soon after the first declaration and an installation is slow.
  *
  *     const testWithPromtool = await testWith('promtool')
  *     testWithPromtool('the metrics pass promtool', async (t, promtool) => { … })
@@ -20,9 +19,8 @@ export async function testWith(name: SystemProgramName): Promise<(title: string,
 }
 
 /**
- * Declares tests that a machine cannot run for the reason `missing`: each is reported as skipped, with that reason;
- * under `CI=true` the whole test file fails instead, because a test that does not run must not look like one that
- * passed.
+ * Returns a function that declares tests as skipped, with `missing` as the reason. Throws under `CI=true`, so that a
+ * skipped test cannot appear to pass.
  */
 export function testWithout(missing: string): (title: string, body: unknown) => void {
   if (process.env['CI'] === 'true') throw new Error(missing)

@@ -3,7 +3,7 @@ import { Seals } from '../../runtime/lib/sealing/seals.ts'
 import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { ProgramReport } from '../../actors/vocabulary/report.ts'
+import type { ProcessReport } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { createLeader } from '../../runtime/core/leader/create-leader.ts'
 import type { RunningLeader } from '../../runtime/core/leader/leader.ts'
@@ -28,27 +28,27 @@ import {
 import { REGISTRY } from '../../runtime/modules.ts'
 
 export const CLUSTER_ID = 'rehearsal'
-/** The sequence of the report with which every node begins. */
+/** Sequence number of every node's first report. */
 export const FIRST_REPORT_SEQ = 1
-/** Uses of one token: it remembers its redeemers, and that is copied with each. */
+/** Uses per token. A token stores its redeemers, and each redemption copies that list. */
 const TOKEN_USES = 100
-/** Facts that wait at once, well below the leader's bound. */
+/** Maximum number of pending facts, well below the leader's limit. */
 const FACTS_AT_ONCE = 2_000
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
 
-/** A cluster at rest, made once: every run begins as it is. */
+/** An idle cluster that is built once and serves as the start of every run. */
 export interface BaseCluster {
   readonly topology: RehearsalTopology
   readonly journal: MemoryJournal
-  /** The state that the journal folds to. Nobody changes it. */
+  /** The journal's folded state. It must not be modified. */
   readonly state: KernelState
-  /** What each group has committed, and every node of it runs. */
+  /** Each group's committed revision, which all of its nodes run. */
   readonly committed: ReadonlyMap<string, Generation>
 }
 
 /**
- * Brings a topology about through the real engine: declares what it holds with placeholders for values, joins
- * its nodes as they join by tokens, and journals which are away.
+ * Builds a topology through the real leader: declares its resources with placeholder values, joins its nodes with
+ * tokens, and records which nodes are not alive.
  */
 export async function buildBaseCluster(topology: RehearsalTopology): Promise<BaseCluster> {
   const journal = new MemoryJournal()
@@ -81,8 +81,8 @@ export async function buildBaseCluster(topology: RehearsalTopology): Promise<Bas
 }
 
 /**
- * Group by group: a group without nodes commits what it is declared with in the same record, unless its policy asks for
- * something first. So each gets its own policy afterwards.
+ * Declares one group at a time. A group without nodes commits its initial content in the same record, unless its
+ * policy has a precondition. So each group starts as `eventual` and then gets its real policy.
  */
 async function declareAll(leader: RunningLeader, { policies, groups }: RehearsalTopology): Promise<void> {
   await declare(leader, 'policies', placeholderDocuments({ policies, groups: [], paths: [] }, 0))
@@ -131,10 +131,10 @@ async function joinAll(
     leader,
     nodes.map(node => firstReport(node, committed)),
   )
-  const away = nodes.filter(({ liveness }) => liveness !== 'alive')
+  const notAlive = nodes.filter(({ liveness }) => liveness !== 'alive')
   await submitAll(
     leader,
-    away.map(({ name, liveness }) => livenessInput([{ node: name, to: liveness }])),
+    notAlive.map(({ name, liveness }) => livenessInput([{ node: name, to: liveness }])),
   )
 }
 
@@ -156,7 +156,7 @@ async function joinSome(
   await submitAll(leader, redeemed)
 }
 
-/** What an agent says first on a link, as an input. */
+/** Returns the input for an agent's `hello`. */
 export function helloOf({ name, labels = {} }: Pick<NodeShape, 'name' | 'labels'>): Input {
   const body: CborValue = { key: keyOf(name), labels, platform: {}, version: 'rehearsed' }
   return { route: 'hello', by: `node/${name}`, scopes: ['node'], body }
@@ -166,14 +166,17 @@ function keyOf(node: string): string {
   return digestOfBytes(Buffer.from(node))
 }
 
-/** The programs of a node in a group when a rehearsal begins: those that run, and one that is gone where any is. */
+/**
+ * Returns a node's processes in a group at the start of a rehearsal: the running ones, plus one `gone` entry if any is
+ * missing.
+ */
 export function programsAtRest(
   { groups, missingIn = [] }: NodeShape,
   group: string,
   revision: number | null,
   sinceMs: number,
-): readonly ProgramReport[] {
-  const program = (process: string, state: ProgramReport['state']): ProgramReport => {
+): readonly ProcessReport[] {
+  const program = (process: string, state: ProcessReport['state']): ProcessReport => {
     return { process, instance: `${process}-1`, revision, state, sinceMs }
   }
   const length = Math.min(groups[group] ?? 0, REHEARSAL_PROCESSES_MAX)
@@ -181,7 +184,7 @@ export function programsAtRest(
   return missingIn.includes(group) ? [program('gone', 'gone'), ...running] : running
 }
 
-/** Every node runs what its groups committed: that is how a rehearsal begins. */
+/** Returns the initial report, in which the node runs each group's committed revision. */
 function firstReport(node: NodeShape, committed: ReadonlyMap<string, Generation>): Input {
   const { name, groups } = node
   const reports = Object.entries(groups).flatMap(([group, processes]) => {
@@ -207,8 +210,8 @@ async function submitAll(leader: RunningLeader, inputs: readonly Input[]): Promi
 const ORIGIN = { file: 'rehearsal', line: 1 }
 
 /**
- * The documents of a change whose values nobody needs to know: each path holds one key with a number, and
- * another number is another content. Keys are the paths' own, so that no set hides the change of another.
+ * Returns the documents of a change, with placeholder values. Each path has one key with a number, so a different
+ * `value` gives different content. Keys are unique per path, so no ConfigSet shadows another's change.
  */
 export function placeholderDocuments(
   { policies, groups, paths }: RehearsalChange,

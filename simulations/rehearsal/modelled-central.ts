@@ -1,7 +1,10 @@
 import { derivedRing } from '../../runtime/lib/sealing/key-ring.ts'
 import { Seals } from '../../runtime/lib/sealing/seals.ts'
 import { kindOf, restOf } from '../../actors/vocabulary/address.ts'
-import { createCommittedProofs, DesireFeed } from '../../runtime/server/central/link-host/desire-feed.ts'
+import {
+  createCommittedProofs,
+  DesiredStateFeed,
+} from '../../runtime/server/central/link-host/desired-state-feed.ts'
 import { reportInput } from '../../runtime/server/central/link-host/inputs.ts'
 import { SWEEP_INTERVAL_MS } from '../../runtime/server/central/link-host/link-host-options.ts'
 import {
@@ -31,10 +34,10 @@ import { ModelledLink } from './modelled-link.ts'
 import type { ModelledNode } from './modelled-node.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
-/** A message on its way between central and a node. */
+/** One-way latency between central and a node. */
 const LATENCY_MS = 0.5
 const JITTER_MEAN_MS = 0.5
-/** A report or a hello that was not recorded is said again after so much. */
+/** Retry delay for a report or `hello` that was not recorded. */
 const REPORT_RETRY_MS = 500
 
 const TIMES = {
@@ -43,7 +46,7 @@ const TIMES = {
   offlineAfterMs: OFFLINE_AFTER_MS,
 }
 
-/** Proofs that nobody here checks need a key that nobody has to guess. */
+/** A fixed key suffices, because a rehearsal never verifies these signatures. */
 const PROOFS = createCommittedProofs(CLUSTER_ID, createKeyPair(new Uint8Array(32)).secretKey)
 
 export interface ModelledCentralOptions {
@@ -51,21 +54,21 @@ export interface ModelledCentralOptions {
   readonly kernel: Kernel
   readonly journal: Journal
   readonly gossip: { readonly config: GossipConfig; readonly members: number }
-  /** The first life goes on as if it had led for long; a later one must first hear of everybody. */
+  /** The first run acts as a long-established leader. A later run must first rediscover all nodes. */
   readonly isFirst: boolean
-  /** Outlives this life: report numbers rise over the life of a node's key. */
+  /** Shared across restarts, because report numbers increase for the lifetime of a node's key. */
   readonly reportSeqs: Map<string, number>
   readonly onFolded: (folded: Folded) => void
 }
 
-/** A rehearsal plays machines and networks. Nothing is measured in it, so what a policy checks is taken to be well. */
+/** A rehearsal models only machines and networks and has no metrics, so every health check passes. */
 const PASSED: StepExecutor = {
   class: 'pure',
   perform: () => Promise.resolve(() => ({ event: { type: 'CHECKED', verdict: 'passed', findings: [] } })),
   failed: () => ({ type: 'CHECKED', verdict: 'unknown', findings: [] }),
 }
 
-/** Nor is it any particular day in it: whatever a calendar says, the change is played. */
+/** A rehearsal has no date, so every calendar is open. */
 const OPEN: StepExecutor = {
   class: 'pure',
   perform: () =>
@@ -74,8 +77,8 @@ const OPEN: StepExecutor = {
 }
 
 /**
- * One life of central: the real leader, step runner, desire feed and liveness monitor; links and gossip are
- * modelled, and so nobody connects, seals or frames anything.
+ * One run of central, with the real leader, step runner, desired-state feed and liveness monitor. Links and gossip are
+ * modelled, so there are no connections, encryption or framing.
  */
 export class ModelledCentral {
   readonly leader: RunningLeader
@@ -84,7 +87,7 @@ export class ModelledCentral {
   readonly #options: ModelledCentralOptions
   readonly #links = new Map<string, ModelledLink>()
   readonly #unreported = new Set<string>()
-  readonly #feed: DesireFeed
+  readonly #feed: DesiredStateFeed
   readonly #liveness: LivenessMonitor
   readonly #time: ObservedTime
 
@@ -113,7 +116,7 @@ export class ModelledCentral {
     const executors = { ...pureSteps, calendar: OPEN, check: PASSED }
     startStepRunner({ leader, executors, clock, random, logger, faults })
     this.#time = observedTimeFor(clock, HEARTBEAT_MS)
-    this.#feed = new DesireFeed({ leader, proofs: PROOFS, faults, logger, tellGroups: () => true })
+    this.#feed = new DesiredStateFeed({ leader, proofs: PROOFS, faults, logger, sendGroups: () => true })
     this.#liveness = createLivenessMonitor({
       ...TIMES,
       leader,
@@ -128,19 +131,19 @@ export class ModelledCentral {
     this.gossip = new ModelledGossip({
       ...gossip,
       program,
-      onSighted: (node, seen) => this.#liveness.sighted(node, seen),
+      onSighted: (node, seen) => this.#liveness.gossipUpdated(node, seen),
     })
     leader.onFolded(folded => this.#folded(folded))
   }
 
-  /** Claims its epoch, unless it leads already, and begins to look at its links. */
+  /** Claims an epoch, unless this is the first run, and starts the link sweep. */
   async start(): Promise<void> {
     const body = { route: 'claim', by: 'system', scopes: ['system'], body: {} }
     if (!this.#options.isFirst) await this.leader.submit(() => ({ input: body }))
     this.#sweepLater()
   }
 
-  /** The node has had a link all along, and nothing is said on it that both sides do not know. */
+  /** Adds a node as if it had always been linked and in sync. */
   adopt(node: ModelledNode): void {
     this.#options.reportSeqs.set(node.name, FIRST_REPORT_SEQ)
     const link = this.#open(node)
@@ -150,7 +153,7 @@ export class ModelledCentral {
     this.#liveness.up(node.name)
   }
 
-  /** The node tries to connect until it does, this life ends, or it does not want to any more. */
+  /** Retries the node's connection until it succeeds, this run ends, or `wants` returns false. */
   connect(node: ModelledNode, wants: () => boolean): void {
     const { program } = this
     program.later(node.nextDialMs(), () => {
@@ -166,7 +169,7 @@ export class ModelledCentral {
     return this.#links.get(node)
   }
 
-  /** The node's end of the link is gone. */
+  /** Handles the loss of the node's end of the link. */
   disconnect(node: ModelledNode): void {
     const link = this.#links.get(node.name)
     if (link === undefined) return
@@ -177,7 +180,7 @@ export class ModelledCentral {
     node.linkDown()
   }
 
-  /** Says where the node's groups stand, all in one message, once it has been said that they moved. */
+  /** Sends the status of all the node's groups in one message, after any of them changes. */
   report(node: ModelledNode): void {
     const link = this.#links.get(node.name)
     if (link === undefined || this.#unreported.has(node.name)) return
@@ -231,7 +234,7 @@ export class ModelledCentral {
   #folded(folded: Folded): void {
     this.#feed.note(folded.changed)
     for (const address of folded.changed)
-      if (kindOf(address) === 'node') this.#liveness.noted(restOf(address))
+      if (kindOf(address) === 'node') this.#liveness.nodeChanged(restOf(address))
     this.#options.onFolded(folded)
   }
 
@@ -247,11 +250,11 @@ export class ModelledCentral {
   }
 }
 
-/** A durable append takes at least so much, and so much more on average. */
+/** Minimum latency of a durable append, and the mean additional latency. */
 const APPEND_LEAST_MS = 0.3
 const APPEND_MEAN_MS = 1
 
-/** A kernel that stands where the base stands, and then where the fork's own records lead. */
+/** Returns a kernel with the base state, plus the replayed records of the fork. */
 export async function kernelOf({ state }: BaseCluster, disk: ForkedDisk): Promise<Kernel> {
   const kernel = REGISTRY.createKernel()
   for (const record of state.actors()) kernel.state.set(record)
@@ -262,7 +265,7 @@ export async function kernelOf({ state }: BaseCluster, disk: ForkedDisk): Promis
   return kernel
 }
 
-/** The journal of one life: appends take time, and what is under way when the life ends has not happened. */
+/** Returns the journal for one run of central. Appends take time, and those in flight at a crash are lost. */
 export function slowJournal(disk: ForkedDisk, program: Program): Journal {
   const inner = new ForkedJournal(disk)
   const later = (delayMs: number): Promise<void> => new Promise(resolve => program.later(delayMs, resolve))

@@ -9,54 +9,57 @@ import type { CancelTimer } from '../../runtime/lib/ports/clock.ts'
 import type { Program } from '../world/program.ts'
 
 export interface ModelledGossipOptions {
-  /** The life of central that listens. */
+  /** The run of central that receives the events. */
   readonly program: Program
   readonly config: GossipConfig
-  /** The nodes and central. */
+  /** Number of nodes, plus central. */
   readonly members: number
   readonly onSighted: (node: string, sighting: MemberOfNode) => void
 }
 
 /**
- * What gossip tells central, without a packet being sent: a node that falls silent is suspected when a probe of it has
- * failed, and dead when the real suspicion, shortened by each further accuser, has run out.
+ * Models central's gossip events without packets. A silent node becomes suspect after a failed probe, and dead when
+ * the real suspicion timer, shortened by each further accuser, expires.
  */
 export class ModelledGossip {
   readonly #options: ModelledGossipOptions
-  /** Silent nodes, with the timer of what is said of each next. */
+  /** Silent nodes, each with the timer for its next status change. */
   readonly #silent = new Map<string, CancelTimer>()
 
   constructor(options: ModelledGossipOptions) {
     this.#options = options
   }
 
-  /** The node answers probes. */
-  heard(node: string): void {
+  /** Marks the node as responding to probes. */
+  reachable(node: string): void {
     this.#silent.get(node)?.()
     this.#silent.delete(node)
-    this.#say(node, 'alive')
+    this.#emit(node, 'alive')
   }
 
-  /** The node answers no probe from now on. `isRefusing`: its machine is there, and refuses connections. */
+  /**
+   * Marks the node as no longer responding to probes. `isRefusing` means that its machine is up and refuses
+   * connections.
+   */
   silenced(node: string, isRefusing: boolean): void {
     if (this.#silent.has(node)) return
     const { program, config } = this.#options
-    // Each member probes one other in a period, so each is probed once a period on average.
+    // Each member probes one peer per period, so each is probed once per period on average.
     const probedMs = program.machine.world.around(program.random, config.probeIntervalMs)
     const tailMs = config.probeTail * config.probeIntervalMs
-    // After a refusal a probe waits only for the direct answer, and for the helpers to have waited as long.
+    // After a refused connection, a probe waits only one direct timeout, plus one for its helpers.
     const failedMs = isRefusing ? Math.min(tailMs, 2 * config.directTimeoutMinMs) : tailMs
     const suspect = (): void => {
-      this.#say(node, 'suspect')
+      this.#emit(node, 'suspect')
       this.#silent.set(
         node,
-        program.later(this.#suspicionMs(), () => this.#say(node, 'dead')),
+        program.later(this.#suspicionMs(), () => this.#emit(node, 'dead')),
       )
     }
     this.#silent.set(node, program.later(probedMs + failedMs, suspect))
   }
 
-  /** Members probe a suspect next, so all that live confirm a suspicion before its shortest time is over. */
+  /** Members probe a suspect next, so all live members confirm a suspicion before its minimum timeout. */
   #suspicionMs(): number {
     const { config, members } = this.#options
     const minMs = suspicionMinMs(config, members)
@@ -68,7 +71,7 @@ export class ModelledGossip {
     return suspicion.timeoutMs
   }
 
-  #say(node: string, status: MemberOfNode['status']): void {
+  #emit(node: string, status: MemberOfNode['status']): void {
     this.#options.onSighted(node, { status, epoch: 1 })
   }
 }

@@ -1,35 +1,35 @@
 import { decodeCentralMessage } from '../../runtime/network/links/link-codec.ts'
 import type { Link } from '../../runtime/network/links/link.ts'
-import type { DesireReceiver } from '../../runtime/server/central/link-host/desire-feed.ts'
-import type { Watched } from '../../runtime/server/central/link-host/liveness-monitor.ts'
+import type { DesiredStateReceiver } from '../../runtime/server/central/link-host/desired-state-feed.ts'
+import type { MonitoredLink } from '../../runtime/server/central/link-host/liveness-monitor.ts'
 import type { ModelledNode } from './modelled-node.ts'
 
 const KEY = new Uint8Array(32)
 
 export interface ModelledLinkOptions {
   readonly node: ModelledNode
-  /** Observed time of central. */
+  /** Central's observed time. */
   readonly nowMs: () => number
-  /** How long a message takes now. */
+  /** Returns the current message latency. */
   readonly delayMs: () => number
   readonly after: (delayMs: number, work: () => void) => void
   readonly onGivenUp: (link: ModelledLink) => void
 }
 
 /**
- * A link between a node and central, both ends in one: what is sent arrives after a while and in order; while
- * the network is cut it waits, as TCP makes it wait, until one side gives the link up.
+ * Models both ends of a link between a node and central. Messages arrive in order after a delay. During a partition
+ * they wait, as with TCP, until one side closes the link.
  */
-export class ModelledLink implements DesireReceiver, Watched {
-  readonly groups: DesireReceiver['groups'] = new Map()
+export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
+  readonly groups: DesiredStateReceiver['groups'] = new Map()
   readonly link: Link
   readonly #options: ModelledLinkOptions
   readonly #underWay: (() => void)[] = []
-  /** What arrived while the network was cut. */
+  /** Messages that are held by a partition. */
   readonly #held: (() => void)[] = []
   #cutAtMs: number | undefined
   #isOver = false
-  /** When the last message of each direction arrives: order is kept. */
+  /** Arrival time of the last message in either direction, which preserves order. */
   #lastAtMs = 0
 
   constructor(options: ModelledLinkOptions) {
@@ -68,15 +68,15 @@ export class ModelledLink implements DesireReceiver, Watched {
     this.#options.onGivenUp(this)
   }
 
-  /** Nothing gets through from now on. */
+  /** Blocks all messages. */
   cut(): void {
     this.#cutAtMs ??= this.#options.nowMs()
   }
 
-  mend(): void {
+  heal(): void {
     this.#cutAtMs = undefined
     const held = this.#held.splice(0)
-    // What waited goes before what was sent meanwhile.
+    // Held messages precede those sent since.
     this.#underWay.unshift(...held)
     for (const _ of held) this.#expectArrival()
   }
@@ -86,13 +86,13 @@ export class ModelledLink implements DesireReceiver, Watched {
     this.#held.length = 0
   }
 
-  /** Lets something happen at the other end, after all that was carried before. */
+  /** Runs `work` at the other end, after all earlier messages. */
   carry(work: () => void): void {
     this.#underWay.push(work)
     this.#expectArrival()
   }
 
-  /** Each arrival takes the oldest: two that are due together may be rounded to either order. */
+  /** Each arrival delivers the oldest message, because rounding may reorder two timers that are due together. */
   #expectArrival(): void {
     const { after, delayMs, nowMs } = this.#options
     this.#lastAtMs = Math.max(this.#lastAtMs, nowMs() + delayMs())
@@ -108,8 +108,8 @@ export class ModelledLink implements DesireReceiver, Watched {
 
   #send(message: Uint8Array): boolean {
     this.carry(() => {
-      const heard = decodeCentralMessage(message)
-      if (heard?.t === 'desire') this.#options.node.desired(heard.desire)
+      const decoded = decodeCentralMessage(message)
+      if (decoded?.t === 'desire') this.#options.node.desired(decoded.desire)
     })
     return true
   }

@@ -1,4 +1,4 @@
-import type { Desire } from '../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { CENTRAL_BACKOFF } from '../../agent/central-link/central-link.ts'
@@ -12,7 +12,7 @@ import type { World } from '../world/world.ts'
 import { ModelledProcess, nextAttemptMs, type ProcessModel } from './modelled-process.ts'
 import { programsAtRest } from './base-cluster.ts'
 
-/** A generation is fetched in so much on average, and a record is durable after so much. */
+/** Mean time to fetch a generation, and mean time to persist a record. */
 const FETCH_MEAN_MS = 4
 const WRITE_MEAN_MS = 2
 
@@ -21,15 +21,15 @@ export interface NodeOptions {
   readonly shape: NodeShape
   readonly committed: ReadonlyMap<string, Generation>
   readonly model: ProcessModel
-  /** Some group's report is another one now. */
+  /** Called when a group's report changes. */
   readonly onReport: (node: ModelledNode) => void
-  /** A node begins to run a revision. */
+  /** Called when the node activates a revision. */
   readonly onActivated: (node: ModelledNode, group: string, revision: number) => void
 }
 
 /**
- * A node as the rest of the cluster meets it: the agent's real group cores, over a store and a network that
- * take time and are nothing but time. Its records outlive its crashes, as they would on a disk.
+ * A node that runs the agent's real group cores. Its store and network are modelled only as delays. Its records
+ * survive crashes, as on a disk.
  */
 export class ModelledNode {
   readonly name: string
@@ -40,7 +40,7 @@ export class ModelledNode {
   readonly #processes: ModelledProcess[] = []
   #hasCrashed = false
   #unlinkedSinceMs = 0
-  /** How many times slower than usual everything is here. */
+  /** Slowdown factor for all of the node's operations. */
   slowness = 1
 
   constructor(options: NodeOptions) {
@@ -72,7 +72,7 @@ export class ModelledNode {
     return this.#options.shape.labels ?? {}
   }
 
-  /** Whether the agent runs. */
+  /** Whether the agent is running. */
   get isUp(): boolean {
     return this.#cells.size > 0
   }
@@ -81,23 +81,23 @@ export class ModelledNode {
     return this.#cells
   }
 
-  /** How long it is until the agent dials central next. */
+  /** Returns the delay until the agent's next connection attempt. */
   nextDialMs(): number {
     return nextAttemptMs(CENTRAL_BACKOFF, this.#options.world.nowMs - this.#unlinkedSinceMs, this.#random)
   }
 
-  /** Starts the agent on what its disk holds. */
+  /** Starts the agent from its stored records. */
   startAgent(): void {
     if (this.isUp) return
     this.#unlinkedSinceMs = this.#options.world.nowMs
     for (const record of this.#records.values()) this.#open(record)
-    // When the rehearsal begins, the node has run for long, and its processes are there.
+    // At the start of a rehearsal, the node has been up for a long time and its processes are running.
     const booted = { type: 'BOOTED', recovered: false, restarted: this.#hasCrashed } as const
-    for (const cell of this.#cells.values()) cell.take(booted)
-    for (const process of this.#processes) process.agentBack()
+    for (const cell of this.#cells.values()) cell.dispatch(booted)
+    for (const process of this.#processes) process.agentRestarted()
   }
 
-  /** The agent is gone at once. Its processes run on without it. */
+  /** Kills the agent. Its processes keep running. */
   crashAgent(): void {
     this.#hasCrashed = true
     for (const cell of this.#cells.values()) cell.stop()
@@ -114,20 +114,20 @@ export class ModelledNode {
   }
 
   linkUp(): void {
-    for (const cell of this.#cells.values()) cell.take({ type: 'LINK_UP' })
+    for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_UP' })
   }
 
   linkDown(): void {
     const wasLinked = [...this.#cells.values()].some(({ state }) => state.linked)
     if (wasLinked) this.#unlinkedSinceMs = this.#options.world.nowMs
-    for (const cell of this.#cells.values()) cell.take({ type: 'LINK_DOWN' })
+    for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_DOWN' })
   }
 
-  desired(desire: Desire): void {
+  desired(desire: DesiredState): void {
     const known = this.#cells.get(desire.group)
     if (known === undefined && desire.removed) return
     const cell = known ?? this.#open(emptyRecord(desire.group))
-    cell.take({ type: 'DESIRED', desire })
+    cell.dispatch({ type: 'DESIRED', desire })
   }
 
   reports(): readonly GroupReport[] {
@@ -146,13 +146,13 @@ export class ModelledNode {
     switch (action.do) {
       case 'obtain': {
         const { digest } = action.generation
-        const obtained = (): void => cell.take({ type: 'OBTAINED', digest })
+        const obtained = (): void => cell.dispatch({ type: 'OBTAINED', digest })
         return action.localOnly ? obtained() : this.#later(FETCH_MEAN_MS, cell, obtained)
       }
       case 'persist':
         return this.#later(WRITE_MEAN_MS, cell, () => this.#persisted(cell, action.record))
       case 'push':
-        return cell.tell(action.event, action.to)
+        return cell.notify(action.event, action.to)
       case 'report':
         return this.#options.onReport(this)
       case 'announce':
@@ -167,7 +167,7 @@ export class ModelledNode {
     const { active } = record
     if (active !== null && active.activation !== before?.activation)
       this.#options.onActivated(this, record.group, active.revision)
-    cell.take({ type: 'PERSISTED' })
+    cell.dispatch({ type: 'PERSISTED' })
   }
 
   #later(meanMs: number, cell: GroupCell, work: () => void): void {
@@ -177,7 +177,7 @@ export class ModelledNode {
     })
   }
 
-  /** It runs what the group committed, applied by all of its processes. */
+  /** Returns a record in which all processes have applied the group's committed revision. */
   #settled(group: string): GroupRecord {
     const { world, shape, committed } = this.#options
     const generation = committed.get(group)

@@ -6,20 +6,20 @@ import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import type { LoopStrike } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
+import type { LoopFault } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { World } from '../world/world.ts'
 import { type Backoff, backoffMs } from '../../runtime/lib/ports/backoff.ts'
 
-/** An exponential distribution has its 99th percentile at so many means. */
+/** The 99th percentile of an exponential distribution, in multiples of its mean. */
 const MEANS_AT_P99 = Math.log(100)
 const REFUSAL = 'rejected in rehearsal'
 
-/** How processes take a change. */
+/** How processes react to a change. */
 export interface ProcessModel {
-  /** Chance that one process rejects content that was not committed when the rehearsal began. */
+  /** Probability that a process rejects content that was not committed at the start of the rehearsal. */
   readonly rejectShare: number
   readonly slowP99Ms: number
-  readonly loop?: LoopStrike | undefined
+  readonly loop?: LoopFault | undefined
 }
 
 export interface ProcessOptions {
@@ -27,13 +27,13 @@ export interface ProcessOptions {
   readonly random: SeededRandom
   readonly node: string
   readonly group: string
-  /** Its group in the agent; undefined while the agent is down. */
+  /** Returns the process's group in the agent, or undefined while the agent is down. */
   readonly cell: () => GroupCell | undefined
   readonly name: string
   readonly model: ProcessModel
-  /** Content that it has run before, and takes again. */
+  /** Content that the process has run before and always accepts. */
   readonly known: Digest | undefined
-  /** How many times slower than usual its node is now. */
+  /** Returns the node's current slowdown factor. */
   readonly slowness: () => number
 }
 
@@ -42,17 +42,17 @@ interface Life {
   readonly registration: Registration
   readonly core: ClientCore
   cell: GroupCell | undefined
-  /** Since when it has been without its agent. */
-  aloneSinceMs: number
+  /** When the instance lost its agent. */
+  disconnectedSinceMs: number
 }
 
 /**
- * A process of one group on the SDK's real core, with a listener that takes a while and may reject. It outlives its
- * agent, and looks for the next one as the SDK does.
+ * A process of one group, built on the SDK's real core. Its listener takes time and may reject a change. It survives
+ * its agent and reconnects as the SDK does.
  */
 export class ModelledProcess {
   readonly #options: ProcessOptions
-  #lives = 0
+  #instances = 0
   #life: Life | undefined
 
   constructor(options: ProcessOptions) {
@@ -65,7 +65,7 @@ export class ModelledProcess {
     const registration = {
       group,
       process: name,
-      instance: `${name}-${++this.#lives}`,
+      instance: `${name}-${++this.#instances}`,
       pid: 1,
       prepare: false,
     }
@@ -74,14 +74,14 @@ export class ModelledProcess {
       clock: world.clock,
       settleMs: SETTLE_MS,
       acknowledge: acknowledgement =>
-        life.cell?.take({ type: 'ACKNOWLEDGED', registration, acknowledgement }),
+        life.cell?.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement }),
       warn: () => {},
     })
     core.onChange(({ next }) => {
       this.#loop(life, next)
       return this.#apply(next)
     })
-    const life: Life = { registration, core, cell: undefined, aloneSinceMs: world.nowMs }
+    const life: Life = { registration, core, cell: undefined, disconnectedSinceMs: world.nowMs }
     this.#life = life
     this.#connect(life)
   }
@@ -96,10 +96,10 @@ export class ModelledProcess {
     this.#life = undefined
     core.close()
     cell?.unlisten(registration)
-    cell?.take({ type, registration })
+    cell?.dispatch({ type, registration })
   }
 
-  /** The change ends this instance after a while, unless a rollback comes first. */
+  /** Stops this instance some time after the change, unless a rollback comes first. */
   #loop(life: Life, { digest }: Pick<Snapshot, 'digest'>): void {
     const { world, model, known, node, name } = this.#options
     const { loop } = model
@@ -107,7 +107,7 @@ export class ModelledProcess {
     world.after(loop.atMs, () => {
       if (this.#life !== life || life.core.snapshot.digest !== digest) return
       const isCrash = loop.kind === 'crash-loop'
-      world.tell('fault', `${name} on ${node} ${isCrash ? 'crashes' : 'is stopped by its supervisor'}`)
+      world.record('fault', `${name} on ${node} ${isCrash ? 'crashes' : 'is stopped by its supervisor'}`)
       this.#end(isCrash ? 'DISCONNECTED' : 'BYE')
       world.after(loop.forMs, () => this.start())
     })
@@ -116,14 +116,16 @@ export class ModelledProcess {
   agentGone(): void {
     if (this.#life?.cell === undefined) return
     this.#life.cell = undefined
-    this.#life.aloneSinceMs = this.#options.world.nowMs
+    this.#life.disconnectedSinceMs = this.#options.world.nowMs
   }
 
-  agentBack(): void {
+  agentRestarted(): void {
     const life = this.#life
     if (life === undefined) return
     const { world, random } = this.#options
-    world.after(nextAttemptMs(RECONNECTS, world.nowMs - life.aloneSinceMs, random), () => this.#connect(life))
+    world.after(nextAttemptMs(RECONNECTS, world.nowMs - life.disconnectedSinceMs, random), () =>
+      this.#connect(life),
+    )
   }
 
   #connect(life: Life): void {
@@ -133,19 +135,19 @@ export class ModelledProcess {
     const { core, registration } = life
     cell.listen(registration, event => event.event === 'change' && core.change(this.#snapshotOf(event.state)))
     const isNew = core.snapshot.activation === 0
-    cell.take({
+    cell.dispatch({
       type: 'REGISTERED',
       registration,
       heldActivation: isNew ? undefined : core.snapshot.activation,
     })
     const { active } = cell.state.record
     if (active === null) return
-    // The first instance has run since long before the rehearsal, and has said so long ago.
-    if (isNew && this.#lives === 1) {
+    // The first instance acknowledged its revision long before the rehearsal.
+    if (isNew && this.#instances === 1) {
       const acknowledgement = { activation: active.activation, phase: 'applied', outcome: 'ok' } as const
-      cell.take({ type: 'ACKNOWLEDGED', registration, acknowledgement })
+      cell.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement })
     }
-    core.meet(this.#snapshotOf(active), cell.owedBy(registration).owesAck, isNew)
+    core.handleHello(this.#snapshotOf(active), cell.owedBy(registration).owesAck, isNew)
     if (isNew) this.#loop(life, active)
     if (isNew && this.#rejects(active.digest)) core.refuse(REFUSAL)
   }
@@ -173,8 +175,8 @@ export class ModelledProcess {
 }
 
 /**
- * How long it is until a client tries again that has tried in vain for `triedMs`. The failed attempts are added up and
- * not played, so that a long outage costs no events.
+ * Returns the delay until the next attempt of a client that has been retrying for `triedMs`. It sums the failed
+ * attempts instead of simulating them, so a long outage costs no events.
  */
 export function nextAttemptMs(backoff: Backoff, triedMs: number, random: SeededRandom): number {
   let atMs = 0

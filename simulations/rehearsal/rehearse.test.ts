@@ -7,10 +7,10 @@ import type {
   PolicyShape,
   RehearsalSpec,
   RehearsalTopology,
-  Strike,
+  InjectedFault,
 } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import { buildBaseCluster } from './base-cluster.ts'
-import { rehearse, storyLine } from './rehearse.ts'
+import { rehearse, traceLine } from './rehearse.ts'
 
 interface Case {
   readonly uses: string
@@ -32,7 +32,7 @@ function topologyOf({ uses, options = {}, offline = [], nodes = 9 }: Case): Rehe
   }
 }
 
-/** The outcomes of seeds 1, 2, … */
+/** Returns the outcomes of seeds 1 to `runs`. */
 async function play(what: Case, given: Partial<RehearsalSpec> = {}, runs = 1): Promise<RehearsalOutcome[]> {
   const { topology = topologyOf(what) } = given
   const spec: RehearsalSpec = {
@@ -50,26 +50,26 @@ async function play(what: Case, given: Partial<RehearsalSpec> = {}, runs = 1): P
   return outcomes
 }
 
-test('a change that nobody minds commits on every seed, and time to commit follows the processes', async t => {
+test('an accepted change commits, and the time to commit depends on process speed', async t => {
   const [quick] = await play({ uses: 'eventual' }, { slowP99Ms: 100 })
   const [slow] = await play({ uses: 'eventual' }, { slowP99Ms: 100_000 })
   t.like(quick, { end: 'committed', reason: null, blastRadius: 0, faults: 0 })
   t.true((quick?.commitMs ?? Infinity) * 10 < (slow?.commitMs ?? 0))
 })
 
-test('a strong group with a node that the journal knows as offline is undone, and the node is named', async t => {
+test('a strong group with an offline node rolls back and names the node', async t => {
   const [outcome] = await play({ uses: 'strong', options: { stageTimeout: '3m' }, offline: ['n7'] })
   t.like(outcome, { end: 'rolled-back', reason: 'stage-timeout', because: 'n7 is offline', blastRadius: 0 })
   t.is(Math.round((outcome?.endMs ?? 0) / 1_000), 180)
 })
 
-test('where its policy pauses instead, the rehearsal says that it pauses', async t => {
+test('the rehearsal reports a pause if the policy pauses on a stage timeout', async t => {
   const options = { stageTimeout: '3m', onStageTimeout: 'pause' }
   const [outcome] = await play({ uses: 'strong', options, offline: ['n7', 'n8'] })
   t.like(outcome, { end: 'paused', reason: 'stage-timeout', because: 'n7, n8 are offline' })
 })
 
-test('a calendar is open, waves reach the nodes with their labels, and somebody promotes them', async t => {
+test('calendars are open, waves select nodes by label, and manual waves are promoted', async t => {
   const waves = [{ where: { zone: 'a' } }, '100%']
   const options = {
     windows: [{ from: '10:00', to: '11:00' }],
@@ -77,28 +77,28 @@ test('a calendar is open, waves reach the nodes with their labels, and somebody 
   }
   const [outcome] = await play({ uses: 'constrained', options })
   t.like(outcome, { end: 'committed', reason: null })
-  const told = (what: string) => outcome?.story.findIndex(line => line.includes(what)) ?? -1
-  t.true(told('runs revision 2 of web (1 of 9 nodes)') < told('promotes web'))
-  t.true(told('promotes web') < told('runs revision 2 of web (9 of 9 nodes)'))
+  const lineIndexOf = (what: string) => outcome?.story.findIndex(line => line.includes(what)) ?? -1
+  t.true(lineIndexOf('runs revision 2 of web (1 of 9 nodes)') < lineIndexOf('promotes web'))
+  t.true(lineIndexOf('promotes web') < lineIndexOf('runs revision 2 of web (9 of 9 nodes)'))
 })
 
-test('an eventual group commits without the nodes that are offline', async t => {
+test('an eventual group commits without its offline nodes', async t => {
   const [outcome] = await play({ uses: 'eventual', offline: ['n1', 'n2', 'n3'] })
   t.is(outcome?.end, 'committed')
 })
 
-test('processes that reject take the change back from every node that ran it', async t => {
+test('a rejected change rolls back on every node that ran it', async t => {
   const [eventual] = await play({ uses: 'eventual' }, { rejectShare: 1 })
   t.like(eventual, { end: 'rolled-back', reason: 'rejected', blastRadius: 1 })
   t.regex(eventual?.because ?? '', /^n\d: process-1: rejected in rehearsal/)
   const [strong] = await play({ uses: 'strong' }, { rejectShare: 1 })
-  // It had been committed when the processes were told: that it was taken back weighs more.
+  // The change was committed before the processes saw it. The rollback takes precedence over the commit.
   t.like(strong, { end: 'rolled-back', blastRadius: 1 })
 })
 
-test('nodes whose processes reject are counted, in a run that commits by its quorum too', async t => {
-  const wish = { rejectShare: 0.2, slowP99Ms: 100 }
-  const [outcome] = await play({ uses: 'eventual', options: { quorum: '60%' }, nodes: 40 }, wish)
+test('rejecting nodes are counted even if the run commits by quorum', async t => {
+  const overrides = { rejectShare: 0.2, slowP99Ms: 100 }
+  const [outcome] = await play({ uses: 'eventual', options: { quorum: '60%' }, nodes: 40 }, overrides)
   t.like(outcome, { end: 'committed', blastRadius: 0, rejected: { group: 'web', of: 40 } })
   t.true((outcome?.rejected?.nodes ?? 0) > 0)
   const [all] = await play({ uses: 'eventual' }, { rejectShare: 1 })
@@ -107,14 +107,14 @@ test('nodes whose processes reject are counted, in a run that commits by its quo
   t.is(none?.rejected, null)
 })
 
-test('a seed tells the same story each time, and another seed another one', async t => {
-  const wish = { faults: 'heavy', rejectShare: 0.1 } as const
-  const once = await play({ uses: 'eventual' }, wish, 3)
-  t.deepEqual(await play({ uses: 'eventual' }, wish, 3), once)
+test('the same seed gives the same trace, and another seed a different one', async t => {
+  const overrides = { faults: 'heavy', rejectShare: 0.1 } as const
+  const once = await play({ uses: 'eventual' }, overrides, 3)
+  t.deepEqual(await play({ uses: 'eventual' }, overrides, 3), once)
   t.is(new Set(once.map(({ story }) => story.join('\n'))).size, 3)
 })
 
-test('whatever goes wrong, a change ends, and what is not committed says why', async t => {
+test('under any faults a change ends, with a reason if it does not commit', async t => {
   for (const uses of ['eventual', 'strong']) {
     const outcomes = await play({ uses, nodes: 12 }, { faults: 'swarm', rejectShare: 0.02 }, 15)
     for (const { seed, end, reason } of outcomes) {
@@ -126,28 +126,37 @@ test('whatever goes wrong, a change ends, and what is not committed says why', a
   }
 })
 
-test('where all faults end before the timeout, a strong group waits for its nodes and commits', async t => {
+test('a strong group waits for its nodes and commits if all faults end before the timeout', async t => {
   const outcomes = await play({ uses: 'strong', nodes: 20 }, { faults: 'swarm' }, 25)
   const others = outcomes.filter(({ end }) => end !== 'committed')
   t.deepEqual(others, [])
 })
 
-const strike = (kind: Strike['kind'], node: string, atMs: number, forMs: number): Strike => ({
+const injectedFault = (
+  kind: InjectedFault['kind'],
+  node: string,
+  atMs: number,
+  forMs: number,
+): InjectedFault => ({
   kind,
   node,
   atMs,
   forMs,
 })
 
-test('a strike happens in every run, and a rollout waits for as long as it lasts', async t => {
-  const outcomes = await play({ uses: 'strong' }, { strikes: [strike('partition', 'n2', 0, 90_000)] }, 3)
+test('an injected fault occurs in every run, and the rollout waits until it ends', async t => {
+  const outcomes = await play(
+    { uses: 'strong' },
+    { strikes: [injectedFault('partition', 'n2', 0, 90_000)] },
+    3,
+  )
   for (const { end, faults, endMs } of outcomes) {
     t.deepEqual({ end, faults }, { end: 'committed', faults: 1 })
     t.true(endMs > 90_000 && endMs < 100_000)
   }
 })
 
-test('a program that is gone holds up a rollout that needs it until that pauses, and its node is named', async t => {
+test('a missing process pauses a rollout that needs it, and the outcome names its node', async t => {
   const whole = topologyOf({ uses: 'eventual', options: { quorum: '100%' } })
   const nodes = whole.nodes.map(node =>
     node.name === 'n3' ? { ...node, groups: { web: 0 }, missingIn: ['web'] } : node,
@@ -156,7 +165,7 @@ test('a program that is gone holds up a rollout that needs it until that pauses,
   t.like(outcome, { end: 'paused', because: 'a process is missing on n3' })
 })
 
-test('a central that is back lets no deadline pass before the bound of its gossip', async t => {
+test('a restarted central holds deadlines for the gossip detection bound', async t => {
   const whole = topologyOf({ uses: 'strong', options: { stageTimeout: '5s' }, offline: ['n7'] })
   const strikes = [{ kind: 'central-crash', atMs: 1_000, forMs: 1_000 } as const]
   for (const gossip of ['lan', 'wan'] as const) {
@@ -166,10 +175,10 @@ test('a central that is back lets no deadline pass before the bound of its gossi
   }
 })
 
-test('a killed agent is offline as soon as gossip would know it', async t => {
+test('a killed agent becomes offline after the detection time of its gossip preset', async t => {
   const whole = topologyOf({ uses: 'strong', options: { stageTimeout: '3m' } })
   const offlineAfterS = async (gossip: PresetName): Promise<number> => {
-    const strikes = [strike('agent-restart', 'n2', 0, 600_000)]
+    const strikes = [injectedFault('agent-restart', 'n2', 0, 600_000)]
     const [outcome] = await play({ uses: 'strong' }, { topology: { ...whole, gossip }, strikes })
     return Number.parseFloat(outcome?.story.find(line => line.includes('marks n2 as offline')) ?? '')
   }
@@ -177,13 +186,13 @@ test('a killed agent is offline as soon as gossip would know it', async t => {
   t.true((await offlineAfterS('wan')) > 30)
 })
 
-test('a program that starts again has applied the change only when it has lived with it for a moment', async t => {
-  const strikes = [strike('process-crash', 'n1', 0, 5_000)]
+test('a restarted process counts as applied only after its settle time', async t => {
+  const strikes = [injectedFault('process-crash', 'n1', 0, 5_000)]
   const [outcome] = await play({ uses: 'eventual', nodes: 1 }, { strikes, slowP99Ms: 10 })
   t.is(Math.round((outcome?.commitMs ?? 0) / 1_000), (5_000 + SETTLE_MS) / 1_000)
 })
 
-test('a change of the policy is rolled out by the new one', async t => {
+test('a change that switches policy rolls out under the new policy', async t => {
   const strict = { name: 'strict', uses: 'strong', with: { stageTimeout: '1m' } }
   const group = { name: 'web', sets: ['/shared', '/web'], policy: 'strict' }
   const change = { policies: [strict], groups: [group], paths: ['/web'] }
@@ -192,7 +201,7 @@ test('a change of the policy is rolled out by the new one', async t => {
   t.is(Math.round((outcome?.endMs ?? 0) / 1_000), 60)
 })
 
-test('an own machine is played as it is written', async t => {
+test('a custom statechart policy runs as written', async t => {
   const begin = [{ type: 'offer', params: { to: '100%' } }, 'activate'] as const
   const commit = { target: 'settled', actions: 'commit' } as const
   const always = [
@@ -207,14 +216,14 @@ test('an own machine is played as it is written', async t => {
   t.true(outcome?.story.some(line => line.includes('roll out revision 2 of web with policy careful')))
 })
 
-test('of many nodes every one is played', async t => {
+test('every node of a large cluster is simulated', async t => {
   const nodes = process.env['KONOR_TEST'] === 'full' ? 10_000 : 200
   const [outcome] = await play({ uses: 'eventual', nodes })
   t.is(outcome?.end, 'committed')
   t.true(outcome?.story.some(line => line.includes(`runs revision 2 of web (${nodes} of ${nodes} nodes)`)))
 })
 
-test('a change that is refused fails with the words of the refusal', async t => {
+test('a change that central rejects fails with the rejection message', async t => {
   const group = { name: 'web', sets: ['/web'], policy: 'nobody-declared-it' }
   const [outcome] = await play({ uses: 'eventual' }, { change: { policies: [], groups: [group], paths: [] } })
   t.is(outcome?.end, 'failed')
@@ -236,7 +245,7 @@ for (const [kind, end] of [
     t.notRegex(outcome?.story.join('\n') ?? '', /starts wave 2/)
   })
 
-test('one crash during the bake delays the commit by the lost time, and fails nothing', async t => {
+test('one crash during the bake delays the commit by the lost time without failing it', async t => {
   const what = { uses: 'gradual', options: { waves: ['100%'], bake: '2m' } }
   const strikes = [{ kind: 'process-crash', node: 'n1', atMs: 100_000, forMs: 10_000 }] as const
   const [outcome] = await play(what, { strikes })
@@ -244,7 +253,7 @@ test('one crash during the bake delays the commit by the lost time, and fails no
   t.is(Math.floor((outcome?.commitMs ?? 0) / 10_000), 23)
 })
 
-test('a wave of a custom policy has no total that it exceeds', t => {
-  t.is(storyLine('rollout.wave', { group: 'web', wave: 2, of: 1 }), 'starts wave 2 in web')
-  t.is(storyLine('rollout.wave', { group: 'web', wave: 2, of: 2 }), 'starts wave 2 of 2 in web')
+test("a custom policy's wave omits the total if it exceeds it", t => {
+  t.is(traceLine('rollout.wave', { group: 'web', wave: 2, of: 1 }), 'starts wave 2 in web')
+  t.is(traceLine('rollout.wave', { group: 'web', wave: 2, of: 2 }), 'starts wave 2 of 2 in web')
 })

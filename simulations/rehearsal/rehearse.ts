@@ -1,14 +1,11 @@
 import { type Address, hasKind, restOf } from '../../actors/vocabulary/address.ts'
 import { waveText } from '../../runtime/core/contract/wave-text.ts'
-import { awaitsPromotion } from '../../runtime/core/leader/awaits-person.ts'
+import { awaitsPromotion } from '../../runtime/core/leader/awaits-user.ts'
 import type { Folded } from '../../runtime/core/leader/leader.ts'
 import { prepareApply } from '../../runtime/core/leader/prepare-apply.ts'
 import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import { ForkedDisk } from '../../runtime/core/replay/forked-journal.ts'
-import {
-  type RehearsalOutcome,
-  STORY_LINES_KEPT_MAX,
-} from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
+import { type RehearsalOutcome, TRACE_LINES_MAX } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { isLoop, type RehearsalSpec } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
@@ -16,22 +13,27 @@ import { World } from '../world/world.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type BaseCluster, placeholderDocuments } from './base-cluster.ts'
 import { kernelOf, ModelledCentral, slowJournal } from './modelled-central.ts'
-import { describeMishap, drawMishaps, type Mishap, mishapsOf } from './mishap.ts'
+import {
+  describeRehearsalFault,
+  drawRehearsalFaults,
+  type RehearsalFault,
+  rehearsalFaultsOf,
+} from './rehearsal-faults.ts'
 import { ModelledNode } from './modelled-node.ts'
 import { laggards, RolloutWatch } from './rollout-watch.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
-/** How often it is asked whether everything has come to rest, and for how long after a commit. */
-const LOOK_MS = 1_000
+/** Interval for polling whether the cluster has settled, and the maximum wait after a commit. */
+const POLL_MS = 1_000
 const REST_MS_MAX = 15 * 60_000
 const START_MS_MAX = 60_000
-/** A person who has to promote the change does so soon. */
+/** Delay before the simulated user promotes a rollout. */
 const PROMOTE_AFTER_MS = 1_000
 
 /**
- * Plays a change once: the cluster as it is, the change, what goes wrong by the seed, until it has ended and
- * every node that can has come to rest. The same base, specification and seed give the same outcome.
+ * Simulates a change once with the seed's faults, until the rollout ends and all reachable nodes have settled. The
+ * same base, spec and seed give the same outcome.
  */
 export async function rehearse(
   base: BaseCluster,
@@ -48,14 +50,14 @@ class Rehearsal {
   readonly #world: World
   readonly #machine: Machine
   readonly #nodes: readonly ModelledNode[]
-  /** Nodes that are away: cut off from the network, or without power, by so many mishaps. */
+  /** Number of active partitions and power losses per node. */
   readonly #cuts = new Map<string, number>()
-  /** Nodes whose agent has died since their link was opened: to central it is still there. */
+  /** Nodes whose agent died while central still considers their link open. */
   readonly #severed = new Set<string>()
   readonly #absent: ReadonlySet<string>
   readonly #reportSeqs = new Map<string, number>()
   readonly #watch: RolloutWatch
-  #lives = 0
+  #runs = 0
   #central: ModelledCentral | undefined
   #appliedAtMs = 0
 
@@ -97,17 +99,17 @@ class Rehearsal {
       node.startAgent()
       node.startProcesses()
       this.#central?.adopt(node)
-      this.#tellGossip(node)
+      this.#updateGossip(node)
     }
     const present = this.#nodes.map(({ name }) => name).filter(name => !this.#absent.has(name))
     const { faults, strikes = [] } = this.#spec
-    const mishaps = [
-      ...strikes.flatMap(mishapsOf),
-      ...drawMishaps(this.#world.random('mishaps'), faults, present),
+    const planned = [
+      ...strikes.flatMap(rehearsalFaultsOf),
+      ...drawRehearsalFaults(this.#world.random('mishaps'), faults, present),
     ]
     const refusal = await this.#apply()
     if (refusal !== undefined) return this.#outcome('failed', refusal, null, 0)
-    for (const mishap of mishaps) this.#world.after(mishap.atMs, () => this.#strike(mishap, disk))
+    for (const fault of planned) this.#world.after(fault.atMs, () => this.#inject(fault, disk))
     await this.#world.run(this.#spec.horizonMs, () => this.#watch.verdict !== undefined)
     const endMs = this.#world.nowMs - this.#appliedAtMs
     await this.#rest()
@@ -117,12 +119,12 @@ class Rehearsal {
     return this.#outcome('failed', 'it did not finish in time', this.#waitsFor(), endMs)
   }
 
-  /** Answers why it was refused. */
+  /** Applies the change. Returns the reason if central rejects it. */
   async #apply(): Promise<string | undefined> {
     const documents = placeholderDocuments(this.#spec.change, 1)
     const request = { id: JOB, caller: ADMIN, action: 'apply', options: {} }
     this.#appliedAtMs = this.#world.nowMs
-    this.#world.tell('admin', 'applies the change')
+    this.#world.record('admin', 'applies the change')
     const applied = this.#central?.leader.submit(preparation => prepareApply(preparation, request, documents))
     const answer = applied?.then(
       () => undefined,
@@ -132,14 +134,14 @@ class Rehearsal {
   }
 
   async #startCentral(disk: ForkedDisk): Promise<void> {
-    const program = new Program(this.#machine, 'central', ++this.#lives)
+    const program = new Program(this.#machine, 'central', ++this.#runs)
     const { gossip = 'lan', nodes } = this.#base.topology
     const central = new ModelledCentral({
       program,
       gossip: { config: PRESETS[gossip], members: nodes.length + 1 },
       kernel: await kernelOf(this.#base, disk),
       journal: slowJournal(disk, program),
-      isFirst: this.#lives === 1,
+      isFirst: this.#runs === 1,
       reportSeqs: this.#reportSeqs,
       onFolded: folded => this.#folded(folded, central),
     })
@@ -147,7 +149,7 @@ class Rehearsal {
     await central.start()
   }
 
-  /** Lets time pass until something is there. */
+  /** Advances virtual time until the promise settles. */
   async #during<T>(pending: Promise<T>): Promise<T> {
     let isThere = false
     void pending.then(
@@ -160,8 +162,8 @@ class Rehearsal {
 
   #folded(folded: Folded, central: ModelledCentral): void {
     for (const { type, data } of folded.outputs) {
-      const line = storyLine(type, data)
-      if (line !== undefined) this.#world.tell('central', line)
+      const line = traceLine(type, data)
+      if (line !== undefined) this.#world.record('central', line)
     }
     this.#watch.folded(folded, central.leader.view, this.#world.nowMs - this.#appliedAtMs)
     for (const address of folded.changed)
@@ -178,7 +180,7 @@ class Rehearsal {
     if (this.#central === undefined) return again()
     if (!this.#awaitsPromotion(address)) return
     const [group = ''] = restOf(address).split('/')
-    this.#world.tell('admin', `promotes ${group}`)
+    this.#world.record('admin', `promotes ${group}`)
     const body = { group, action: 'promote', idempotency: null }
     const input = { route: 'control', by: ADMIN.principal, scopes: ADMIN.scopes, body }
     this.#central.leader.submit(() => ({ input })).catch(again)
@@ -190,20 +192,20 @@ class Rehearsal {
     const ran = this.#watch.ran(group, revision)
     if (this.#base.committed.get(group)?.revision === revision) return
     const members = this.#membersOf(group)
-    // First, half and all tell the way; a line of each would hide it.
+    // Trace only the first node, the halfway point and the last node, to keep the trace readable.
     if (ran > before && (ran === 1 || ran === Math.ceil(members / 2) || ran === members))
-      this.#world.tell(node, `runs revision ${revision} of ${group} (${ran} of ${members} nodes)`)
+      this.#world.record(node, `runs revision ${revision} of ${group} (${ran} of ${members} nodes)`)
   }
 
   #membersOf(group: string): number {
     return this.#base.topology.nodes.filter(({ groups }) => groups[group] !== undefined).length
   }
 
-  #strike(mishap: Mishap, disk: ForkedDisk): void {
-    const { kind, forMs } = mishap
-    this.#world.tell('fault', describeMishap(mishap))
+  #inject(fault: RehearsalFault, disk: ForkedDisk): void {
+    const { kind, forMs } = fault
+    this.#world.record('fault', describeRehearsalFault(fault))
     if (kind === 'central-crash') return this.#crashCentral(forMs, disk)
-    const names = new Set(kind === 'partition' ? mishap.nodes : [mishap.node])
+    const names = new Set(kind === 'partition' ? fault.nodes : [fault.node])
     for (const node of this.#nodes) {
       if (!names.has(node.name)) continue
       if (kind === 'partition' || kind === 'node-lost') this.#cutOff(node, forMs, kind === 'node-lost')
@@ -212,7 +214,7 @@ class Rehearsal {
         node.crashProcesses()
         this.#world.after(forMs, () => node.startProcesses())
       } else {
-        const { times } = mishap
+        const { times } = fault
         node.slowness *= times
         this.#world.after(forMs, () => (node.slowness /= times))
       }
@@ -227,7 +229,7 @@ class Rehearsal {
       node.crashProcesses()
       this.#severed.add(node.name)
     }
-    this.#tellGossip(node)
+    this.#updateGossip(node)
     this.#world.after(forMs, () => {
       this.#cuts.set(node.name, (this.#cuts.get(node.name) ?? 1) - 1)
       if (losesPower) {
@@ -235,9 +237,9 @@ class Rehearsal {
         node.startProcesses()
       }
       if (!this.#isReachable(node)) return
-      this.#tellGossip(node)
+      this.#updateGossip(node)
       const link = this.#central?.linkOf(node.name)
-      if (link !== undefined && !this.#severed.delete(node.name)) link.mend()
+      if (link !== undefined && !this.#severed.delete(node.name)) link.heal()
       else this.#connect(node)
     })
   }
@@ -246,10 +248,10 @@ class Rehearsal {
     if (!node.isUp) return
     node.crashAgent()
     this.#central?.disconnect(node)
-    this.#tellGossip(node)
+    this.#updateGossip(node)
     this.#world.after(forMs, () => {
       node.startAgent()
-      this.#tellGossip(node)
+      this.#updateGossip(node)
       this.#connect(node)
     })
   }
@@ -263,7 +265,7 @@ class Rehearsal {
     this.#world.after(forMs, () => {
       void this.#startCentral(disk).then(() => {
         for (const node of this.#nodes.filter(({ name }) => !this.#absent.has(name))) {
-          this.#tellGossip(node)
+          this.#updateGossip(node)
           this.#connect(node)
         }
       })
@@ -275,8 +277,8 @@ class Rehearsal {
     central?.connect(node, () => this.#isReachable(node) && node.isUp && this.#central === central)
   }
 
-  #tellGossip(node: ModelledNode): void {
-    if (node.isUp && this.#isReachable(node)) this.#central?.gossip.heard(node.name)
+  #updateGossip(node: ModelledNode): void {
+    if (node.isUp && this.#isReachable(node)) this.#central?.gossip.reachable(node.name)
     else this.#central?.gossip.silenced(node.name, this.#isReachable(node))
   }
 
@@ -284,12 +286,12 @@ class Rehearsal {
     return !this.#absent.has(name) && (this.#cuts.get(name) ?? 0) === 0
   }
 
-  /** After a commit a rejection may still take it back: until every live node has applied it. */
+  /** Waits until every live node has applied the commit, because a rejection can still roll it back. */
   async #rest(): Promise<void> {
-    for (let passedMs = 0; passedMs < REST_MS_MAX; passedMs += LOOK_MS) {
+    for (let passedMs = 0; passedMs < REST_MS_MAX; passedMs += POLL_MS) {
       const { end } = this.#watch.verdict ?? {}
       if (end === undefined || end === 'paused' || end === 'failed' || this.#isAtRest()) return
-      await this.#world.run(LOOK_MS)
+      await this.#world.run(POLL_MS)
     }
   }
 
@@ -316,11 +318,11 @@ class Rehearsal {
     because: string | null,
     endMs: number,
   ): RehearsalOutcome {
-    const { lines } = this.#world.story
+    const { lines } = this.#world.traceLog
     const shown =
-      lines.length <= STORY_LINES_KEPT_MAX
+      lines.length <= TRACE_LINES_MAX
         ? lines
-        : [...lines.slice(0, STORY_LINES_KEPT_MAX / 2), ...lines.slice(-STORY_LINES_KEPT_MAX / 2)]
+        : [...lines.slice(0, TRACE_LINES_MAX / 2), ...lines.slice(-TRACE_LINES_MAX / 2)]
     return {
       seed: this.#seed,
       end,
@@ -363,8 +365,8 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
   'job.ended': ({ state }) => `ends the job as ${text(state)}`,
 }
 
-/** What a person is told of an event of the journal; undefined for what they need not hear. */
-export function storyLine(type: string, data: Data): string | undefined {
+/** Returns the trace line for a journal event, or undefined if the trace omits it. */
+export function traceLine(type: string, data: Data): string | undefined {
   return LINES[type]?.(data)
 }
 

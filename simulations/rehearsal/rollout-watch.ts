@@ -1,33 +1,39 @@
 import type { Folded } from '../../runtime/core/leader/leader.ts'
-import { groupNamed } from '../../runtime/core/leader/lookups.ts'
+import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
 import { contextOf } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import type { RehearsalEnd, Rejection } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
-import { namesOf } from './mishap.ts'
+import { namesOf } from './rehearsal-faults.ts'
 
-/** Refusals of one revision that are kept by name. */
+/** Maximum number of rejections per revision whose node and reason are retained. */
 const REFUSALS_MAX = 3
 
 interface Verdict {
   readonly end: RehearsalEnd
   readonly reason: string | null
   readonly because: string | null
-  /** Since the change. */
+  /** Time since the change was applied. */
   readonly atMs: number
 }
 
-/** Follows one job by the events of the journal: how it ends, why, and which nodes ran what was taken back. */
+/**
+ * Follows one job through journal events: its outcome, the reason, and which nodes ran a revision that was rolled
+ * back.
+ */
 export class RolloutWatch {
   readonly #job: string
   readonly #membersOf: (group: string) => number
-  /** Whether a group began with that revision: a node that refuses it does not refuse the change. */
+  /**
+   * Returns whether the revision predates the change. A rejection of such a revision does not count against the
+   * change.
+   */
   readonly #wasThere: (group: string, revision: number) => boolean
   readonly #activated = new Map<string, Set<string>>()
   readonly #refusals = new Map<string, string[]>()
-  /** Group -> nodes that rejected what the change brought it. */
+  /** The nodes that rejected the change, by group. */
   readonly #rejecting = new Map<string, Set<string>>()
   readonly #undone = new Set<string>()
-  /** Candidates that paused and have not been committed since. */
+  /** Paused candidates that have not been committed since. */
   readonly #paused = new Set<string>()
   #verdict: Verdict | undefined
   #committedAtMs: number | null = null
@@ -42,7 +48,7 @@ export class RolloutWatch {
     this.#wasThere = wasThere
   }
 
-  /** How it stands: a commit may still be taken back. */
+  /** The current verdict. A commit may still be rolled back. */
   get verdict(): Verdict | undefined {
     return this.#verdict
   }
@@ -57,7 +63,7 @@ export class RolloutWatch {
     this.#activated.set(key, nodes.add(node))
   }
 
-  /** How many nodes run or ran that revision. */
+  /** Returns the number of nodes that ever activated the revision. */
   ran(group: string, revision: number): number {
     return this.#activated.get(`${group} ${revision}`)?.size ?? 0
   }
@@ -91,7 +97,7 @@ export class RolloutWatch {
     return Math.max(0, ...shares)
   }
 
-  /** The group the largest share of whose nodes rejected the change. */
+  /** The group in which the largest share of nodes rejected the change. */
   get rejected(): Rejection | null {
     const all = [...this.#rejecting].map(([group, { size }]) => {
       return { group, nodes: size, of: this.#membersOf(group) }
@@ -132,18 +138,20 @@ export class RolloutWatch {
   }
 
   /**
-   * What was taken back weighs more than that it had been committed, and the first reason explains the rest.
+   * Sets the verdict. A rollback overrides a commit. Otherwise the first verdict wins, because it explains later ones.
    */
   #end(end: RehearsalEnd, reason: unknown, because: string | null, atMs: number): void {
     if (this.#verdict !== undefined && this.#verdict.end !== 'committed') return
-    // A reason tells its refusals after a colon: they are this run's own, the rest is what runs have in
-    // common.
+    // Drop the run-specific rejections after the colon, so that reasons are comparable across runs.
     const [head = ''] = text(reason).split(': ')
     this.#verdict = { end, reason: head, because, atMs }
   }
 }
 
-/** The nodes that a rollout waits for: those away, else those that miss a program, else those behind the others. */
+/**
+ * Describes the nodes that a rollout waits for. In order of priority: offline nodes, nodes whose process restarted or
+ * is missing, and slow nodes.
+ */
 export function laggards(view: StateView, group: string, revision: number | undefined): string | null {
   const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))

@@ -7,33 +7,32 @@ import type { MemberRecord } from '../../runtime/network/gossip/core/member-reco
 import type { MemberLife } from '../cluster/gossip-log.ts'
 
 /**
- * How long the cluster may take, once everything is good again, until nothing moves and everybody agrees: so long after
- * the last job that ended. A job may wait for a node that is gone until the timeouts of its policy are over, and jobs
- * that share a lock do so one after the other.
+ * Time for the cluster to converge after all faults end, counted from the last job that ended. A job may wait for a
+ * lost node until its policy times out, and jobs that share a lock do so in sequence.
  */
 export const CALM_MS_MAX = 180_000
-/** So long nothing may move before it counts as settled. */
-const STILL_MS = 3_000
+/** The cluster counts as settled after this long without activity. */
+const IDLE_MS = 3_000
 
 const PAGE = { limit: 1_000 }
-/** A node that had said farewell before it was lost is not called offline. */
+/** A node that left gracefully before it was lost is `left` instead of `offline`. */
 const GONE = new Set(['offline', 'left'])
 const ENDED = new Set(['succeeded', 'failed', 'cancelled', 'paused'])
 
-/** Lets time pass until the cluster has settled; what keeps it from that for `patienceMs` breaks promise 5. */
+/** Runs until the cluster has settled. Anything that blocks progress for `timeoutMs` violates guarantee 5. */
 export async function awaitCalm(
   cluster: Cluster,
   gone: ReadonlySet<string>,
-  patienceMs = CALM_MS_MAX,
+  timeoutMs = CALM_MS_MAX,
 ): Promise<Violation[]> {
   const { world } = cluster
-  // A node that joined after the backup has to join again: until then it is as good as lost to central.
+  // A node that joined after the restored backup counts as lost until it rejoins.
   const lost = (): ReadonlySet<string> => new Set([...gone, ...forgottenNodes(cluster)])
   let sinceMs = world.nowMs
   let ended = endedJobs(cluster)
   let reasons = unsettled(cluster, lost())
-  while (world.nowMs - sinceMs < patienceMs) {
-    await world.run(STILL_MS)
+  while (world.nowMs - sinceMs < timeoutMs) {
+    await world.run(IDLE_MS)
     const before = reasons
     reasons = unsettled(cluster, lost())
     if (before.length === 0 && reasons.length === 0) return []
@@ -43,7 +42,7 @@ export async function awaitCalm(
   }
   return reasons.map(what => ({
     promise: 5,
-    what: `${what}: no progress for ${patienceMs / 1_000} s after all faults ended`,
+    what: `${what}: no progress for ${timeoutMs / 1_000} s after all faults ended`,
   }))
 }
 
@@ -62,8 +61,8 @@ function unsettled(cluster: Cluster, lost: ReadonlySet<string>): string[] {
   return [
     ...moving,
     ...gossipDisagreements(cluster),
-    ...owedEffects(cluster),
-    ...hastyAgents(cluster),
+    ...pendingEffects(cluster),
+    ...prematurelyExitedAgents(cluster),
     ...groups.flatMap(group =>
       control
         .groupNodes(group.name, PAGE)
@@ -74,14 +73,14 @@ function unsettled(cluster: Cluster, lost: ReadonlySet<string>): string[] {
   ]
 }
 
-/** What is owed to somebody outside is done, or given up, in bounded time. */
-function owedEffects({ central }: Cluster): string[] {
+/** Lists pending effects. Each must complete or be abandoned in bounded time. */
+function pendingEffects({ central }: Cluster): string[] {
   const effects = central.composed?.leader.view.effects() ?? new Map<string, object>()
   return [...effects.keys()].map(key => `effect ${key} is still pending`)
 }
 
-/** Agents that gave up though they could have asked again: central only could not grant it at that moment. */
-function hastyAgents({ agents }: Cluster): string[] {
+/** Lists agents that exited on a retryable error from central. */
+function prematurelyExitedAgents({ agents }: Cluster): string[] {
   return [...agents].flatMap(([name, { failure }]) => {
     if (!isKonorError(failure, 'KONOR_AGENT_BAD_TOKEN')) return []
     const code = String(failure.details['code'])
@@ -98,9 +97,9 @@ function unsettledNode(
 ): string[] {
   const agent = cluster.agents.get(node.node)
   const at = `${node.node} in ${group.name}`
-  // One that gave up has said why; a lost one must be known as such.
+  // Skip an agent that exited with an error. Central must have detected a lost node.
   if (agent?.failure !== undefined) return []
-  if (lost.has(node.node) && !hasHeir(cluster, node.node))
+  if (lost.has(node.node) && !hasSuccessor(cluster, node.node))
     return GONE.has(node.liveness) ? [] : [`${at} is down but still marked ${node.liveness}`]
   if (node.liveness !== 'alive') return [`${at} is ${node.liveness}`]
   if (group.committed === null || group.candidate !== undefined) return []
@@ -117,14 +116,14 @@ function unsettledNode(
     : [`${at} runs ${node.active} instead of the committed ${revision} and reports no reason`]
 }
 
-/** After a node was removed, another machine may have joined under its name. */
-function hasHeir(cluster: Cluster, name: string): boolean {
+/** Returns whether another machine joined under this name after the node was removed. */
+function hasSuccessor(cluster: Cluster, name: string): boolean {
   return [...cluster.agents.values()].some(
     ({ machine, running }) => machine.name !== name && running?.node === name,
   )
 }
 
-/** A process that runs reads what its node serves. */
+/** Lists running processes whose snapshot differs from the one that their agent serves. */
 function unsettledProcesses(cluster: Cluster, lost: ReadonlySet<string>, group: string): string[] {
   return [...cluster.processes].flatMap(([name, process]) => {
     const agent = cluster.agents.get(process.machine.name)
@@ -143,12 +142,12 @@ function unsettledProcesses(cluster: Cluster, lost: ReadonlySet<string>, group: 
   })
 }
 
-/** Why members of gossip do not agree yet, with one another and with what is so; empty when they do. */
+/** Lists the gossip views that differ from the actual membership. Empty once they have converged. */
 function gossipDisagreements({ gossip, topology }: Cluster): string[] {
   return topology.gossip === undefined ? [] : disagreements(gossip.lives, id => gossip.nameOf(id))
 }
 
-/** The same of members without a cluster. */
+/** Like `gossipDisagreements`, for members without a cluster. */
 export function disagreements(
   lives: readonly MemberLife[],
   nameOf: (id: string) => string = id => id,
@@ -163,7 +162,7 @@ export function disagreements(
       .filter(({ id }) => held.get(id)?.status !== 'alive')
       .map(({ id, machine }) => `${observer.machine} sees ${machine} as ${held.get(id)?.status ?? 'unknown'}`)
     const stale = present
-      .filter(({ id, member }) => held.get(id)?.status === 'alive' && !isAsItSays(held.get(id), member.self))
+      .filter(({ id, member }) => held.get(id)?.status === 'alive' && !matchesSelf(held.get(id), member.self))
       .map(({ machine }) => `${observer.machine} has an outdated record of ${machine}`)
     const ghosts = [...held.values()]
       .filter(({ id, status }) => !ids.has(id) && (status === 'alive' || status === 'suspect'))
@@ -172,6 +171,6 @@ export function disagreements(
   })
 }
 
-function isAsItSays(held: MemberRecord | undefined, self: MemberLife['member']['self']): boolean {
+function matchesSelf(held: MemberRecord | undefined, self: MemberLife['member']['self']): boolean {
   return held?.epoch === self.epoch && held.address === self.address && held.metaHash === self.metaHash
 }

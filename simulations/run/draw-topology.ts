@@ -3,17 +3,14 @@ import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 import { POLICY_CHOICES, type PolicyChoice, type SimulationOptions } from './simulation-options.ts'
 
 const GROUP_NAMES = ['web', 'ledger', 'mail', 'search'] as const
-/** One process in so many runs twice on its node. */
+/** On average, one in this many processes has a second instance on its node. */
 const COPIES_ONE_IN = 4
-/** One group in so many rolls out in waves. */
+/** On average, one in this many groups rolls out in waves. */
 const WAVES_ONE_IN = 3
-/** One path that several groups may share. */
+/** A path that several groups may share. */
 const SHARED = '/shared'
 
-/**
- * The cluster of a run: groups of every policy with impatient timeouts, nodes in some of them, processes of
- * each.
- */
+/** Draws a run's cluster: groups with varied policies and short timeouts, their nodes, and the nodes' processes. */
 export function drawTopology(random: SeededRandom, options: SimulationOptions): Topology {
   const groups = GROUP_NAMES.slice(0, options.groups).map((name, index) =>
     drawGroup(random.fork(name), name, index, options),
@@ -32,7 +29,7 @@ function drawGroup(
   index: number,
   { haste, policies }: SimulationOptions,
 ): GroupPlan {
-  // Among all policies chance chooses below, as a part of what it draws for each.
+  // If all policies are allowed, the draws below choose one.
   const chosen = policies.length === POLICY_CHOICES.length ? undefined : pick(random.fork('policy'), policies)
   const isIn = (choices: readonly PolicyChoice[], byChance: boolean): boolean =>
     chosen === undefined ? byChance : choices.includes(chosen)
@@ -58,7 +55,7 @@ function drawGroup(
   return { name, sets, policy: { uses: 'strong', with: { ...common, ...timeouts, onApplyFailure } } }
 }
 
-/** Rollouts that do not go to all at once, with a little patience: each as often as it is here. */
+/** Draws progressive policies with short timeouts. Repeated entries have more weight. */
 function drawWaves(
   random: SeededRandom,
   common: Readonly<Record<string, string>>,
@@ -110,11 +107,14 @@ function drawNode(
   const letters = ['a', 'b', 'c', 'd']
   const plans = letters.slice(0, processes).map(letter => ({ name: letter, group: pick(random, chosen) }))
   const copies = random.fork('copies')
-  const beside = plans.filter(() => copies.integer(COPIES_ONE_IN) === 0)
+  const duplicated = plans.filter(() => copies.integer(COPIES_ONE_IN) === 0)
   return {
     name,
     groups: chosen,
-    processes: [...plans, ...beside.map(plan => ({ ...plan, name: `${plan.name}2`, process: plan.name }))],
+    processes: [
+      ...plans,
+      ...duplicated.map(plan => ({ ...plan, name: `${plan.name}2`, process: plan.name })),
+    ],
   }
 }
 

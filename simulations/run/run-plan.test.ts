@@ -2,7 +2,7 @@ import test from 'ava'
 import { drawPlan } from './run-plan.ts'
 import { optionsOfSeed } from './simulation-options.ts'
 
-test('all that may happen in a run has a name of its own: by it a fault is taken back, and a story made shorter', t => {
+test('every fault and operation has a unique ID, which ending faults and shrinking rely on', t => {
   for (let seed = 1; seed <= 300; seed++) {
     const { faults, deeds } = drawPlan(optionsOfSeed(seed))
     const ids = [...faults, ...deeds].map(({ id }) => id)

@@ -1,44 +1,41 @@
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
 import { drawFaults, type Fault } from '../faults/fault.ts'
-import type { Origin } from '../fork/begin-fork.ts'
+import type { Origin } from '../fork/start-fork.ts'
 import { drawBulk } from '../workload/bulk.ts'
 import { drawContentions } from '../workload/contention.ts'
-import type { Deed } from '../workload/deed.ts'
-import { drawDeeds } from '../workload/draw-deeds.ts'
+import type { AdminOperation } from '../workload/admin-operation.ts'
+import { drawOperations } from '../workload/draw-operations.ts'
 import { drawTopology } from './draw-topology.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
-/**
- * All that happens in a run from outside, decided before it begins: drawn from a seed, or written by hand.
- */
+/** All external events of a run, fixed before it starts. A plan is drawn from a seed or written by hand. */
 export interface RunPlan {
-  /** Every stream of randomness of the run is forked from it. */
+  /** Seed from which all of the run's random streams are forked. */
   readonly label: string
   readonly topology: Topology
-  /** The journal that the cluster goes on from. Left out: it begins anew. */
+  /** The journal to continue from. Without it, the cluster starts empty. */
   readonly origin?: Origin
-  /** Earliest first, as are deeds; times are counted from when the cluster has begun. */
+  /** Sorted by time, as are the operations. Times are relative to the end of cluster startup. */
   readonly faults: readonly Fault[]
-  readonly deeds: readonly Deed[]
-  /** How long the cluster rests before that. Default: not at all. */
+  readonly deeds: readonly AdminOperation[]
+  /** Idle time before the storm. Defaults to 0. */
   readonly restMs?: number
   readonly stormMs: number
-  /** Machines that never come back after the storm. */
+  /** Machines that are lost permanently after the storm. */
   readonly lost: readonly string[]
-  /** Nothing takes now a little more, now a little less time: for stories that people read. */
+  /** Disables timing jitter, for readable traces. */
   readonly isSteady?: boolean
   /**
-   * What the cluster must do at the end: settle, or also take one more change everywhere and settle again.
+   * Whether the cluster only has to settle at the end, or also has to roll out a final change to every group and
+   * settle again.
    */
   readonly finale: 'settle' | 'one-more-change'
-  /** How long it may take until then. Default: `CALM_MS_MAX`. */
-  readonly patienceMs?: number
+  /** Timeout for settling. Defaults to `CALM_MS_MAX`. */
+  readonly settleTimeoutMs?: number
 }
 
-/**
- * The plan of a seed. Topology, faults and deeds come from streams of their own, and so does each of them.
- */
+/** Draws the plan of a seed. The topology, each fault and each operation use separate random streams. */
 export function drawPlan(options: SimulationOptions): RunPlan {
   const { seed, stormMs, only } = options
   const label = `run ${seed}`
@@ -55,7 +52,7 @@ export function drawPlan(options: SimulationOptions): RunPlan {
     label,
     topology,
     faults: drawFaults(random.fork('faults'), topology, faults).filter(isIn),
-    deeds: [...drawDeeds(random.fork('deeds'), topology, deeds), ...contentions, ...bulk]
+    deeds: [...drawOperations(random.fork('deeds'), topology, deeds), ...contentions, ...bulk]
       .filter(isIn)
       .toSorted((a, b) => a.atMs - b.atMs),
     stormMs,

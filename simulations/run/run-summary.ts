@@ -1,10 +1,10 @@
 import type { Violation } from '../checkers/evidence.ts'
 import type { FaultKind } from '../faults/fault.ts'
-import type { DeedCount, DeedKind } from '../workload/deed.ts'
+import type { OperationCount, OperationKind } from '../workload/admin-operation.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 import type { SimulationResult } from './simulate.ts'
 
-/** What remains of a run when only its outcome counts; it can be sent between threads. */
+/** A serializable outcome of a run, for passing between threads. */
 export interface RunSummary {
   readonly options: SimulationOptions
   readonly violations: readonly Violation[]
@@ -14,7 +14,7 @@ export interface RunSummary {
   readonly records: number
   readonly commits: number
   readonly struck: Readonly<Partial<Record<FaultKind, number>>>
-  readonly done: Readonly<Partial<Record<DeedKind, DeedCount>>>
+  readonly done: Readonly<Partial<Record<OperationKind, OperationCount>>>
 }
 
 export function summaryOf(result: SimulationResult): RunSummary {

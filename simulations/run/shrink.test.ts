@@ -3,18 +3,18 @@ import { shrink, SHRINK_MS_MAX } from './shrink.ts'
 import { simulate, type SimulationResult } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'
 
-test('shrinking finds the few things that break a promise together, and runs within its bound', async t => {
+test('shrinking finds the events that jointly violate a guarantee, within its run limit', async t => {
   const whole = await simulate(optionsOfSeed(11, { nodes: 3, processes: 1, deedCount: 30, faultCount: 20 }))
   const [first, , third] = whole.faults
   const last = whole.deeds.at(-1)
-  const guilty = [first?.id, third?.id, last?.id]
-  // A defect that needs three things at once.
+  const required = [first?.id, third?.id, last?.id]
+  // A bug that needs three specific events.
   const run = async (options: typeof whole.options): Promise<SimulationResult> => {
     const isIn = ({ id }: { readonly id: string }): boolean => options.only?.includes(id) !== false
     const faults = whole.faults.filter(isIn)
     const deeds = whole.deeds.filter(isIn)
     const ids = [...faults, ...deeds].map(({ id }) => id)
-    const breaks = guilty.every(id => id !== undefined && ids.includes(id))
+    const breaks = required.every(id => id !== undefined && ids.includes(id))
     return {
       ...whole,
       options,
@@ -31,12 +31,12 @@ test('shrinking finds the few things that break a promise together, and runs wit
   t.deepEqual(result.options.only, [first?.id, third?.id, last?.id])
   t.true(runs < 150)
   t.false(isCut)
-  // Nothing else matters to what was planted.
+  // The planted bug depends on no option.
   t.like(simpler, { nodes: 1, groups: 1, processes: 0 })
   t.deepEqual([...phases], ['kinds', 'the tail', 'faults', 'operations', 'nodes and options'])
 })
 
-test('shrinking ends when its time is over, with the best so far', async t => {
+test('shrinking stops at its time limit and returns the best result so far', async t => {
   const whole = await simulate(optionsOfSeed(11, { deedCount: 6, faultCount: 6 }))
   const violations = [{ promise: 4, what: 'as planted' }]
   let nowMs = 0

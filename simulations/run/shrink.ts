@@ -1,38 +1,38 @@
 import { simulate, type SimulationResult } from './simulate.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
-/** Runs that shrinking may take. */
+/** Maximum number of runs for shrinking. */
 export const SHRINK_RUNS_MAX = 400
-/** How long it may take; after that the best so far is the answer. */
+/** Time limit for shrinking. After it, the smallest run so far is the result. */
 export const SHRINK_MS_MAX = 300_000
 
 export interface Shrunk {
   readonly result: SimulationResult
-  /** Runs that were needed. */
+  /** Number of runs used. */
   readonly runs: number
-  /** Whether it was stopped by a bound: there may be less. */
+  /** Whether a limit stopped the search, so a smaller run may exist. */
   readonly isCut: boolean
-  /** Options that were made simpler on the way, beside `only`. */
+  /** The options that were simplified, other than `only`. */
   readonly simpler: Partial<SimulationOptions>
 }
 
-/** What is being left out just now. */
+/** What the shrinker is currently removing. */
 export type ShrinkPhase = 'kinds' | 'the tail' | 'faults' | 'operations' | 'nodes and options'
 
 export interface ShrinkOptions {
-  /** Told of each run, with how many faults and deeds it tries. */
+  /** Called for each run with the number of faults and operations that it tries. */
   readonly onRun?: (phase: ShrinkPhase, left: number, runs: number) => void
   /** Default: `simulate`. */
   readonly run?: typeof simulate
-  /** Monotonic milliseconds, for the bound of time. Default: no such bound. */
+  /** Monotonic clock for the time limit. Without it, there is no limit. */
   readonly nowMs?: () => number
 }
 
 /**
- * Finds a small run that still breaks the same promise: whole kinds are left out first, then the tail, then ever
- * smaller parts of the faults and of the deeds that are left (ddmin; Zeller and Hildebrandt, "Simplifying and Isolating
- * Failure-Inducing Input", 2002), and at last nodes, processes and whatever else a run can do without. What is left out
- * moves nothing else, since each fault and deed was drawn from a stream of its own.
+ * Finds a small run that violates the same guarantee. It removes whole kinds, then the tail, then ever smaller subsets
+ * of the faults and operations (ddmin; Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input",
+ * 2002), and finally nodes, processes and other options. A removal does not affect the remaining events, because each
+ * has its own random stream.
  */
 export async function shrink(failed: SimulationResult, options: ShrinkOptions = {}): Promise<Shrunk> {
   const shrinker = new Shrinker(failed, options)
@@ -52,32 +52,32 @@ class Shrinker {
   runs = 0
   isCut = false
   simpler: Partial<SimulationOptions> = {}
-  readonly #promises: ReadonlySet<number>
+  readonly #guarantees: ReadonlySet<number>
   readonly #options: ShrinkOptions
   readonly #untilMs: number
 
   constructor(failed: SimulationResult, options: ShrinkOptions) {
     this.best = failed
     this.#options = options
-    this.#promises = new Set(failed.violations.map(({ promise }) => promise))
+    this.#guarantees = new Set(failed.violations.map(({ promise }) => promise))
     this.#untilMs = (options.nowMs?.() ?? 0) + SHRINK_MS_MAX
   }
 
   async leaveOutKinds(): Promise<void> {
     for (const kind of new Set(this.#planned().map(one => one.kind)))
-      await this.#keeps(
+      await this.#stillFails(
         'kinds',
         this.#planned().filter(one => one.kind !== kind),
       )
   }
 
-  /** The shortest beginning that breaks the promise, by halving. */
+  /** Finds the shortest failing prefix by binary search. */
   async cutTail(): Promise<void> {
     const planned = this.#planned().toSorted((a, b) => a.atMs - b.atMs)
     let [tooFew, enough] = [-1, planned.length]
     while (enough - tooFew > 1) {
       const half = Math.floor((tooFew + enough) / 2)
-      if (await this.#keeps('the tail', planned.slice(0, half))) enough = half
+      if (await this.#stillFails('the tail', planned.slice(0, half))) enough = half
       else tooFew = half
     }
   }
@@ -90,14 +90,14 @@ class Shrinker {
       const size = Math.ceil(left.length / parts)
       let isFound = false
       for (let at = 0; at < left.length && !isFound; at += size)
-        isFound = await this.#keeps(phase, [...others, ...left.slice(0, at), ...left.slice(at + size)])
+        isFound = await this.#stillFails(phase, [...others, ...left.slice(0, at), ...left.slice(at + size)])
       if (isFound) parts = Math.max(2, parts - 1)
       else if (size === 1) return
       else parts = Math.min(left.length, parts * 2)
     }
   }
 
-  /** Each on its own, as far as the same faults and deeds then still break the promise. */
+  /** Reduces each option separately while the same faults and operations still violate the guarantee. */
   async simplify(): Promise<void> {
     const { nodes, groups, processes } = this.best.options
     const fewer = (name: 'nodes' | 'groups' | 'processes', from: number, least: number) =>
@@ -115,7 +115,7 @@ class Shrinker {
         const isChange = Object.entries(option).some(
           ([name, value]) => Object.entries(this.best.options).find(([own]) => own === name)?.[1] !== value,
         )
-        if (!isChange || !(await this.#keeps('nodes and options', this.#planned(), option))) continue
+        if (!isChange || !(await this.#stillFails('nodes and options', this.#planned(), option))) continue
         this.simpler = { ...this.simpler, ...option }
         break
       }
@@ -125,8 +125,8 @@ class Shrinker {
     return [...this.best.faults, ...this.best.deeds]
   }
 
-  /** Whether it still breaks the promise with these alone; the best so far is that then. */
-  async #keeps(
+  /** Returns whether this subset still violates the guarantee. If so, it becomes the best result. */
+  async #stillFails(
     phase: ShrinkPhase,
     planned: readonly Planned[],
     option: Partial<SimulationOptions> = {},
@@ -138,7 +138,7 @@ class Shrinker {
     onRun?.(phase, planned.length, this.runs)
     const only = planned.map(({ id }) => id)
     const result = await run({ ...this.best.options, ...option, only })
-    const fails = result.violations.some(({ promise }) => this.#promises.has(promise))
+    const fails = result.violations.some(({ promise }) => this.#guarantees.has(promise))
     if (fails) this.best = result
     return fails
   }

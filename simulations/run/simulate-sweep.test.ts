@@ -5,15 +5,15 @@ import { simulate } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'
 
 const isFull = process.env['KONOR_TEST'] === 'full'
-/** Every day two dozen; defects that were found are pinned by regression tests. */
+/** The default run uses 24 seeds. Regression tests pin the bugs found earlier. */
 const SEEDS = isFull ? 1_000 : 24
-/** A part of the sweep is one test: on a slow machine something is heard of it now and then. */
+/** Each batch of seeds is one test, so that a slow machine still shows progress. */
 const SEEDS_EACH = isFull ? 20 : 12
 
 const sweep = new Sweep()
 
 for (let first = 1; first <= SEEDS; first += SEEDS_EACH) {
-  test.serial(`seeds from ${first}: every promise is kept under faults`, async t => {
+  test.serial(`seeds from ${first}: all guarantees hold under faults`, async t => {
     const broken: string[] = []
     for (let seed = first; seed < first + SEEDS_EACH; seed++) {
       const result = await simulate(optionsOfSeed(seed))
@@ -26,8 +26,8 @@ for (let first = 1; first <= SEEDS; first += SEEDS_EACH) {
   })
 }
 
-// Only many seeds give each kind of fault and of deed its turn.
+// Covering every fault and operation kind takes many seeds.
 if (isFull)
-  test.serial('a fault that never struck, or a deed that was refused each time, has shown nothing', t => {
+  test.serial('every fault kind was injected, and every operation kind was accepted at least once', t => {
     t.deepEqual(sweep.holes(), [])
   })

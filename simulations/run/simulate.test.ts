@@ -2,7 +2,7 @@ import test from 'ava'
 import { simulate } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'
 
-test('a run is the same each time, to the last event', async t => {
+test('a run is deterministic down to the last event', async t => {
   const options = optionsOfSeed(5)
   const [one, again] = [await simulate(options), await simulate(options)]
   t.is(again.traceHash, one.traceHash)
@@ -10,14 +10,16 @@ test('a run is the same each time, to the last event', async t => {
   t.deepEqual(again.story(), one.story())
 })
 
-test('a run is the same when a message of another process began it', async t => {
+test('a run is the same when started by a message from another process', async t => {
   const options = optionsOfSeed(8, { stormMs: 5_000 })
-  const alone = await simulate(options)
-  const asked = await new Promise<typeof alone>(resolve => process.nextTick(() => resolve(simulate(options))))
-  t.is(asked.traceHash, alone.traceHash)
+  const direct = await simulate(options)
+  const deferred = await new Promise<typeof direct>(resolve =>
+    process.nextTick(() => resolve(simulate(options))),
+  )
+  t.is(deferred.traceHash, direct.traceHash)
 })
 
-test('leaving out one fault moves none of the others', async t => {
+test('removing one fault does not change the others', async t => {
   const options = optionsOfSeed(7, { faultCount: 10 })
   const whole = await simulate(options)
   const [, ...others] = whole.faults

@@ -1,71 +1,79 @@
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
-import { beyondBounds } from '../checkers/bounds-and-damage.ts'
+import { exceededLimits } from '../checkers/bounds-and-damage.ts'
 import { gatherEvidence, readRecords, readRestores, type Violation } from '../checkers/evidence.ts'
-import { unknownStaleness } from '../checkers/known-staleness.ts'
-import { brokenPromises } from '../checkers/promises.ts'
-import { type StateSeen, statesOf } from '../checkers/same-fold.ts'
+import { unreportedStaleness } from '../checkers/known-staleness.ts'
+import { violatedGuarantees } from '../checkers/guarantees.ts'
+import { type StateSample, statesOf } from '../checkers/same-fold.ts'
 import { recordWire, type WireEntry } from '../checkers/wire-history.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import type { Fault, FaultKind } from '../faults/fault.ts'
-import { beginFork } from '../fork/begin-fork.ts'
+import { startFork } from '../fork/start-fork.ts'
 import { Injector } from '../faults/injector.ts'
 import { Admins } from '../workload/admins.ts'
-import { countDeeds, type Deed, type DeedCount, type DeedKind } from '../workload/deed.ts'
-import { runStory } from '../trace/run-story.ts'
-import type { StoryLine } from '../world/story.ts'
-import { NeverRests } from '../world/event-budget.ts'
+import {
+  countOperations,
+  type AdminOperation,
+  type OperationCount,
+  type OperationKind,
+} from '../workload/admin-operation.ts'
+import { runTrace } from '../trace/run-trace.ts'
+import type { TraceLine } from '../world/trace-log.ts'
+import { LivelockError } from '../world/event-budget.ts'
 import { World } from '../world/world.ts'
-import { isSupervisedLoop } from '../workload/draw-deeds.ts'
+import { isSupervisedLoop } from '../workload/draw-operations.ts'
 import { awaitCalm } from './calm.ts'
 import { drawPlan, type RunPlan } from './run-plan.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
-/** How long a cluster may take to begin while nothing goes wrong, and admins to get their last answers afterwards. */
-const BEGIN_MS_MAX = 60_000
-const ANSWERS_MS_MAX = 120_000
-/** Several times as many events of a second as the busiest runs have, and so many more for each node. */
+/** Timeouts for a fault-free cluster start, and for admins to get their last responses after the storm. */
+const START_MS_MAX = 60_000
+const RESPONSES_MS_MAX = 120_000
+/** Event rate limit, several times that of the busiest runs, plus an allowance per node. */
 const EVENTS_PER_SECOND = 4_000
 const EVENTS_PER_NODE_SECOND = 1_000
-/** How often what could grow is counted. */
+/** Interval for checking growth limits. */
 const SAMPLE_MS = 1_000
-/** Several times what the busiest second of a run brings: past it central, or it and an agent, answer themselves. */
+/**
+ * Several times the busiest second of a normal run. A higher rate indicates a feedback loop within central, or between
+ * central and an agent.
+ */
 export const RECORDS_PER_SECOND_MAX = 300
-/** How often the state of each central is looked at as a whole, which costs much. */
+/** Interval for sampling each central's full state, which is expensive. */
 const STATES_MS = 20_000
-/** Central ends so long after the last change, and stays away for so long. */
+/** Delay from the final change to central's crash, and from the crash to its restart. */
 const RESTART_MS = 1_000
 
 export interface SimulationResult {
   readonly options: SimulationOptions
-  /** Empty when every promise was kept. */
+  /** Empty if all guarantees held. */
   readonly violations: readonly Violation[]
   readonly faults: readonly Fault[]
-  readonly deeds: readonly Deed[]
-  /** One number for everything that happened, and what it was after each 1,024 events. */
+  readonly deeds: readonly AdminOperation[]
+  /** Hash of all events, and its intermediate values after every 1,024 events. */
   readonly traceHash: string
   readonly traceMarks: readonly string[]
-  /** When the storm began, in true time. */
+  /** Start of the storm, in true time. */
   readonly stormAtMs: number
-  /** The story of the run, put together when it is asked for. */
-  readonly story: () => readonly StoryLine[]
+  /** Builds the run's trace on demand. */
+  readonly story: () => readonly TraceLine[]
   readonly events: number
   readonly virtualMs: number
   readonly records: number
   readonly commits: number
-  /** As admins see them at the end. */
+  /** The jobs as admins see them at the end. */
   readonly jobs: readonly JobView[]
-  /** How often each kind of fault found something to harm. */
+  /** Number of injected faults by kind. */
   readonly struck: ReadonlyMap<FaultKind, number>
-  /** How often each kind of deed was done to its end, and how often refused. */
-  readonly done: ReadonlyMap<DeedKind, DeedCount>
+  /** Number of completed and rejected operations by kind. */
+  readonly done: ReadonlyMap<OperationKind, OperationCount>
 }
 
 /**
- * One run: a cluster begins in peace; then a storm of faults and admins; then calm, some machines lost for good, in
- * which it must settle and take one more change; and the verdict of every checker. The same options give the same
- * result.
+ * Runs one deterministic simulation. The cluster starts without faults, then goes through a storm of faults and admin
+ * operations. Afterwards, with some machines lost permanently, it must settle and accept one more change. Finally all
+ * checkers run.
  */
 export async function simulate(
   options: SimulationOptions,
@@ -81,8 +89,8 @@ class Simulation {
   readonly #injector: Injector
   readonly #admins: Admins
   readonly #wire: readonly WireEntry[]
-  readonly #states: StateSeen[] = []
-  /** What was seen to be wrong while it was. */
+  readonly #states: StateSample[] = []
+  /** Violations that were observed during the run. */
   readonly #seen: Violation[] = []
   readonly #plan: RunPlan
   #stormAtMs = 0
@@ -96,11 +104,11 @@ class Simulation {
     this.#cluster = new Cluster(this.#world, plan.topology)
     this.#injector = new Injector(this.#cluster)
     this.#admins = new Admins(this.#cluster)
-    for (const central of this.#cluster.central.all) central.onLeads = () => this.#lookAtStates()
+    for (const central of this.#cluster.central.all) central.onLeads = () => this.#sampleStates()
   }
 
   async run(): Promise<SimulationResult> {
-    const violations = await this.#live()
+    const violations = await this.#execute()
     const { records } = this.#cluster.central.store.disk
     const commits = readRecords(this.#cluster).flatMap(({ outputs }) =>
       outputs.filter(({ type }) => type === 'group.committed'),
@@ -113,35 +121,35 @@ class Simulation {
       traceHash: this.#world.trace.hash,
       traceMarks: this.#world.trace.marks,
       stormAtMs: this.#stormAtMs,
-      story: () => this.#story(),
+      story: () => this.#buildTrace(),
       events: this.#world.events,
       virtualMs: this.#world.nowMs,
       records: records.length,
       commits: commits.length,
       jobs: this.#cluster.central.control?.jobs({ limit: 1_000 }).items ?? [],
-      struck: this.#injector.struck,
-      done: countDeeds(this.#admins.answers),
+      struck: this.#injector.injected,
+      done: countOperations(this.#admins.answers),
     }
   }
 
-  /** A program that never rests, or throws what nobody catches, would keep the run from ending: that is the verdict. */
-  async #live(): Promise<Violation[]> {
+  /** Runs the simulation, and reports a busy loop or an uncaught exception as a violation. */
+  async #execute(): Promise<Violation[]> {
     this.#watchGrowth(Infinity)
     try {
-      return (await this.#begin()) ?? (await this.#weather())
+      return (await this.#begin()) ?? (await this.#runStorm())
     } catch (thrown) {
-      if (thrown instanceof NeverRests) return [{ promise: 12, what: thrown.message }]
+      if (thrown instanceof LivelockError) return [{ promise: 12, what: thrown.message }]
       return [{ promise: 0, what: `uncaught ${thrown instanceof Error ? thrown.stack : String(thrown)}` }]
     }
   }
 
-  /** Few events are enough to fill a journal; one that was there before is none that grows. */
+  /** Limits journal growth, because few events suffice to fill a journal. Records from before the run do not count. */
   #watchGrowth(before: number): void {
     this.#world.after(SAMPLE_MS, () => {
       const { length } = this.#cluster.central.store.disk.records
       const at = `at ${(this.#world.nowMs / 1_000).toFixed(3)} s`
       if (length - before > RECORDS_PER_SECOND_MAX)
-        throw new NeverRests(`${length - before} records within a second ${at}: possible feedback loop`)
+        throw new LivelockError(`${length - before} records within a second ${at}: possible feedback loop`)
       this.#watchGrowth(length)
     })
   }
@@ -149,59 +157,59 @@ class Simulation {
   async #begin(): Promise<Violation[] | undefined> {
     let begun = false
     const { origin } = this.#plan
-    const starting = origin === undefined ? this.#cluster.begin() : beginFork(this.#cluster, origin)
+    const starting = origin === undefined ? this.#cluster.bootstrap() : startFork(this.#cluster, origin)
     const beginning = starting.then(() => (begun = true))
     beginning.catch(() => this.#world.stop())
-    if (await this.#world.run(BEGIN_MS_MAX, () => begun)) return undefined
+    if (await this.#world.run(START_MS_MAX, () => begun)) return undefined
     return [{ promise: 1, what: `the cluster did not start: ${String(await settledOrNot(beginning))}` }]
   }
 
-  async #weather(): Promise<Violation[]> {
+  async #runStorm(): Promise<Violation[]> {
     const { stormMs, faults, deeds, restMs = 0 } = this.#plan
     await this.#world.run(restMs)
     this.#stormAtMs = this.#world.nowMs
     this.#injector.schedule(faults)
     this.#admins.schedule(deeds)
     this.#watch()
-    this.#lookAtStatesLater()
+    this.#sampleStatesLater()
     await this.#world.run(stormMs)
     if (this.#plan.finale === 'one-more-change')
-      this.#world.tell('world', 'all faults ended, and all stopped components restarted', 'turn')
+      this.#world.record('world', 'all faults ended, and all stopped components restarted', 'turn')
     this.#admins.stop()
     this.#injector.heal()
     const lost = new Set(this.#plan.lost)
-    for (const machine of lost) this.#cluster.loseForGood(machine)
-    await this.#world.run(ANSWERS_MS_MAX, () => this.#admins.underWay === 0)
-    // An admin who was still at it may have put another machine in the place of one that is lost.
+    for (const machine of lost) this.#cluster.losePermanently(machine)
+    await this.#world.run(RESPONSES_MS_MAX, () => this.#admins.underWay === 0)
+    // An operation still in progress may have replaced a lost machine.
     for (const machine of lost) this.#cluster.losePower(machine)
     const unanswered = this.#admins.underWay
     if (unanswered > 0)
-      return [{ promise: 1, what: `${unanswered} admins never got a response` }, ...this.#judge()]
+      return [{ promise: 1, what: `${unanswered} admins never got a response` }, ...this.#check()]
     const stuck = await this.#calm(lost)
-    return [...stuck, ...this.#judge()]
+    return [...stuck, ...this.#check()]
   }
 
-  /** The cluster settles; then it takes one more change everywhere, and settles again. */
+  /** Waits for the cluster to settle, applies one more change to every group, and waits again. */
   async #calm(lost: ReadonlySet<string>): Promise<Violation[]> {
-    await this.#untilAnswered(this.#ask('thaw', control => control.thaw(adminCaller('calm'))))
-    // A cluster that went on from a journal is asked which jobs wait for a person.
+    await this.#untilAnswered(this.#request('thaw', control => control.thaw(adminCaller('calm'))))
+    // A run from a journal must show which jobs wait for a user, so do not resume them.
     if (this.#plan.origin === undefined) await this.#resumeAll()
     if (lost.size > 0 || this.#plan.deeds.some(isSupervisedLoop)) this.#abortTimedOutLater()
-    const first = await awaitCalm(this.#cluster, lost, this.#plan.patienceMs)
+    const first = await awaitCalm(this.#cluster, lost, this.#plan.settleTimeoutMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
-    this.#world.tell('world', 'final change to every group', 'turn')
+    this.#world.record('world', 'final change to every group', 'turn')
     const paths = new Set(this.#cluster.topology.groups.flatMap(({ sets }) => sets))
     for (const path of paths) {
       const change = { path, set: { left: 'last', right: 'last', behave: 'accept' }, remove: [] }
       await this.#untilAnswered(
-        this.#ask(path, control => control.changeEntries(change, adminCaller('calm'))),
+        this.#request(path, control => control.changeEntries(change, adminCaller('calm'))),
       )
     }
     if (this.#options.restartsInCalm) await this.#restartCentral()
-    return awaitCalm(this.#cluster, lost, this.#plan.patienceMs)
+    return awaitCalm(this.#cluster, lost, this.#plan.settleTimeoutMs)
   }
 
-  /** What waits for a machine that is gone must be told of its time by a central that was not there when it began. */
+  /** Restarts central, to check that a new leader fires the timeouts of rollouts that wait for a lost machine. */
   async #restartCentral(): Promise<void> {
     await this.#world.run(RESTART_MS)
     this.#cluster.central.leading?.program?.kill('crash')
@@ -209,11 +217,14 @@ class Simulation {
     this.#cluster.central.start()
   }
 
-  /** What must hold at any time. One violation of a kind says enough. */
+  /** Checks the continuous invariants. Only the first violating sample is recorded. */
   #watch(): void {
     this.#world.after(SAMPLE_MS, () => {
       const view = this.#cluster.central.composed?.leader.view
-      const wrong = [...unknownStaleness(this.#cluster), ...(view === undefined ? [] : beyondBounds(view))]
+      const wrong = [
+        ...unreportedStaleness(this.#cluster),
+        ...(view === undefined ? [] : exceededLimits(view)),
+      ]
       const at = `at ${(this.#world.nowMs / 1_000).toFixed(3)} s`
       if (this.#seen.length === 0)
         this.#seen.push(...wrong.map(one => ({ ...one, what: `${one.what}, ${at}` })))
@@ -221,23 +232,23 @@ class Simulation {
     })
   }
 
-  #lookAtStates(): void {
+  #sampleStates(): void {
     this.#states.push(...statesOf(this.#cluster))
   }
 
-  #lookAtStatesLater(): void {
+  #sampleStatesLater(): void {
     this.#world.after(STATES_MS, () => {
-      this.#lookAtStates()
-      this.#lookAtStatesLater()
+      this.#sampleStates()
+      this.#sampleStatesLater()
     })
   }
 
-  /** What an admin paused would hold up others for ever. */
+  /** Resumes paused rollouts, which would block other jobs forever. */
   async #resumeAll(): Promise<void> {
     for (const { name, state } of this.#cluster.central.control?.groups({ limit: 100 }).items ?? [])
       if (state === 'paused')
         await this.#untilAnswered(
-          this.#ask(name, control => control.rollout(name, 'resume', adminCaller('calm'))),
+          this.#request(name, control => control.rollout(name, 'resume', adminCaller('calm'))),
         )
   }
 
@@ -249,38 +260,38 @@ class Simulation {
         control?.jobs({ limit: 1_000 }).items.some(({ state }) => state === 'queued') === true
       for (const { name, reason } of isBlocking ? control.groups({ limit: 100 }).items : [])
         if (reason === 'progress-timeout')
-          void this.#ask(name, leader => leader.rollout(name, 'abort', adminCaller('calm')))
+          void this.#request(name, leader => leader.rollout(name, 'abort', adminCaller('calm')))
       this.#abortTimedOutLater()
     })
   }
 
-  /** What is refused by now had its reasons. */
-  async #ask(what: string, work: (control: Control) => Promise<unknown>): Promise<void> {
+  /** Sends a request. A rejection at this stage is legitimate and is only traced. */
+  async #request(what: string, work: (control: Control) => Promise<unknown>): Promise<void> {
     await this.#cluster
-      .insist(work)
-      .catch((error: unknown) => this.#world.tell('admin', `${what} was rejected: ${String(error)}`))
+      .requestWithRetry(work)
+      .catch((error: unknown) => this.#world.record('admin', `${what} was rejected: ${String(error)}`))
   }
 
   async #untilAnswered(pending: Promise<void>): Promise<void> {
     let isAnswered = false
     void pending.then(() => (isAnswered = true))
-    await this.#world.run(ANSWERS_MS_MAX, () => isAnswered)
+    await this.#world.run(RESPONSES_MS_MAX, () => isAnswered)
   }
 
-  #story(): readonly StoryLine[] {
+  #buildTrace(): readonly TraceLine[] {
     const { topology, reactions, sightings } = this.#cluster
     const written = { records: readRecords(this.#cluster), restores: readRestores(this.#cluster) }
     const seen = { topology, ...written, reactions, sightings }
     const { origin } = this.#plan
-    return runStory(
-      this.#world.story.lines,
+    return runTrace(
+      this.#world.traceLog.lines,
       origin === undefined ? seen : { ...seen, afterSeq: origin.fork.seq },
     )
   }
 
-  #judge(): Violation[] {
+  #check(): Violation[] {
     const { composed } = this.#cluster.central
-    this.#lookAtStates()
+    this.#sampleStates()
     const { answers, operations, repetitions } = this.#admins
     const { origin } = this.#plan
     const evidence = gatherEvidence(this.#cluster, {
@@ -297,12 +308,12 @@ class Simulation {
     return [
       ...strange.map(({ deed, refusal }) => ({ promise: 1, what: `${deed.id} was ${refusal ?? ''}` })),
       ...this.#seen,
-      ...brokenPromises(evidence, origin !== undefined),
+      ...violatedGuarantees(evidence, origin !== undefined),
     ]
   }
 }
 
-/** The value or the reason of a promise that is settled by now; undefined while it is not. */
+/** Returns the value or error of a settled promise, or `'timed out'` if it is pending. */
 function settledOrNot(pending: Promise<unknown>): Promise<unknown> {
   return Promise.race([pending.catch((error: unknown) => error), Promise.resolve('timed out')])
 }

@@ -1,91 +1,92 @@
-import { CHECKPOINT_RECORDS } from '../../runtime/server/central/operations/journal-upkeep.ts'
+import { CHECKPOINT_RECORDS } from '../../runtime/server/central/operations/journal-maintenance.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/fault.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
-import { DEED_KINDS, type DrawnDeedKind } from '../workload/deed.ts'
+import { OPERATION_KINDS, type DrawnOperationKind } from '../workload/admin-operation.ts'
 
-/** Presets that a run may draw; `wan` waits longer than a storm lasts. */
+/** Presets that a run may draw. `wan` is excluded because its timeouts exceed a storm. */
 export const GOSSIP_CHOICES = ['off', 'lan', 'safe', 'fast'] as const satisfies readonly (
   | 'off'
   | PresetName
 )[]
 
-/** Policies that the groups of a run may have. */
+/** Policies that a run's groups may use. */
 export const POLICY_CHOICES = ['strong', 'eventual', 'gradual', 'canary', 'constrained'] as const
 export type PolicyChoice = (typeof POLICY_CHOICES)[number]
 
-/** Everything that a run depends on beside the program itself. Printed with every run. */
+/** All inputs of a run other than the code. Every run prints them. */
 export interface SimulationOptions {
   readonly seed: number
   readonly nodes: number
   readonly groups: number
-  /** How groups may decide. */
+  /** Policies that groups may use. */
   readonly policies: readonly PolicyChoice[]
-  /** Of each node. */
+  /** Processes per node. */
   readonly processes: number
-  /** The safety phase: so long faults begin and admins act. */
+  /** Duration of the safety phase, in which faults start and admins act. */
   readonly stormMs: number
-  /** What may go wrong, and how often. */
+  /** Allowed fault kinds, and the number of faults. */
   readonly faults: readonly FaultKind[]
   readonly faultCount: number
-  /** What admins do, and how often. */
-  readonly deeds: readonly DrawnDeedKind[]
+  /** Allowed admin operation kinds, and the number of operations. */
+  readonly deeds: readonly DrawnOperationKind[]
   readonly deedCount: number
-  /** How often admins get in one another's way. */
+  /** Number of conflicts between admins. */
   readonly contentionCount: number
-  /** How central and agents take part in gossip. */
+  /** Gossip preset for central and agents, or `off`. */
   readonly gossip: (typeof GOSSIP_CHOICES)[number]
-  /** One value more in so many is large enough to travel in chunks. */
+  /** One more in this many values is large enough to be sent in chunks. */
   readonly largeOneIn: number
-  /** Webhooks that are told of alerts. */
+  /** Number of webhooks that receive alerts. */
   readonly receivers: number
-  /** Timeouts of policies are so many times shorter: they pass within a storm. */
+  /** Divisor for policy timeouts, so that they expire within a storm. */
   readonly haste: number
-  /** Central ends and comes back in the calm, while what was asked last may wait for a machine that is gone. */
+  /** Restarts central after the storm, while the final change may be waiting for a lost machine. */
   readonly restartsInCalm: boolean
-  /** Records between two checkpoints of central: few, so that a restart begins with one. */
+  /** Number of records between checkpoints. A low value makes restarts load a checkpoint. */
   readonly checkpointRecords: number
-  /** Centrals: one with a journal of its own, or several on one log. */
+  /** Number of centrals. One has its own journal, and several share a log. */
   readonly centrals: number
-  /** What several share. */
+  /** Kind of the shared log. */
   readonly log: SharedLogKind
-  /** Machines that never come back after the storm. */
+  /** Number of machines that are lost permanently after the storm. */
   readonly lost: number
-  /**
-   * Ids of the faults and deeds that happen; null: all that were drawn. Shrinking finds those that matter.
-   */
+  /** IDs of the faults and operations to run, or null for all. Shrinking finds the relevant ones. */
   readonly only: readonly string[] | null
 }
 
-/** Records between checkpoints: very few, some, and as many as the product takes by itself. */
+/** Checkpoint intervals, from very short to the production default. */
 const CHECKPOINT_CHOICES = [5, 20, 60, CHECKPOINT_RECORDS]
-/** How many centrals a run may draw, each as often as it is here. */
+/** Numbers of centrals. Repeated entries have more weight. */
 const CENTRAL_CHOICES = [1, 1, 1, 1, 1, 1, 1, 2, 2, 3]
-/** What several centrals share, each as often as it is here. */
+/** Kinds of shared log. Repeated entries have more weight. */
 const LOG_CHOICES = ['stream', 'stream', 'plain'] as const satisfies readonly SharedLogKind[]
-/** Some runs are quiet in one respect, so that the others reach states that noise would hide. */
+/** Some runs have no faults, so that they reach states that noise would hide. */
 const QUIET_ONE_IN = 8
 /**
- * A kind takes part in a run with this probability: uniform mixes never reach the extremes (Groce et al.,
- * 2012).
+ * Probability that a run includes a kind. Uniform mixes never reach extreme cases (swarm testing, Groce et al., 2012).
  */
 const KIND_SHARE = 0.5
-/** One less is the most. */
+/** Exclusive upper bounds. */
 const CONTENTIONS_END = 6
 const RECEIVERS_END = 3
 const HASTE_MAX = 6
 const FAULTS_MAX = 80
 const LARGE_CHOICES = [200, 200, 200, 3]
-/** With fewer nodes the loss of one would leave hardly anybody. */
+/** Minimum cluster size for losing a node permanently. */
 const LOSING_NODES_MIN = 3
-/** One run in so many is large and long. */
+/** One in this many runs is large and long. */
 const LARGE_ONE_IN = 32
 const SMALL_SHARE = 0.33
-/** What a small run has less of. */
-const LASTING = ['stormMs', 'faultCount', 'deedCount'] as const satisfies readonly (keyof SimulationOptions)[]
+/** The options that a small run scales down. */
+const SCALED_OPTIONS = [
+  'stormMs',
+  'faultCount',
+  'deedCount',
+] as const satisfies readonly (keyof SimulationOptions)[]
 
-/** The options of a seed; what is given replaces what was drawn, and moves nothing else. */
+/** Draws the options of a seed. `given` overrides drawn values without affecting the others. */
 export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = {}): SimulationOptions {
   const random = new SeededRandom(`options ${seed}`)
   const pick = <T>(list: readonly T[]): T => list[random.integer(list.length)] as T
@@ -100,8 +101,8 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     stormMs: 20_000 + random.integer(60_000),
     faults: FAULT_KINDS.filter(() => random.fraction() < KIND_SHARE),
     faultCount: random.integer(QUIET_ONE_IN) === 0 ? 0 : 1 + random.integer(FAULTS_MAX),
-    // Without a change nothing is ever rolled out.
-    deeds: DEED_KINDS.filter(kind => random.fraction() < KIND_SHARE || kind === 'change'),
+    // Always include `change`, or nothing would roll out.
+    deeds: OPERATION_KINDS.filter(kind => random.fraction() < KIND_SHARE || kind === 'change'),
     deedCount: 3 + random.integer(40),
     contentionCount: random.integer(centrals === 1 ? CONTENTIONS_END : CONTENTIONS_END - 1),
     lost: nodes >= LOSING_NODES_MIN && random.integer(3) === 0 ? 1 : 0,
@@ -118,16 +119,16 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
   return { ...mostlySmall(drawn, random), ...given }
 }
 
-/** Most runs are small and short, and as dense as the others: what chance brings together it brings together sooner. */
+/** Scales down most runs while keeping their event density, so that rare coincidences are found sooner. */
 function mostlySmall(options: SimulationOptions, random: SeededRandom): SimulationOptions {
   if (random.integer(LARGE_ONE_IN) === 0) return options
-  const shares = LASTING.map(name => [name, Math.ceil(options[name] * SMALL_SHARE)])
+  const shares = SCALED_OPTIONS.map(name => [name, Math.ceil(options[name] * SMALL_SHARE)])
   const nodes = Math.ceil(options.nodes / 2)
   const lost = nodes < LOSING_NODES_MIN ? 0 : options.lost
   return { ...options, ...Object.fromEntries(shares), nodes, lost }
 }
 
-/** `nodes=3 groups=1 …`: all that was drawn, in the form in which it can be given. */
+/** Formats the options as `nodes=3 groups=1 …`, in the form that `--set` accepts. */
 export function describeOptions(options: SimulationOptions): string {
   return Object.entries(options)
     .filter(([name]) => name !== 'seed' && name !== 'only')
@@ -136,7 +137,7 @@ export function describeOptions(options: SimulationOptions): string {
     .join(' ')
 }
 
-/** Options that `--set` and the output call by another name than JSON does. `--set` accepts both. */
+/** Options whose name in `--set` and the output differs from their JSON name. `--set` accepts both. */
 const SHOWN_NAMES: ReadonlyMap<string, string> = new Map([
   ['deeds', 'operations'],
   ['deedCount', 'operationCount'],
@@ -146,7 +147,7 @@ function fieldOf(name: string): string {
   return [...SHOWN_NAMES].find(([, shown]) => shown === name)?.[0] ?? name
 }
 
-/** The smallest and the largest that each number may be given as: far beyond what anybody can wait for. */
+/** Allowed range of each numeric option. The maximums far exceed any practical run. */
 const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> = {
   nodes: [1, 1_000],
   groups: [1, 100],
@@ -163,14 +164,14 @@ const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> =
   centrals: [1, 7],
 }
 
-/** Which numbers an option may be given; undefined when it is none that is a number. */
+/** Returns an option's allowed range, or undefined if it is not numeric. */
 export function rangeOf(name: string): { readonly least: number; readonly most: number } | undefined {
   const range = Object.hasOwn(COUNTS, fieldOf(name)) ? COUNTS[fieldOf(name)] : undefined
   return range && { least: range[0], most: range[1] }
 }
 
-/** Options of older versions: a run that was written down with one can still be asked for, and goes without it. */
-const FORMER: ReadonlySet<string> = new Set(
+/** Options of older versions. They are accepted and ignored, so that recorded command lines still run. */
+const LEGACY_OPTIONS: ReadonlySet<string> = new Set(
   (
     'gossipFaults journalFaults effectFaults nodeFaults centralFaults logFaults gossipFaultCount journalFaultCount ' +
     'effectFaultCount nodeFaultCount centralFaultCount logFaultCount linkFaultCount socketFaultCount ' +
@@ -178,11 +179,11 @@ const FORMER: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** Reads one `NAME=VALUE` as `describeOptions` writes it; undefined when it says nothing that can be set. */
+/** Parses one `NAME=VALUE` in the format of `describeOptions`. Returns undefined if it is invalid. */
 export function readOption(text: string): Partial<SimulationOptions> | undefined {
   const [typed = '', value = ''] = text.split('=')
   const name = fieldOf(typed)
-  if (FORMER.has(name)) return {}
+  if (LEGACY_OPTIONS.has(name)) return {}
   const range = rangeOf(name)
   if (range !== undefined) {
     const isIn = /^\d{1,9}$/.test(value) && Number(value) >= range.least && Number(value) <= range.most
@@ -195,7 +196,7 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
   const kinds = value === 'none' ? [] : value.split('+')
   if (name === 'faults') return listOf(FAULT_KINDS, kinds, 'faults')
   if (name === 'policies' && value !== 'none') return listOf(POLICY_CHOICES, kinds, 'policies')
-  return name === 'deeds' ? listOf(DEED_KINDS, kinds, 'deeds') : undefined
+  return name === 'deeds' ? listOf(OPERATION_KINDS, kinds, 'deeds') : undefined
 }
 
 function listOf(known: readonly string[], kinds: readonly string[], name: string): object | undefined {

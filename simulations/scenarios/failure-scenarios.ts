@@ -1,6 +1,6 @@
-import { change, deed, EVENTUAL, fault, type Scenario, STRONG, webCluster } from './scenario.ts'
+import { change, operation, EVENTUAL, fault, type Scenario, STRONG, webCluster } from './scenario.ts'
 
-/** What becomes of changes when machines, networks and disks fail. */
+/** Scenarios in which machines, networks and disks fail. */
 export const FAILURE_SCENARIOS: readonly Scenario[] = [
   {
     name: 'central-crashes-mid-rollout',
@@ -141,7 +141,7 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
     topology: webCluster(3, EVENTUAL),
     events: [
       change(2, 'alice', 1),
-      deed(6, 'carol', { kind: 'join-node', node: 'n4', groups: ['web'] }),
+      operation(6, 'carol', { kind: 'join-node', node: 'n4', groups: ['web'] }),
       change(8, 'bob', 2),
       fault(12, { kind: 'older-backup', agoMs: 7_000, forMs: 3_000, isSame: false }),
       change(20, 'bob', 2),
@@ -158,7 +158,7 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
     events: [
       fault(2, { kind: 'power', machine: 'n3', downMs: 20_000 }),
       fault(12, { kind: 'rotate-key', forMs: 0 }),
-      deed(14, 'alice', { kind: 'change', path: '/web', value: 1, behave: 'accept', sizeBytes: 0 }),
+      operation(14, 'alice', { kind: 'change', path: '/web', value: 1, behave: 'accept', sizeBytes: 0 }),
     ],
     lastsS: 40,
   },

@@ -1,16 +1,16 @@
 import { simulate, type SimulationResult } from '../run/simulate.ts'
 import { optionsOfSeed } from '../run/simulation-options.ts'
-import { renderStory } from '../trace/render-story.ts'
-import type { StoryLine } from '../world/story.ts'
+import { renderTrace } from '../trace/render-trace.ts'
+import type { TraceLine } from '../world/trace-log.ts'
 import { planOf, type Scenario } from './scenario.ts'
 
-/** Ids of tokens and the like, which say nothing to a reader. */
+/** Matches token IDs and similar IDs, which mean nothing to a reader. */
 const ID = /\b[0-9a-hjkmnp-tv-z]{26}\b/g
 const DIGEST = /\b([0-9a-f]{8})[0-9a-f]{56}\b/g
-/** Columns of a paragraph. */
+/** Line width for wrapping. */
 const COLUMNS = 100
 
-/** Plays a scenario; what its seed would decide is replaced by what is written. */
+/** Runs a scenario, with its hand-written plan instead of one drawn from a seed. */
 export async function playScenario(scenario: Scenario): Promise<SimulationResult> {
   const plan = planOf(scenario)
   const { nodes, groups, gossip = 'off' } = plan.topology
@@ -29,8 +29,8 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
   return simulate(options, plan)
 }
 
-/** What a scenario is about, its cluster, and its story. Times are told to tenths of a second. */
-export function tellScenario(
+/** Formats a scenario's description, cluster and trace. Times are shown to a tenth of a second. */
+export function formatScenario(
   scenario: Scenario,
   result: Pick<SimulationResult, 'story' | 'stormAtMs'>,
 ): string {
@@ -51,12 +51,12 @@ export function tellScenario(
       `Setup: central and the nodes ${nodes}, each with a process \`app\`. ${groups.join(' ')} Job 1 declared them, and all nodes run revision 1.`,
     ),
     '',
-    renderStory(linesOf(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),
+    renderTrace(linesOf(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),
   ].join('\n')
 }
 
-/** How a cluster begins is told by what it consists of: the clock starts when it has come to rest. */
-function linesOf({ story, stormAtMs }: Pick<SimulationResult, 'story' | 'stormAtMs'>): StoryLine[] {
+/** Omits cluster startup, which the setup paragraph covers. Time 0 is when the cluster has settled. */
+function linesOf({ story, stormAtMs }: Pick<SimulationResult, 'story' | 'stormAtMs'>): TraceLine[] {
   return story()
     .filter(({ atMs }) => atMs >= stormAtMs)
     .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))

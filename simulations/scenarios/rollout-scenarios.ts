@@ -1,8 +1,8 @@
-import { change, deed, EVENTUAL, fault, type Scenario, STRONG, webCluster } from './scenario.ts'
+import { change, operation, EVENTUAL, fault, type Scenario, STRONG, webCluster } from './scenario.ts'
 
 const WAVES = { uses: 'gradual', with: { waves: [1, '100%'], bake: '10s', progressTimeout: '20s' } } as const
 
-/** How changes go their way, and how they come back. */
+/** Scenarios of rollouts and rollbacks. */
 export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
   {
     name: 'happy-rollout',
@@ -80,7 +80,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
     events: [
       change(2, 'alice', 1),
       change(6, 'bob', 2, 'crash-later'),
-      deed(16, 'bob', { kind: 'rollback', group: 'web', back: 0 }),
+      operation(16, 'bob', { kind: 'rollback', group: 'web', back: 0 }),
     ],
     lastsS: 20,
   },
@@ -112,7 +112,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
     events: [
       change(2, 'alice', 1),
       change(5, 'alice', 2),
-      deed(8, 'bob', { kind: 'rollback', group: 'web', back: 0 }),
+      operation(8, 'bob', { kind: 'rollback', group: 'web', back: 0 }),
     ],
     lastsS: 14,
   },
@@ -122,7 +122,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
     about:
       'An admin freezes the cluster. Central accepts a change during the freeze and rolls it out when the freeze ends.',
     topology: webCluster(3, EVENTUAL),
-    events: [deed(2, 'carol', { kind: 'freeze', forMs: 6_000 }), change(4, 'alice', 1)],
+    events: [operation(2, 'carol', { kind: 'freeze', forMs: 6_000 }), change(4, 'alice', 1)],
     lastsS: 14,
   },
 ]

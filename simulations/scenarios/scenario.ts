@@ -1,33 +1,33 @@
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 import type { Fault, FaultDetail } from '../faults/fault.ts'
 import type { RunPlan } from '../run/run-plan.ts'
-import type { Deed, DeedDetail } from '../workload/deed.ts'
+import type { AdminOperation, OperationDetail } from '../workload/admin-operation.ts'
 
-/** What happens in a scenario, in seconds after the cluster has begun. */
+/** A scenario event, timed in seconds after cluster startup. */
 export type Event =
   | { readonly atS: number; readonly fault: FaultDetail }
-  | { readonly atS: number; readonly by: string; readonly deed: DeedDetail }
+  | { readonly atS: number; readonly by: string; readonly deed: OperationDetail }
 
-/** A short story, written by hand, of what the product does when something happens. */
+/** A short, hand-written simulation that demonstrates one behaviour. */
 export interface Scenario {
   readonly name: string
-  /** What it shows, in one line. */
+  /** One-line summary. */
   readonly shows: string
-  /** What to look at, in a few sentences. */
+  /** A few sentences on what to notice. */
   readonly about: string
   readonly topology: Topology
   readonly events: readonly Event[]
-  /** So long it goes on before everything is good again. */
+  /** Duration until all faults end. */
   readonly lastsS: number
 }
 
-/** A cluster that has only just begun declares nobody offline yet: scenarios begin when it has come to rest. */
+/** Idle time before a scenario starts, because a newly started cluster marks no node offline. */
 const REST_MS = 30_000
 
-/** The plan of a scenario: nothing in it is drawn, and nothing takes now more, now less time. */
+/** Builds a scenario's plan, without random draws or timing jitter. */
 export function planOf({ name, topology, events, lastsS }: Scenario): RunPlan {
   const faults: Fault[] = []
-  const deeds: Deed[] = []
+  const deeds: AdminOperation[] = []
   for (const event of events) {
     const atMs = event.atS * 1_000
     if ('fault' in event) faults.push({ id: `f${faults.length + 1}`, atMs, ...event.fault })
@@ -42,11 +42,11 @@ export function fault(atS: number, detail: FaultDetail): Event {
   return { atS, fault: detail }
 }
 
-export function deed(atS: number, by: string, detail: DeedDetail): Event {
+export function operation(atS: number, by: string, detail: OperationDetail): Event {
   return { atS, by, deed: detail }
 }
 
-/** Sets all entries of `/web` to one number; `behave` is what processes make of it. */
+/** Sets all entries of `/web` to one number. `behave` controls how processes react. */
 export function change(atS: number, by: string, value: number, behave = 'accept', path = '/web'): Event {
   return { atS, by, deed: { kind: 'change', path, value, behave, sizeBytes: 0 } }
 }
@@ -61,7 +61,7 @@ export const STRONG: GroupPlan['policy'] = {
   with: { prepareTimeout: '5s', applyTimeout: '10s', stageTimeout: '20s', settleTimeout: '20s' },
 }
 
-/** One group `web` of nodes `n1` … with a process `app` on each; they gossip. */
+/** Returns a cluster with gossip and one group `web`, whose nodes `n1`, … each run a process `app`. */
 export function webCluster(nodes: number, policy: GroupPlan['policy']): Topology {
   const plans = Array.from({ length: nodes }, (_, index): NodePlan => {
     return { name: `n${index + 1}`, groups: ['web'], processes: [{ name: 'app', group: 'web' }] }

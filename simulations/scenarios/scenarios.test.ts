@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { playScenario, tellScenario } from './play-scenario.ts'
+import { playScenario, formatScenario } from './play-scenario.ts'
 import { planOf } from './scenario.ts'
 import { SCENARIOS } from './scenarios.ts'
 
-/** Their stories. After a change of the product that is meant: `KONOR_ACCEPT=1`, and read the difference. */
+/** Golden traces. After an intended change, run with `KONOR_ACCEPT=1` and review the diff. */
 const FOLDER = join('simulations', 'scenarios', 'golden')
 
 for (const scenario of SCENARIOS) {
@@ -19,15 +19,15 @@ for (const scenario of SCENARIOS) {
       faults.length,
       'a fault never struck',
     )
-    const told = tellScenario(scenario, result)
+    const text = formatScenario(scenario, result)
     const path = join(FOLDER, `${scenario.name}.txt`)
-    if (process.env['KONOR_ACCEPT'] === '1') writeFileSync(path, told)
+    if (process.env['KONOR_ACCEPT'] === '1') writeFileSync(path, text)
     t.true(existsSync(path), `${path} is missing`)
-    t.is(told, readFileSync(path, 'utf8'))
+    t.is(text, readFileSync(path, 'utf8'))
   })
 }
 
-test.serial('every golden story belongs to a scenario, and every scenario has a name of its own', t => {
+test.serial('golden files and scenarios match one to one, and scenario names are unique', t => {
   const names = SCENARIOS.map(({ name }) => `${name}.txt`)
   t.deepEqual(readdirSync(FOLDER).toSorted(), names.toSorted())
 })

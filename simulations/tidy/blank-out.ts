@@ -1,23 +1,23 @@
-/** The same text twice, of the same length and lines, with what is not code replaced by spaces. */
+/** Two copies of a source text with non-code replaced by spaces. Lengths and lines are preserved. */
 export interface Blanked {
-  /** Without comments, and without what stands inside strings, templates and regular expressions. */
+  /** Without comments and the contents of strings, templates and regular expressions. */
   readonly code: string
-  /** Without comments alone: import specifiers are strings. */
+  /** Without comments only, because import specifiers are strings. */
   readonly uncommented: string
 }
 
-/** What a slash begins after one of these is a regular expression; after anything else it divides. */
+/** A slash after one of these starts a regular expression. Otherwise it is a division. */
 const BEFORE_REGEX = /(?:^|[(,=:[!&|?{};+\-*%<>~^\n]|\b(?:return|typeof|case|in|of|yield|await|else|do))\s*$/
 const TOKEN = /\/\/|\/\*|\/|['"`{}]/g
 
 /**
- * Separates code from words well enough for house rules; it is no parser. A string or a regular expression
- * ends with its line at the latest, so a mistake stays on one line.
+ * Blanks comments and literals accurately enough for the lint rules, without a parser. Strings and regular expressions
+ * never extend past their line, so a misparse affects only one line.
  */
 export function blankOut(text: string): Blanked {
   const comments: Span[] = []
   const literals: Span[] = []
-  /** One entry for each `${` that is open: how many braces are open inside of it. */
+  /** The brace depth inside each open `${`. */
   const holes: number[] = []
   let at = 0
   while (at < text.length) {
@@ -56,10 +56,12 @@ export function blankOut(text: string): Blanked {
   return { code: blank(uncommented, literals), uncommented }
 }
 
-/** From `start` (inclusive) to `end` (exclusive). */
+/** `start` is inclusive and `end` is exclusive. */
 type Span = readonly [start: number, end: number]
 
-/** The end of a template's text: past the backquote, or past the `${` that it notes as a hole. */
+/**
+ * Scans template text. Returns the index after the closing backquote, or after a `${`, which it pushes onto `holes`.
+ */
 function template(text: string, from: number, literals: Span[], holes: number[]): number {
   let at = from
   while (at < text.length) {

@@ -1,7 +1,7 @@
 import { isTestOnly } from './layers.ts'
 import type { SourceFile } from './project-files.ts'
 
-/** An import between two parts of the product, with the first place where it stands. */
+/** An import between two folders, with its first occurrence. */
 interface Edge {
   readonly from: string
   readonly to: string
@@ -9,8 +9,8 @@ interface Edge {
 }
 
 /**
- * Cycles between the folders directly below `parent`, tests left out: each as the imports that close it, in
- * order. Folders in a cycle are one part under two names; what both need belongs below both, behind a port.
+ * Returns the import cycles between the direct subfolders of `parent`, ignoring tests. Each lists its imports in
+ * order. Folders in a cycle are effectively one module, so move their shared code below both, behind a port.
  */
 export function findFolderCycles(files: readonly SourceFile[], parent: string): string[] {
   const edges = folderEdges(files, parent)
@@ -22,9 +22,9 @@ export function findFolderCycles(files: readonly SourceFile[], parent: string): 
       .map(edge => edge.from)
       .toSorted()
       .join(' ')
-    const story = cycle.map(edge => `  ${edge.from} → ${edge.to}: ${edge.evidence}`).join('\n')
+    const details = cycle.map(edge => `  ${edge.from} → ${edge.to}: ${edge.evidence}`).join('\n')
     if (!found.has(key))
-      found.set(key, `${[...cycle.map(edge => edge.from), cycle[0]?.from ?? ''].join(' → ')}\n${story}`)
+      found.set(key, `${[...cycle.map(edge => edge.from), cycle[0]?.from ?? ''].join(' → ')}\n${details}`)
   }
   return [...found.values()]
 }
@@ -52,24 +52,23 @@ function folderBelow(path: string, parent: string): string | undefined {
   return rest.length === 0 ? undefined : name
 }
 
-/** Breadth first, so that what is printed is the shortest way from a folder back to itself. */
+/** Finds the shortest cycle through `start` by breadth-first search. */
 function shortestCycle(edges: Map<string, Map<string, Edge>>, start: string): Edge[] | undefined {
   const queue: Edge[][] = [...(edges.get(start)?.values() ?? [])].map(edge => [edge])
   const seen = new Set<string>()
-  for (let way = queue.shift(); way !== undefined; way = queue.shift()) {
-    const at = way.at(-1)?.to
-    if (at === start) return way
+  for (let chain = queue.shift(); chain !== undefined; chain = queue.shift()) {
+    const at = chain.at(-1)?.to
+    if (at === start) return chain
     if (at === undefined || seen.has(at)) continue
     seen.add(at)
-    for (const edge of edges.get(at)?.values() ?? []) queue.push([...way, edge])
+    for (const edge of edges.get(at)?.values() ?? []) queue.push([...chain, edge])
   }
   return undefined
 }
 
 /**
- * The ways on which files below `from` load, directly or through others, a file below one of `forbidden` or a
- * package of that name. Imports of types load nothing. One way for each forbidden thing, the shortest, as the
- * files it passes.
+ * Returns the shortest import chain from files under `from` to each forbidden folder or package that they load. Type
+ * imports load nothing and are ignored.
  */
 export function findLoads(
   files: readonly SourceFile[],
@@ -80,16 +79,16 @@ export function findLoads(
   const starts = files.filter(file => file.path.startsWith(`${from}/`) && !isTestOnly(file.path))
   const queue = starts.map(file => [file.path])
   const seen = new Set(starts.map(file => file.path))
-  const ways = new Map<string, string>()
-  for (let way = queue.shift(); way !== undefined; way = queue.shift()) {
-    for (const found of byPath.get(way.at(-1) ?? '')?.imports ?? []) {
+  const chains = new Map<string, string>()
+  for (let chain = queue.shift(); chain !== undefined; chain = queue.shift()) {
+    for (const found of byPath.get(chain.at(-1) ?? '')?.imports ?? []) {
       if (found.typeOnly || seen.has(found.target)) continue
       seen.add(found.target)
-      const longer = [...way, found.target]
+      const longer = [...chain, found.target]
       const hit = forbidden.find(name => found.target === name || found.target.startsWith(`${name}/`))
       if (hit === undefined) queue.push(longer)
-      else if (!ways.has(hit)) ways.set(hit, longer.join('\n    → '))
+      else if (!chains.has(hit)) chains.set(hit, longer.join('\n    → '))
     }
   }
-  return [...ways.values()]
+  return [...chains.values()]
 }

@@ -7,7 +7,7 @@ function targets(text: string): string[] {
   )
 }
 
-test('files are named from the root, packages without their inner path', t => {
+test('resolves files from the root, and packages without their subpath', t => {
   t.deepEqual(
     targets(`
 import sqlite from 'sqlite3'
@@ -32,13 +32,13 @@ export { d } from './d.ts'`),
   )
 })
 
-test('an import of types alone is told apart', t => {
+test('recognizes type-only imports', t => {
   t.deepEqual(targets(`import type { A } from './a.ts'`), ['file runtime/journal/sqlite/a.ts (type)'])
   t.deepEqual(targets(`import { type A, type B } from './a.ts'`), ['file runtime/journal/sqlite/a.ts (type)'])
   t.deepEqual(targets(`import { type A, b } from './a.ts'`), ['file runtime/journal/sqlite/a.ts'])
 })
 
-test('dynamic imports count, exported values with a string in them do not', t => {
+test('finds dynamic imports and ignores exported values that contain strings', t => {
   t.deepEqual(targets(`const x = await import('./later.ts')`), ['file runtime/journal/sqlite/later.ts'])
   t.deepEqual(targets(`export const name = 'not-a-package'`), [])
   t.deepEqual(targets(`export function f() {\n  return 'x'\n}`), [])

@@ -1,11 +1,11 @@
 import { posix } from 'node:path'
 
-/** One import of a file: another file of the project, by its path from the root, or a package. */
+/** One import: a project file by its path from the root, or a package. */
 export interface Import {
   readonly kind: 'file' | 'package' | 'builtin'
   /** `runtime/lib/ports/clock.ts`, `fast-check`, `@fastify/swagger`, `node:fs/promises`. */
   readonly target: string
-  /** True when it is gone after compilation. */
+  /** True if compilation erases the import. */
   readonly typeOnly: boolean
   readonly line: number
 }
@@ -13,7 +13,7 @@ export interface Import {
 const FROM = /^[ \t]*(?:import|export)\s+(type\s)?(?:[\w\s{},*$]*?\sfrom\s*)?['"]([^'"]+)['"]/gm
 const CALL = /\b(?:import|require)\(\s*['"]([^'"]+)['"]/g
 
-/** All imports of a source text whose comments are blanked, static and dynamic. */
+/** Returns the static and dynamic imports of a source text whose comments are blanked. */
 export function importsOf(path: string, uncommented: string): Import[] {
   const imports: Import[] = []
   for (const match of uncommented.matchAll(FROM)) {
@@ -28,7 +28,7 @@ export function importsOf(path: string, uncommented: string): Import[] {
   return imports
 }
 
-/** The line, from 1, of a place in a text. */
+/** Returns the 1-based line number of an index in a text. */
 export function lineAt(text: string, index: number): number {
   let line = 1
   for (let at = text.indexOf('\n'); at >= 0 && at < index; at = text.indexOf('\n', at + 1)) line += 1

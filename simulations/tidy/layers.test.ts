@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path'
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import { checkLayers, findEngineImports, findIdleImports } from './check-layers.ts'
+import { checkLayers, findInternalImports, findUnusedImports } from './check-layers.ts'
 import { findFolderCycles, findLoads } from './import-graph.ts'
 import { expectNone } from './expect-none.ts'
 import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './project-files.ts'
@@ -14,15 +14,15 @@ const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as
   readonly optionalDependencies: Readonly<Record<string, string>>
 }
 
-/** The objections to one import of one file. */
-function objections(path: string, specifier: string): string[] {
+/** Returns the layer violations of a single import. */
+function violations(path: string, specifier: string): string[] {
   return checkLayers(
     [asSource({ path, text: `import { x } from '${specifier}'` })],
     ['fastify', 'pino', 'yaml'],
   )
 }
 
-test('imports point one way: actors and policies, runtime, agent, simulations', t => {
+test('imports follow the layer order: actors and policies, runtime, agent, simulations', t => {
   expectNone(
     t,
     'Imports against the layers (docs/architecture.md, Layers):',
@@ -37,11 +37,11 @@ test('imports point one way: actors and policies, runtime, agent, simulations', 
   )
 })
 
-test('the layers list no part that no file imports', t => {
-  expectNone(t, 'No file imports these: remove them from LAYERS.', findIdleImports(files))
+test('the layers list no unused imports', t => {
+  expectNone(t, 'No file imports these: remove them from LAYERS.', findUnusedImports(files))
 })
 
-test('folders side by side in runtime and agent form no cycle, at any depth', t => {
+test('sibling folders in runtime and agent have no import cycles at any depth', t => {
   const parents = new Set(
     files.map(({ path }) => dirname(path)).filter(folder => /^(runtime|agent)(\/|$)/.test(folder)),
   )
@@ -52,7 +52,7 @@ test('folders side by side in runtime and agent form no cycle, at any depth', t 
   )
 })
 
-test('an agent loads nothing of central, not even through others', t => {
+test("an agent loads none of central's code, even transitively", t => {
   const central = [
     'runtime/server/central',
     'runtime/core/leader',
@@ -67,7 +67,7 @@ test('an agent loads nothing of central, not even through others', t => {
   )
 })
 
-test('the client loads nothing of central and no package, not even through others', t => {
+test("the client loads none of central's code and no package, even transitively", t => {
   const central = [
     'runtime/server/central',
     'runtime/core/leader',
@@ -83,7 +83,7 @@ test('the client loads nothing of central and no package, not even through other
   )
 })
 
-test('each layer refuses what lies above it', t => {
+test('a layer must not import higher layers', t => {
   const refused: readonly (readonly [path: string, specifier: string])[] = [
     ['actors/vocabulary/a.ts', '../job/machine.ts'],
     ['actors/job/a.ts', '../rollout/machine.ts'],
@@ -110,10 +110,10 @@ test('each layer refuses what lies above it', t => {
     ['runtime/new-module/a.ts', '../platform/module.ts'],
     ['elsewhere/a.ts', './b.ts'],
   ]
-  for (const [path, specifier] of refused) t.is(objections(path, specifier).length, 1, `${path} ${specifier}`)
+  for (const [path, specifier] of refused) t.is(violations(path, specifier).length, 1, `${path} ${specifier}`)
 })
 
-test('each layer may use what lies below it', t => {
+test('a layer may import lower layers', t => {
   const allowed: readonly (readonly [path: string, specifier: string])[] = [
     ['actors/job/a.ts', '../vocabulary/address.ts'],
     ['actors/job/a.ts', './machine.ts'],
@@ -130,21 +130,21 @@ test('each layer may use what lies below it', t => {
     ['simulations/world/a.ts', '../../agent/agent.ts'],
   ]
   for (const [path, specifier] of allowed)
-    t.deepEqual(objections(path, specifier), [], `${path} ${specifier}`)
+    t.deepEqual(violations(path, specifier), [], `${path} ${specifier}`)
 })
 
-test('an import that is allowed and made by tests alone is idle', t => {
+test('an allowed import that only tests use counts as unused', t => {
   const text = `import { x } from '../../runtime/lib/ports/clock.ts'`
-  const idle = findIdleImports([asSource({ path: 'agent/store/a.test.ts', text })])
+  const idle = findUnusedImports([asSource({ path: 'agent/store/a.test.ts', text })])
   t.true(idle.includes('agent → runtime/lib/ports'))
-  const needed = findIdleImports([asSource({ path: 'agent/store/a.ts', text })])
+  const needed = findUnusedImports([asSource({ path: 'agent/store/a.ts', text })])
   t.deepEqual(
     idle.filter(entry => !needed.includes(entry)),
     ['agent → runtime/lib/ports'],
   )
 })
 
-test('a cycle of folders is found and told import by import', t => {
+test('finds a folder cycle and lists each import', t => {
   const cyclic = [
     { path: 'runtime/a/one.ts', text: `import { x } from '../b/two.ts'` },
     { path: 'runtime/b/two.ts', text: `import { x } from '../c/three.ts'` },
@@ -157,7 +157,7 @@ test('a cycle of folders is found and told import by import', t => {
   t.regex(cycles[0] ?? '', /c → a: runtime\/c\/three\.ts:2 imports runtime\/a\/one\.ts/)
 })
 
-test('a load is found through other files, and types load nothing', t => {
+test('finds transitive loads and ignores type imports', t => {
   const chain = [
     { path: 'agent/a.ts', text: `import { x } from '../runtime/network/links/b.ts'` },
     {
@@ -170,12 +170,12 @@ test('a load is found through other files, and types load nothing', t => {
   ])
 })
 
-test('the command line, the inspector and the API know central by runtime/core/contract alone', t => {
+test('the CLI, the inspector and the API reach central only through runtime/control', t => {
   expectNone(
     t,
     'Get it through `Control`, or move the type to runtime/core/contract:',
-    findEngineImports(files),
+    findInternalImports(files),
   )
   const text = `import type { Leader } from '../../../core/leader/leader.ts'`
-  t.is(findEngineImports([asSource({ path: 'runtime/server/api/routes/a.ts', text })]).length, 1)
+  t.is(findInternalImports([asSource({ path: 'runtime/server/api/routes/a.ts', text })]).length, 1)
 })

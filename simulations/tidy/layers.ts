@@ -1,16 +1,16 @@
-/** Who may import whom. The first layer whose folder holds a file is the one that counts for it. */
+/** The import rules of one layer. A file belongs to the first layer whose folder contains it. */
 export interface Layer {
   readonly folder: string
-  /** Folders, besides its own, that files of the layer may import. */
+  /** Other folders that the layer may import. */
   readonly mayImport: readonly string[]
-  /** Packages it may import; left out: any that package.json lists as a dependency. */
+  /** Packages that the layer may import. Defaults to all dependencies in package.json. */
   readonly packages?: readonly string[]
-  /** Sub-folders are strangers to one another: each may import only itself and `mayImport`. */
+  /** Isolates the subfolders: each may import only itself and `mayImport`. */
   readonly separate?: boolean
   readonly why: string
 }
 
-/** Pure code: it runs in the fold and in the browser, and is tested without any host. */
+/** Pure code imports no packages. It runs in the fold and in the browser, and its tests need no runtime. */
 const PURE: readonly string[] = []
 
 /** The layers of `runtime/`, lowest first, each with the layers that it imports. */
@@ -124,11 +124,11 @@ export const LAYERS: readonly Layer[] = [
   },
 ]
 
-/** What stands behind `runtime/core/contract`. */
-export const ENGINE_ROOM = {
+/** Central's internals, which clients of `runtime/control` must not import. */
+export const CENTRAL_INTERNALS = {
   folders: ['runtime/server/central', 'runtime/core/leader', 'runtime/core/kernel'],
   closedTo: ['runtime/server/api', 'runtime/cli', 'runtime/core/contract', 'runtime/inspector'],
-  /** These start a central, or work on its folder. */
+  /** These start a central or operate on its data directory. */
   openTo: [
     'runtime/cli/settings',
     'runtime/cli/commands/up.ts',
@@ -137,8 +137,8 @@ export const ENGINE_ROOM = {
   ],
 } as const
 
-/** Packages that one folder alone may know, so that replacing one is a change in one place. */
-export const DOORS: Readonly<Record<string, string>> = {
+/** Packages that only one folder may import, so that replacing one is a local change. */
+export const PACKAGE_OWNERS: Readonly<Record<string, string>> = {
   '@openfeature/server-sdk': 'agent/openfeature',
   '@cdktn/hcl2json': 'runtime/cli/offer-init',
   '@fastify/swagger': 'runtime/server/api',
@@ -159,7 +159,7 @@ export const DOORS: Readonly<Record<string, string>> = {
   xstate: 'runtime/core/kernel',
 }
 
-/** The folders of `simulations` that ship: `konor simulate` is a verb like any other. */
+/** The folders of `simulations` that ship, because `konor simulate` is a regular command. */
 const SHIPPED_SIMULATIONS = [
   'world',
   'cluster',
@@ -174,7 +174,7 @@ const SHIPPED_SIMULATIONS = [
   'commands',
 ].map(name => `simulations/${name}/`)
 
-/** What runs only to test: it may import anything, and nothing that ships may import it. */
+/** Returns whether a file is test-only. It may import anything, and shipped code must not import it. */
 export function isTestOnly(path: string): boolean {
   return (
     /\.(test|test\.kit|bench)\.ts$/.test(path) ||

@@ -1,18 +1,17 @@
-// The rules for links in Markdown.
 import { posix } from 'node:path'
 import { lineAt } from './imports.ts'
 import type { ProjectFile } from './project-files.ts'
 
 interface Link {
-  /** `FILE:LINE links to TARGET`, with the target as it is written. */
+  /** `FILE:LINE links to TARGET`, with the target as written. */
   readonly label: string
   readonly from: string
-  /** From the root of the project. */
+  /** Relative to the project root. */
   readonly to: string
   readonly anchor: string | undefined
 }
 
-/** Links to files of the project, or to headings of its documents, that do not exist. */
+/** Returns the links to project files or headings that do not exist. */
 export function checkLinks(files: readonly ProjectFile[]): string[] {
   const known = new Set(files.flatMap(({ path }) => [path, ...parentsOf(path)]))
   const documents = new Map(files.filter(isDocument).map(({ path, text }) => [path, text]))
@@ -25,14 +24,14 @@ export function checkLinks(files: readonly ProjectFile[]): string[] {
     .map(({ label }) => `${label}, which does not exist`)
 }
 
-/** Links that work in the repository and are dead in the installed package. */
+/** Returns the links that work in the repository but break in the installed package. */
 export function checkShippedLinks(files: readonly ProjectFile[]): string[] {
   return linksOf(files)
     .filter(({ from, to }) => isShipped(from) && !isShipped(to))
     .map(({ label }) => `${label}, which is not in the package`)
 }
 
-/** Of the committed files npm packs `docs`, as `files` in package.json says, and these three by itself. */
+/** Of the committed files, npm packs `docs` (listed in `files` in package.json) and these three by default. */
 function isShipped(path: string): boolean {
   return /^(docs(\/|$)|README\.md$|LICENSE$|package\.json$)/.test(path)
 }
@@ -51,7 +50,7 @@ function linksOf(files: readonly ProjectFile[]): Link[] {
   )
 }
 
-/** As GitHub makes them of headings: `## Change, watch` is `change-watch`. */
+/** Returns GitHub's anchors for the headings. `## Change, watch` becomes `change-watch`. */
 function anchorsOf(text: string): string[] {
   return [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading

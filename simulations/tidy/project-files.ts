@@ -4,25 +4,25 @@ import { fileURLToPath } from 'node:url'
 import { type Blanked, blankOut } from './blank-out.ts'
 import { type Import, importsOf } from './imports.ts'
 
-/** One file of the project. `path` is relative to its root, with `/`. */
+/** A project file. `path` is relative to the root and uses `/`. */
 export interface ProjectFile {
   readonly path: string
   readonly text: string
 }
 
-/** A TypeScript file, read as far as the house rules need it. */
+/** A TypeScript file, parsed as far as the lint rules need. */
 export interface SourceFile extends ProjectFile, Blanked {
   readonly imports: readonly Import[]
 }
 
-/** Made by tools and kept out of the repository (see .gitignore), at any depth. */
+/** Generated and untracked folders (see .gitignore), ignored at any depth. */
 const IGNORED = new Set(['node_modules', 'build', '.git', 'data', 'target', 'dist', '__pycache__'])
-/** Logs, generated Go, and what `npm pack` makes. */
+/** Logs, generated Go and `npm pack` output. */
 const IGNORED_FILES = /\.log$|\.gen\.go$|^konorkestra-[^/]+\.tgz$/
-/** The one folder of tool configuration that holds programs. */
+/** The only dot folder that contains programs. */
 const DOT_FOLDERS = new Set(['.ci'])
 
-/** The root of the project: the nearest folder above this file that has a package.json. */
+/** Returns the nearest folder above this file that has a package.json. */
 export function findProjectRoot(): string {
   let directory = dirname(fileURLToPath(import.meta.url))
   while (!existsSync(join(directory, 'package.json'))) {
@@ -34,7 +34,7 @@ export function findProjectRoot(): string {
   return directory
 }
 
-/** Every file of the project, in the order of their paths; pictures and the like without what is in them. */
+/** Reads all project files, sorted by path. Binary files get empty text. */
 export function readProjectFiles(root: string): ProjectFile[] {
   const files: ProjectFile[] = []
   const walk = (folder: string) => {
@@ -59,12 +59,12 @@ export function asSource(file: ProjectFile): SourceFile {
   return { ...file, ...blanked, imports: importsOf(file.path, blanked.uncommented) }
 }
 
-/** The TypeScript files among them, declarations included. */
+/** Returns the TypeScript files, including declarations. */
 export function sourcesOf(files: readonly ProjectFile[]): SourceFile[] {
   return files.filter(file => file.path.endsWith('.ts')).map(asSource)
 }
 
-/** Whether a path is that file, or lies in that folder. */
+/** Returns whether a path is this file or is inside this folder. */
 export function isInside(path: string, fileOrFolder: string): boolean {
   return path === fileOrFolder || path.startsWith(`${fileOrFolder}/`)
 }

@@ -3,10 +3,10 @@ import type { SourceFile } from './project-files.ts'
 
 export const FILE_LINES_MAX = 400
 export const LINE_COLUMNS_MAX = 110
-/** A ratchet: only ever lowered, until it is `LINE_COLUMNS_MAX`. */
+/** A ratchet. Only lower it, until it reaches `LINE_COLUMNS_MAX`. */
 export const COMMENT_COLUMNS_MAX = 120
 
-/** Marks of unfinished work, spelled so that this file has none. */
+/** Markers of unfinished work, split so that this file does not match them. */
 const UNFINISHED = new RegExp(
   `\\b(${['TO', 'FIX', 'XX', 'HA'].map((s, i) => s + ['DO', 'ME', 'X', 'CK'][i]).join('|')})\\b`,
   'g',
@@ -14,7 +14,7 @@ const UNFINISHED = new RegExp(
 
 interface SourceRule {
   readonly pattern: RegExp
-  /** Where it is looked for: in code without strings and comments, in comments, or in the whole text. */
+  /** Where to search: code without strings and comments, comments, or the whole text. */
   readonly within: 'code' | 'comments' | 'text'
   readonly appliesTo: (path: string) => boolean
   readonly advice: string
@@ -64,7 +64,7 @@ const RULES: readonly SourceRule[] = [
   },
 ]
 
-/** Every breach of a rule on what may stand in a source file, as `FILE:LINE THING: ADVICE`. */
+/** Returns every violation of the source rules, as `FILE:LINE MATCH: ADVICE`. */
 export function checkSources(files: readonly SourceFile[]): string[] {
   return files.flatMap(file => [...sizes(file), ...RULES.flatMap(rule => breaches(file, rule))])
 }
@@ -96,7 +96,7 @@ function sizes(file: SourceFile): string[] {
   return problems
 }
 
-/** A line that is one long string, as in tables of texts, or holds an address of the web cannot be broken. */
+/** Returns a line's column limit. A line with a URL or one long string cannot be broken and has none. */
 function columnsAllowed(line: string, code: string, uncommented: string): number {
   if (/https?:\/\/\S+/.test(line)) return Infinity
   if (uncommented.trim() === '') return COMMENT_COLUMNS_MAX

@@ -5,21 +5,21 @@ import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './projec
 import { checkSources, FILE_LINES_MAX } from './source-rules.ts'
 import { checkLeaks, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
 import { checkVocabulary } from './vocabulary.ts'
-import { checkWorldAccess, findIdleAdapters } from './world-access.ts'
+import { checkWorldAccess, findUnusedAdapters } from './world-access.ts'
 
 const files = readProjectFiles(findProjectRoot())
 const sources = sourcesOf(files)
 
-test('the project is found: a tidy test that reads nothing would always pass', t => {
+test('finds the project, so that the other checks cannot pass vacuously', t => {
   t.true(files.some(file => file.path === 'package.json'))
   t.true(sources.length > 30)
 })
 
-test('sources keep the house rules', t => {
+test('sources follow the style rules', t => {
   expectNone(t, 'House rules (docs/CONTRIBUTING.md):', checkSources(sources))
 })
 
-test('cores touch the world through ports only', t => {
+test('core code does I/O only through ports', t => {
   expectNone(
     t,
     'Only the adapters in simulations/tidy/world-access.ts meet the world:',
@@ -27,15 +27,15 @@ test('cores touch the world through ports only', t => {
   )
 })
 
-test('the list of adapters holds no idle entry', t => {
-  expectNone(t, 'These no longer do I/O: remove them from ADAPTERS.', findIdleAdapters(sources))
+test('the adapter list has no unused entry', t => {
+  expectNone(t, 'These no longer do I/O: remove them from ADAPTERS.', findUnusedAdapters(sources))
 })
 
-test('the top level is as agreed', t => {
+test('the top level has only the allowed files and folders', t => {
   expectNone(t, 'The top level is fixed (docs/architecture.md):', checkTop(files))
 })
 
-test('names are in kebab-case and say what is inside', t => {
+test('file names are kebab-case and descriptive', t => {
   expectNone(t, 'Names (docs/CONTRIBUTING.md):', checkNames(files))
 })
 
@@ -43,15 +43,15 @@ test('every actor and every folder of runtime has a README', t => {
   expectNone(t, 'Add a README:', [...checkReadmes(files, 'actors'), ...checkReadmes(files, 'runtime')])
 })
 
-test('no file tells of the machine that it was written on', t => {
+test('no file contains machine paths or registry URLs', t => {
   expectNone(t, 'Committed files must not contain machine paths or registry URLs:', checkLeaks(files))
 })
 
-test('links between documents lead somewhere', t => {
+test('links between documents resolve', t => {
   expectNone(t, 'Fix or remove the link:', checkLinks(files))
 })
 
-test('documents of the package link only to what is in it', t => {
+test('shipped documents link only to shipped files', t => {
   expectNone(t, 'Move the target to docs/, or name its path without a link:', checkShippedLinks(files))
 })
 
@@ -66,12 +66,12 @@ test('retired words are found in prose and strings, but not in names or code spa
   t.is(found('runtime/a.ts', "const said = fields.text('said')"), 0)
 })
 
-/** What the rules on sources say of one line. */
+/** Counts the source rule violations in one line. */
 function breaches(line: string, path = 'runtime/core/leader/a.ts'): number {
   return checkSources([asSource({ path, text: `${line}\n` })]).length
 }
 
-test('each rule on sources catches its breach', t => {
+test('each source rule catches its violation', t => {
   t.is(breaches(`// ${'TO'}DO: later`), 1)
   t.is(breaches(`test.${'skip'}('x', t => t.is(1, 1))`), 1)
   t.is(breaches(`  t.${'pass'}()`), 1)
@@ -84,7 +84,7 @@ test('each rule on sources catches its breach', t => {
   t.is(breaches('a()\n'.repeat(FILE_LINES_MAX + 1)), 1)
 })
 
-test('no rule on sources catches innocent code', t => {
+test('the source rules accept valid code', t => {
   t.is(breaches("const words = 'class JournalImpl'"), 0)
   t.is(breaches("const words = 'whoever' // A person who reads it."), 0)
   t.is(breaches('interface Input {}\ninterface Idle {}\nclass Implement {}'), 0)
@@ -95,7 +95,7 @@ function touches(line: string, path = 'runtime/core/leader/a.ts'): number {
   return checkWorldAccess([asSource({ path, text: `${line}\n` })]).length
 }
 
-test('each touch of the world is caught in a core and allowed in an adapter', t => {
+test('I/O is reported in core code and allowed in adapters', t => {
   const lines = [
     'const now = Date.now()',
     'const now = new Date()',
@@ -114,7 +114,7 @@ test('each touch of the world is caught in a core and allowed in an adapter', t 
   }
 })
 
-test('what merely looks like the world is let be', t => {
+test('code that only resembles I/O is not reported', t => {
   t.is(touches('const day = new Date(wallMs).toISOString()'), 0)
   t.is(touches('registration.process.env'), 0)
   t.is(touches('for (const process of processes) send(process.pid)'), 0)
@@ -123,14 +123,14 @@ test('what merely looks like the world is let be', t => {
   t.is(touches('this.#clock.setTimeout(fire)'), 0)
 })
 
-test('an adapter that meets nothing is idle', t => {
+test('an adapter without I/O is reported as unused', t => {
   const idle = asSource({ path: 'agent/run/a.ts', text: 'export const a = 1\n' })
   const busy = asSource({ path: 'agent/run/b.ts', text: 'process.exit()\n' })
-  t.deepEqual(findIdleAdapters([idle]), ['agent/run'])
-  t.deepEqual(findIdleAdapters([idle, busy]), [])
+  t.deepEqual(findUnusedAdapters([idle]), ['agent/run'])
+  t.deepEqual(findUnusedAdapters([idle, busy]), [])
 })
 
-test('each rule on the tree catches its breach', t => {
+test('each file tree rule catches its violation', t => {
   const file = (path: string, text = '') => ({ path, text })
   t.is(checkTop([file('src/a.ts'), file('actors/a.ts'), file('.gitignore'), file('LICENSE')]).length, 1)
   t.is(
@@ -152,7 +152,7 @@ test('each rule on the tree catches its breach', t => {
   t.is(checkShippedLinks([file('docs/a.md', links), file('agent/README.md', links)]).length, 1)
 })
 
-test('paths of a machine and addresses of registries are caught, others are let be', t => {
+test('catches machine paths and registry URLs, and accepts other paths', t => {
   const leaks = (text: string) => checkLeaks([{ path: 'docs/a.md', text }]).length
   const home = ['', 'home', 'someone', 'code'].join('/')
   const registry = ['https:/', 'registry.example.org', 'package'].join('/')

@@ -1,13 +1,23 @@
 import { lineAt } from './imports.ts'
 import type { ProjectFile } from './project-files.ts'
 
-/** What lies at the top of the project. A new folder there is a decision: docs/adr. */
+/** Allowed top-level entries. A new folder requires an ADR in docs/adr. */
 const TOP_FOLDERS = new Set(['actors', 'runtime', 'agent', 'policies', 'simulations', 'docs'])
 const TOP_FILES = new Set(['package.json', 'package-lock.json', 'tsconfig.json', 'README.md', 'LICENSE'])
-/** Folders that would hold anything, so that nobody finds anything in them. */
-const DRAWERS = new Set(['utils', 'util', 'helpers', 'helper', 'common', 'types', 'misc', 'shared', 'lib'])
-/** Names that tools look for. */
-const GIVEN_NAMES = new Set([
+/** Catch-all names that do not describe their contents. */
+const GENERIC_NAMES = new Set([
+  'utils',
+  'util',
+  'helpers',
+  'helper',
+  'common',
+  'types',
+  'misc',
+  'shared',
+  'lib',
+])
+/** File names that tools require. */
+const TOOL_FILE_NAMES = new Set([
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
@@ -17,11 +27,11 @@ const GIVEN_NAMES = new Set([
   'NOTES.txt',
   '_helpers.tpl',
 ])
-/** SDKs and clients of other languages are named as their tools and users expect. */
-const OWN_MANNERS = /^(agent\/(java|python)|runtime\/go)\//
+/** SDKs and clients in other languages follow their own naming conventions. */
+const FOREIGN_CONVENTIONS = /^(agent\/(java|python)|runtime\/go)\//
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/
 
-/** Everything at the top that does not belong there, as sentences. */
+/** Returns a message for each top-level entry that is not allowed. */
 export function checkTop(files: readonly ProjectFile[]): string[] {
   const names = new Set(files.map(file => file.path.split('/')[0] ?? ''))
   return [...names]
@@ -29,25 +39,25 @@ export function checkTop(files: readonly ProjectFile[]): string[] {
     .map(name => `${name} is at the top level: move it into ${[...TOP_FOLDERS].join(', ')}`)
 }
 
-/** Names of files and folders that are not in kebab-case, or say nothing. */
+/** Returns the file and folder names that are not kebab-case or are too generic. */
 export function checkNames(files: readonly ProjectFile[]): string[] {
   const problems = new Set<string>()
   for (const { path } of files) {
-    if (path.startsWith('.') || OWN_MANNERS.test(path)) continue
+    if (path.startsWith('.') || FOREIGN_CONVENTIONS.test(path)) continue
     const parts = path.split('/')
     for (const part of parts) {
-      if (!KEBAB_CASE.test(part) && !GIVEN_NAMES.has(part))
+      if (!KEBAB_CASE.test(part) && !TOOL_FILE_NAMES.has(part))
         problems.add(`${path}: ${part} is not in kebab-case`)
     }
     // `runtime/lib` is a layer. The rule applies to the folders inside it.
     const named = path.startsWith('runtime/lib/') ? parts.slice(2) : parts
-    const drawer = named.find(part => DRAWERS.has(part.replace(/\.ts$/, '')))
-    if (drawer !== undefined) problems.add(`${path}: ${drawer} is too generic: name it after its contents`)
+    const generic = named.find(part => GENERIC_NAMES.has(part.replace(/\.ts$/, '')))
+    if (generic !== undefined) problems.add(`${path}: ${generic} is too generic: name it after its contents`)
   }
   return [...problems]
 }
 
-/** Folders directly below `parent` that do not say what they are. */
+/** Returns the direct subfolders of `parent` that have no README. */
 export function checkReadmes(files: readonly ProjectFile[], parent: string): string[] {
   const paths = new Set(files.map(file => file.path))
   const folders = new Set(
@@ -67,7 +77,7 @@ interface Leak {
   readonly advice: string
 }
 
-/** Spelled in pieces, so that this file does not contain what it looks for. */
+/** The patterns are split so that this file does not match them. */
 const LEAKS: readonly Leak[] = [
   {
     pattern: new RegExp(
@@ -85,7 +95,7 @@ const LEAKS: readonly Leak[] = [
   },
 ]
 
-/** What a committed file says of the machine that it was written on, as `FILE:LINE THING: ADVICE`. */
+/** Returns the machine paths and registry URLs in committed files, as `FILE:LINE MATCH: ADVICE`. */
 export function checkLeaks(files: readonly ProjectFile[]): string[] {
   return files.flatMap(({ path, text }) =>
     LEAKS.flatMap(({ pattern, advice }) =>

@@ -15,7 +15,7 @@ test('every artifact and document states the version in package.json', t => {
   t.like(syncVersion(ROOT, '--check'), { status: 0, stderr: '' })
 })
 
-test('a new version fails the check until it is synced, and mentions of old releases stay', t => {
+test('a new version fails the check until it is synced, and old release numbers are preserved', t => {
   const copy = tempDir(t)
   for (const { path, text } of readProjectFiles(ROOT).filter(file => !/\.(tsx?|java|py)$/.test(file.path))) {
     mkdirSync(dirname(join(copy, path)), { recursive: true })

@@ -2,13 +2,13 @@ import { isTestOnly } from './layers.ts'
 import { lineAt } from './imports.ts'
 import { isInside, type SourceFile } from './project-files.ts'
 
-/** One thing of the outside world that a core must not touch, and where a core gets it from instead. */
-interface WorldThing {
+/** A global that core code must not use, and its replacement. */
+interface ForbiddenGlobal {
   readonly pattern: RegExp
   readonly instead: string
 }
 
-const WORLD: readonly WorldThing[] = [
+const FORBIDDEN_GLOBALS: readonly ForbiddenGlobal[] = [
   {
     pattern: /\bDate\.now\b|\bnew Date\(\s*\)|(?<!new )\bDate\(\s*\)/g,
     instead: 'the clock port (`wallMs`)',
@@ -37,9 +37,8 @@ const WORLD_MODULES =
   /^node:(fs|net|tls|dgram|dns|http|https|http2|os|child_process|cluster|worker_threads|timers|perf_hooks|process|readline|tty|repl)(\/.*)?$/
 
 /**
- * The hosts and adapters: where the product meets the operating system. Everything else is a core that the
- * simulator runs with a clock, a disk and a network of its own, so each entry here is a piece that it cannot
- * run.
+ * The adapters that may access the operating system. All other code is core code, which the simulator runs with its
+ * own clock, disk and network. The simulator cannot run the entries listed here.
  */
 export const ADAPTERS: Readonly<Record<string, string>> = {
   'agent/agent-host.ts': "reads the host's name, platform, data directory and load",
@@ -54,7 +53,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/server/central': 'composes a central: its directory, its keys, its listeners',
   'runtime/monitoring/checks/probes/run-program.ts': 'starts the programs that the operator allows as checks',
   'runtime/cli': 'command-line programs',
-  'runtime/core/drawing/lay-out-here.ts': 'loads the statechart layout program',
+  'runtime/core/drawing/lay-out-in-process.ts': 'loads the statechart layout program',
   'runtime/lib/git': 'copies of Git repositories on a disk',
   'runtime/network/gossip/udp/gossip-address.ts': 'parses IP addresses',
   'runtime/network/gossip/udp/node-sockets.ts': 'the sockets and the event loop of a gossip member',
@@ -78,13 +77,13 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'simulations/world/drain-microtasks.ts': 'lets the event loop turn between two events of a simulation',
 }
 
-/** Every touch of the outside world in a core, as `FILE:LINE uses THING: use INSTEAD`. */
+/** Returns every direct I/O access in core code, as `FILE:LINE uses GLOBAL: use INSTEAD`. */
 export function checkWorldAccess(files: readonly SourceFile[]): string[] {
   return files.filter(file => !isTestOnly(file.path) && adapterOf(file.path) === undefined).flatMap(touchesOf)
 }
 
-/** Entries of the list that no file needs any more: the list only ever shrinks. */
-export function findIdleAdapters(files: readonly SourceFile[]): string[] {
+/** Returns the adapter entries that no file needs. The list should only shrink. */
+export function findUnusedAdapters(files: readonly SourceFile[]): string[] {
   const needed = new Set(files.filter(file => touchesOf(file).length > 0).map(file => adapterOf(file.path)))
   return Object.keys(ADAPTERS).filter(
     adapter => files.some(file => isInside(file.path, adapter)) && !needed.has(adapter),
@@ -96,7 +95,7 @@ function adapterOf(path: string): string | undefined {
 }
 
 function touchesOf(file: SourceFile): string[] {
-  const globals = WORLD.flatMap(({ pattern, instead }) =>
+  const globals = FORBIDDEN_GLOBALS.flatMap(({ pattern, instead }) =>
     [...file.code.matchAll(pattern)].map(
       match => `${file.path}:${lineAt(file.text, match.index)} uses ${match[0]}: use ${instead}`,
     ),

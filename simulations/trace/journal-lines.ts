@@ -1,18 +1,18 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Evidence, journalAges, type ReadRecord } from '../checkers/evidence.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
-import type { StoryLine } from '../world/story.ts'
+import type { TraceLine } from '../world/trace-log.ts'
 
 type Output = ReadRecord['outputs'][number]
 type Data = Output['data']
 
-/** Characters of a reason that a line has room for. */
+/** Maximum length of a reason in a line. */
 const REASON_CHARS_MAX = 140
 
-/** A phase that is over within so long is not worth a line. */
-const PASSED_MS = 250
+/** A phase shorter than this gets no line. */
+const BRIEF_PHASE_MS = 250
 
-/** Actions of which the other lines say nothing. */
+/** Journal events that no other line covers. */
 const PLAIN: Readonly<Record<string, (data: Data) => readonly [string, string]>> = {
   'node.draining': ({ node }) => [text(node), 'is draining'],
   'node.removed': ({ node }) => [text(node), 'was removed from the cluster'],
@@ -42,36 +42,36 @@ const PLAIN: Readonly<Record<string, (data: Data) => readonly [string, string]>>
 }
 
 /**
- * What the journal knows of a run, for people: which changes were accepted, how far each node came with them, what
- * the policy of each group decided and upon what, and how jobs ended. Read from inputs and outputs alone.
+ * Builds trace lines from the journal's inputs and outputs: accepted changes, each node's progress, policy decisions
+ * with their basis, and job outcomes.
  */
-export function journalLines({ topology, afterSeq = 0, ...written }: Journaled): StoryLine[] {
-  // What a restore took away was told while it was there; after it, the journal is what the backup held.
+export function journalLines({ topology, afterSeq = 0, ...written }: Journaled): TraceLine[] {
+  // Records that a restore discarded appear until that restore. After it, the journal continues from the backup.
   return journalAges(written).flatMap(({ fromMs, untilMs, records }) => {
-    const teller = new JournalTeller(topology.groups)
+    const tracer = new JournalTracer(topology.groups)
     for (const record of records) {
-      teller.tell(record)
-      if (record.record.seq === afterSeq) teller.lines.length = 0
+      tracer.add(record)
+      if (record.record.seq === afterSeq) tracer.lines.length = 0
     }
-    return teller.lines.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs)
+    return tracer.lines.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs)
   })
 }
 
 type Journaled = Pick<Evidence, 'records' | 'restores' | 'topology'> & { readonly afterSeq?: number }
 
-class JournalTeller {
-  readonly lines: StoryLine[] = []
+class JournalTracer {
+  readonly lines: TraceLine[] = []
   readonly #groups: readonly GroupPlan[]
-  /** How far each node came: `GROUP REVISION`, then phase by node. */
+  /** Each node's phase, keyed by `GROUP REVISION`. */
   readonly #phases = new Map<string, Map<string, string>>()
   readonly #members = new Map<string, Set<string>>()
   readonly #offline = new Set<string>()
-  /** First revision of each content: `GROUP DIGEST`. */
+  /** First revision with each content, keyed by `GROUP DIGEST`. */
   readonly #contents = new Map<string, number>()
-  /** The last phase that was told of each node: `NODE GROUP`. */
+  /** The last traced phase, keyed by `NODE GROUP`. */
   readonly #lastPhase = new Map<
     string,
-    { readonly revision: string; readonly line: StoryLine; readonly turns: number }
+    { readonly revision: string; readonly line: TraceLine; readonly turns: number }
   >()
   #turns = 0
   #atMs = 0
@@ -80,24 +80,29 @@ class JournalTeller {
     this.#groups = groups
   }
 
-  tell({ atMs, inputs, outputs }: ReadRecord): void {
+  add({ atMs, inputs, outputs }: ReadRecord): void {
     this.#atMs = atMs
     for (const { route, body } of inputs) if (route === 'report') this.#report(body)
     for (const { type, data } of outputs) this.#output(type, data, outputs)
   }
 
-  #say(who: string, what: string): void {
+  #addLine(who: string, what: string): void {
     this.#turns++
     this.lines.push({ atMs: this.#atMs, who, what, kind: 'turn' })
   }
 
-  /** How far a node came with a revision: what it came through in no time, while nothing else happened, is not told. */
-  #sayPhase(node: string, group: string, revision: string, what: string): void {
+  /**
+   * Adds a line for a node's phase. It replaces the previous phase's line if that was brief and no other event came
+   * between.
+   */
+  #addPhaseLine(node: string, group: string, revision: string, what: string): void {
     const key = `${node} ${group}`
     const last = this.#lastPhase.get(key)
-    const line: StoryLine = { atMs: this.#atMs, who: node, what }
+    const line: TraceLine = { atMs: this.#atMs, who: node, what }
     const isPassed =
-      last?.revision === revision && last.turns === this.#turns && this.#atMs - last.line.atMs <= PASSED_MS
+      last?.revision === revision &&
+      last.turns === this.#turns &&
+      this.#atMs - last.line.atMs <= BRIEF_PHASE_MS
     if (isPassed) this.lines.splice(this.lines.lastIndexOf(last.line), 1)
     this.lines.push(line)
     this.#lastPhase.set(key, { revision, line, turns: this.#turns })
@@ -113,7 +118,7 @@ class JournalTeller {
       const what = `${text(phase)} revision ${text(revision)} of ${text(group)}`
       const more =
         phase === 'activated' ? ', waiting for processes' : phase === 'rejected' ? `: ${short(reason)}` : ''
-      this.#sayPhase(text(node), text(group), text(revision), what + more)
+      this.#addPhaseLine(text(node), text(group), text(revision), what + more)
     }
   }
 
@@ -121,35 +126,38 @@ class JournalTeller {
     const { group, revision, node, reason } = data
     this.#count(type, data)
     const plain = PLAIN[type]?.(data)
-    if (plain !== undefined) return this.#say(...plain)
+    if (plain !== undefined) return this.#addLine(...plain)
     if (type === 'node.joined') return void this.lines.push(joined(this.#atMs, data))
     switch (type) {
       case 'job.accepted':
-        return this.#say(jobName(data), `was accepted from ${principal(data['by'])}${contents(together)}`)
+        return this.#addLine(jobName(data), `was accepted from ${principal(data['by'])}${contents(together)}`)
       case 'group.declared':
-        return this.#say(
+        return this.#addLine(
           text(group),
           `was declared: ${list(data['sets'])} with policy ${this.#policyOf(text(group))}`,
         )
       case 'rollout.started':
-        return this.#say(text(group), `started to roll out revision ${text(revision)} for ${jobName(data)}`)
+        return this.#addLine(
+          text(group),
+          `started to roll out revision ${text(revision)} for ${jobName(data)}`,
+        )
       case 'rollout.undone':
-        return this.#say(
+        return this.#addLine(
           text(group),
           `rolled back revision ${text(revision)}: ${short(reason)}${this.#laggards(data)}`,
         )
       case 'group.committed':
-        return this.#say(text(group), this.#commit(data))
+        return this.#addLine(text(group), this.#commit(data))
       case 'subscription.rejected':
-        // A report said so, unless central decided it for a node that never answered.
+        // The node's report already has a line, unless central recorded the rejection for an unresponsive node.
         return this.#phasesOf(text(group), revision).get(text(node)) === 'rejected'
           ? undefined
-          : this.#say(
+          : this.#addLine(
               text(node),
               `counts as rejecting revision ${text(revision)} of ${text(group)}: ${short(reason)}`,
             )
       case 'job.ended':
-        return this.#say(jobName(data), ending(data))
+        return this.#addLine(jobName(data), ending(data))
       default:
     }
   }
@@ -168,24 +176,24 @@ class JournalTeller {
     const content = `${text(group)} ${text(digest)}`
     const before = this.#contents.get(content)
     if (before === undefined) this.#contents.set(content, Number(revision))
-    const back = before === undefined ? '' : ` with the content of revision ${before}`
+    const restoredNote = before === undefined ? '' : ` with the content of revision ${before}`
     const members = this.#membersOf(text(group))
     if (members.size === 0)
-      return `committed revision ${text(revision)}${back} immediately: no node has joined yet`
+      return `committed revision ${text(revision)}${restoredNote} immediately: no node has joined yet`
     const phases = [...members].map(node => this.#phasesOf(text(group), revision).get(node))
     const applied = phases.filter(phase => phase === 'applied').length
     const staged = phases.filter(phase => phase !== undefined && phase !== 'rejected').length
-    if (staged === 0) return `committed revision ${text(revision)}${back}`
+    if (staged === 0) return `committed revision ${text(revision)}${restoredNote}`
     const offline = [...members].filter(node => this.#offline.has(node)).length
     const isStrong = this.#groups.find(({ name }) => name === group)?.policy.uses === 'strong'
     const count = isStrong
       ? `staged by ${staged} of ${members.size}`
       : `applied by ${applied} of ${members.size}`
-    const away = offline === 0 ? '' : `, ${offline} offline`
-    return `committed revision ${text(revision)}${back}: ${count} nodes${away}`
+    const offlineNote = offline === 0 ? '' : `, ${offline} offline`
+    return `committed revision ${text(revision)}${restoredNote}: ${count} nodes${offlineNote}`
   }
 
-  /** The nodes that kept a rollout from its end, when its reason names none. */
+  /** Lists the nodes that blocked a rollout, if its reason names none. */
   #laggards({ group, revision, reason }: Data): string {
     if (text(reason).startsWith('rejected')) return ''
     const phases = this.#phasesOf(text(group), revision)
@@ -212,7 +220,7 @@ class JournalTeller {
   }
 }
 
-function joined(atMs: number, { node, groups }: Data): StoryLine {
+function joined(atMs: number, { node, groups }: Data): TraceLine {
   return { atMs, who: text(node), what: `joined ${list(groups)}` }
 }
 
@@ -231,7 +239,7 @@ function ending({ state, reason, groups }: Data): string {
   return why === '' ? text(state) : `${text(state)}: ${why}`
 }
 
-/** Ids are given names for people when a story is whole. */
+/** Job IDs are replaced with readable names once the trace is complete. */
 function jobName({ job }: Data): string {
   return `job ${text(job)}`
 }

@@ -3,156 +3,170 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { type Ask, askOf } from './ask-of.ts'
+import { type AdminRequest, requestOf } from './request-of.ts'
 import { growLarge } from './bulk.ts'
 import { contend, raiseAlarm, writeFromOldState } from './contend.ts'
-import type { Deed } from './deed.ts'
-import { describeDeed } from './describe-deed.ts'
-import { lookFirst } from './look-first.ts'
-import { askTwice, comeAgain, comeLate, type Hands, redeclare, rejoin, type Repetition } from './odd-deeds.ts'
+import type { AdminOperation } from './admin-operation.ts'
+import { describeOperation } from './describe-operation.ts'
+import { runOnTarget } from './run-on-target.ts'
+import {
+  requestTwice,
+  joinWithTakenName,
+  joinWithExpiredToken,
+  type AdminContext,
+  redeclare,
+  rejoin,
+  type Repetition,
+} from './edge-operations.ts'
 import { type KeyOperation, RegisterRaces } from './register-race.ts'
 
-/** Between two tries of one request, and how many there are. */
+/** Delay between attempts of a request, and the maximum number of attempts. */
 const RETRY_MS = 700
 const TRIES_MAX = 100
 
-/** An answer within so long surprises nobody. */
+/** A response within this time gets no trace line. */
 const SOON_MS = 1_000
 
-type Outcome = Pick<Answer, 'job' | 'index' | 'refusal'>
+type Outcome = Pick<OperationResult, 'job' | 'index' | 'refusal'>
 
-/** What became of one deed, as its admin knows. */
-export interface Answer {
-  readonly deed: Deed
+/** The result of one operation, as its admin sees it. */
+export interface OperationResult {
+  readonly deed: AdminOperation
   readonly askedAtMs: number
   readonly answeredAtMs: number
-  /** The job that it became. */
+  /** The job that the operation created. */
   readonly job?: string
-  /** `TIMELINE-SEQ` of the record that accepted it. */
+  /** `TIMELINE-SEQ` of the record that accepted the operation. */
   readonly index?: string
-  /** Why it was refused; `KONOR_CLI_UNREACHABLE` leaves open whether it happened. */
+  /** The error code. With `KONOR_CLI_UNREACHABLE`, the outcome is unknown. */
   readonly refusal?: string
 }
 
-/** Asks as patiently as the deed is; `part` tells its requests apart. */
-export type AskUntilAnswered = (deed: Deed, ask: Ask, part?: string) => Promise<unknown>
+/** Sends a request with the operation's retry behaviour. `part` distinguishes the operation's requests. */
+export type RetryingRequest = (
+  operation: AdminOperation,
+  ask: AdminRequest,
+  part?: string,
+) => Promise<unknown>
 
-/** Does the deeds of a plan, each at its time, beside one another. */
+/** Runs a plan's operations concurrently, each at its scheduled time. */
 export class Admins {
-  readonly answers: Answer[] = []
+  readonly answers: OperationResult[] = []
   readonly repetitions: Repetition[] = []
   readonly #cluster: Cluster
   readonly #races: RegisterRaces
-  readonly #hands: Hands
+  readonly #context: AdminContext
   readonly #tokens: string[] = []
   #underWay = 0
   #isOver = false
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
-    const ask: AskUntilAnswered = (deed, work, part) => this.#ask(deed, work, part)
+    const ask: RetryingRequest = (operation, work, part) => this.#request(operation, work, part)
     this.#races = new RegisterRaces(cluster, ask)
-    this.#hands = { cluster, ask, wait: ms => this.#wait(ms) }
+    this.#context = { cluster, ask, wait: ms => this.#wait(ms) }
   }
 
-  /** What admins asked of keys that they raced for, and got. */
+  /** The history of reads and swaps on the raced keys. */
   get operations(): readonly KeyOperation[] {
     return this.#races.operations
   }
 
-  /** Deeds that are not answered yet. */
+  /** Number of operations in progress. */
   get underWay(): number {
     return this.#underWay
   }
 
-  schedule(deeds: readonly Deed[]): void {
-    for (const deed of deeds)
-      this.#cluster.world.after(deed.atMs, () => {
-        if (!this.#isOver) void this.#do(deed)
+  schedule(operations: readonly AdminOperation[]): void {
+    for (const operation of operations)
+      this.#cluster.world.after(operation.atMs, () => {
+        if (!this.#isOver) void this.#do(operation)
       })
   }
 
-  /** Nothing new is begun. */
+  /** Prevents further operations from starting. */
   stop(): void {
     this.#isOver = true
   }
 
-  async #do(deed: Deed): Promise<void> {
+  async #do(operation: AdminOperation): Promise<void> {
     const { world } = this.#cluster
     const askedAtMs = world.nowMs
-    const who = deed.by ?? 'admin'
-    world.tell(who, describeDeed(deed), 'turn')
+    const who = operation.by ?? 'admin'
+    world.record(who, describeOperation(operation), 'turn')
     this.#underWay++
-    const outcome = await this.#outcome(deed)
+    const outcome = await this.#outcome(operation)
     this.#underWay--
-    this.answers.push({ deed, askedAtMs, answeredAtMs: world.nowMs, ...outcome })
-    this.#tellAnswer(who, deed, askedAtMs, outcome)
+    this.answers.push({ deed: operation, askedAtMs, answeredAtMs: world.nowMs, ...outcome })
+    this.#traceResponse(who, operation, askedAtMs, outcome)
   }
 
-  /** That a job was accepted is told of the journal; here, when its admin had to wait for that, or heard it never. */
-  #tellAnswer(who: string, { id }: Deed, askedAtMs: number, { job, refusal }: Outcome): void {
+  /** Traces a rejected or slow response. The journal's lines already cover jobs that were accepted promptly. */
+  #traceResponse(who: string, { id }: AdminOperation, askedAtMs: number, { job, refusal }: Outcome): void {
     const { world } = this.#cluster
-    if (refusal !== undefined) world.tell(who, `${id} was rejected: ${refusal}`)
+    if (refusal !== undefined) world.record(who, `${id} was rejected: ${refusal}`)
     else if (world.nowMs - askedAtMs > SOON_MS)
-      world.tell(who, `${id} was accepted${job === undefined ? '' : `: job ${job}`}`)
+      world.record(who, `${id} was accepted${job === undefined ? '' : `: job ${job}`}`)
     else world.trace.note(world.nowMs, `${id} ${job ?? ''}`, who)
   }
 
-  async #outcome(deed: Deed): Promise<Outcome> {
+  async #outcome(operation: AdminOperation): Promise<Outcome> {
     try {
-      const answer = await this.#perform(deed)
+      const answer = await this.#perform(operation)
       return isJob(answer) ? { job: answer.id, index: answer.index } : {}
     } catch (error) {
       return { refusal: isKonorError(error) ? error.code : `an unexpected exception: ${String(error)}` }
     }
   }
 
-  #perform(deed: Deed): Promise<unknown> {
-    switch (deed.kind) {
+  #perform(operation: AdminOperation): Promise<unknown> {
+    switch (operation.kind) {
       case 'leave':
       case 'stop-process':
-        return this.#operate(deed)
+        return this.#operate(operation)
       case 'join-node':
-        return this.#join(deed)
+        return this.#join(operation)
       case 'freeze':
-        return this.#freeze(deed)
+        return this.#freeze(operation)
       case 'revoke-token':
-        return this.#revoke(deed)
+        return this.#revoke(operation)
       case 'race':
-        return this.#races.race(deed)
+        return this.#races.race(operation)
       case 'twice':
-        return askTwice(this.#hands, deed).then(repetition => void this.repetitions.push(repetition))
+        return requestTwice(this.#context, operation).then(
+          repetition => void this.repetitions.push(repetition),
+        )
       case 'late-token':
-        return comeLate(this.#hands, deed)
+        return joinWithExpiredToken(this.#context, operation)
       case 'join-again':
-        return comeAgain(this.#hands, deed)
+        return joinWithTakenName(this.#context, operation)
       case 'rejoin':
-        return rejoin(this.#hands, deed)
+        return rejoin(this.#context, operation)
       case 'delete-group':
-        return redeclare(this.#hands, deed)
+        return redeclare(this.#context, operation)
       case 'bulk':
-        return growLarge(this.#hands, deed)
+        return growLarge(this.#context, operation)
       case 'contend':
-        return contend(this.#hands, deed)
+        return contend(this.#context, operation)
       case 'old-write':
-        return writeFromOldState(this.#hands, deed)
+        return writeFromOldState(this.#context, operation)
       case 'alarm':
-        return raiseAlarm(this.#hands, deed)
+        return raiseAlarm(this.#context, operation)
       case 'control':
       case 'cancel':
       case 'retry-job':
-        return deed.look === undefined
-          ? this.#ask(deed, askOf(deed))
-          : lookFirst(this.#hands, deed, deed.look)
+        return operation.look === undefined
+          ? this.#request(operation, requestOf(operation))
+          : runOnTarget(this.#context, operation, operation.look)
       default:
-        return this.#ask(deed, askOf(deed))
+        return this.#request(operation, requestOf(operation))
     }
   }
 
-  async #ask(deed: Deed, ask: Ask, part = ''): Promise<unknown> {
-    const key = deed.id + part
+  async #request(operation: AdminOperation, ask: AdminRequest, part = ''): Promise<unknown> {
+    const key = operation.id + part
     const caller: Caller = {
-      principal: `key/${deed.by ?? 'admin'}`,
+      principal: `key/${operation.by ?? 'admin'}`,
       scopes: ['admin'],
       idempotencyKey: key,
       requestDigest: digestOf(key),
@@ -162,30 +176,32 @@ export class Admins {
         return await this.#cluster.central.request(this.#cluster.admin, control => ask(control, caller))
       } catch (error) {
         const mayWork = isKonorError(error) && error.spec.retryable
-        if (!mayWork || deed.patience === 'asks-once' || tries >= TRIES_MAX) throw error
+        if (!mayWork || operation.patience === 'asks-once' || tries >= TRIES_MAX) throw error
         await this.#wait(RETRY_MS)
       }
     }
   }
 
-  async #operate(deed: Extract<Deed, { kind: 'leave' | 'stop-process' }>): Promise<void> {
+  async #operate(operation: Extract<AdminOperation, { kind: 'leave' | 'stop-process' }>): Promise<void> {
     const one =
-      deed.kind === 'leave' ? this.#cluster.agents.get(deed.node) : this.#cluster.processes.get(deed.process)
+      operation.kind === 'leave'
+        ? this.#cluster.agents.get(operation.node)
+        : this.#cluster.processes.get(operation.process)
     const program = one?.program
     let isStopped = false
     void one?.stop().then(() => (isStopped = true))
-    await this.#wait(deed.forMs)
-    // One that stands still ends only when it goes on: it is started when it has.
+    await this.#wait(operation.forMs)
+    // A suspended program exits only after it resumes, so wait before restarting it.
     const isThere = (): boolean => program !== undefined && one?.program === program
     for (let tries = 1; tries < TRIES_MAX && !isStopped && isThere(); tries++) await this.#wait(RETRY_MS)
     one?.start()
   }
 
-  async #join(deed: Extract<Deed, { kind: 'join-node' }>): Promise<void> {
+  async #join(operation: Extract<AdminOperation, { kind: 'join-node' }>): Promise<void> {
     const tokens: string[] = []
-    for (const group of deed.groups) {
-      const made = await this.#ask(
-        deed,
+    for (const group of operation.groups) {
+      const made = await this.#request(
+        operation,
         (control, caller) => control.createToken(group, { uses: 1 }, caller),
         group,
       )
@@ -193,19 +209,23 @@ export class Admins {
       this.#tokens.push(id)
       tokens.push(token)
     }
-    const processes = deed.groups.map(group => ({ name: `${group}-app`, group }))
-    this.#cluster.addNode({ name: deed.node, groups: deed.groups, processes }, tokens)
+    const processes = operation.groups.map(group => ({ name: `${group}-app`, group }))
+    this.#cluster.addNode({ name: operation.node, groups: operation.groups, processes }, tokens)
   }
 
-  async #freeze(deed: Extract<Deed, { kind: 'freeze' }>): Promise<void> {
-    await this.#ask(deed, (control, caller) => control.freeze(caller), 'freeze')
-    await this.#wait(deed.forMs)
-    await this.#ask({ ...deed, patience: 'asks-again' }, (control, caller) => control.thaw(caller), 'thaw')
+  async #freeze(operation: Extract<AdminOperation, { kind: 'freeze' }>): Promise<void> {
+    await this.#request(operation, (control, caller) => control.freeze(caller), 'freeze')
+    await this.#wait(operation.forMs)
+    await this.#request(
+      { ...operation, patience: 'asks-again' },
+      (control, caller) => control.thaw(caller),
+      'thaw',
+    )
   }
 
-  async #revoke(deed: Extract<Deed, { kind: 'revoke-token' }>): Promise<void> {
-    const id = this.#tokens[Math.floor(deed.which * this.#tokens.length)]
-    if (id !== undefined) await this.#ask(deed, (control, caller) => control.revokeToken(id, caller))
+  async #revoke(operation: Extract<AdminOperation, { kind: 'revoke-token' }>): Promise<void> {
+    const id = this.#tokens[Math.floor(operation.which * this.#tokens.length)]
+    if (id !== undefined) await this.#request(operation, (control, caller) => control.revokeToken(id, caller))
   }
 
   #wait(ms: number): Promise<void> {

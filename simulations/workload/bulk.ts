@@ -1,9 +1,9 @@
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
-import type { Deed } from './deed.ts'
-import type { Hands } from './odd-deeds.ts'
+import type { AdminOperation } from './admin-operation.ts'
+import type { AdminContext } from './edge-operations.ts'
 
-/** A path becomes so large that its group travels in pieces. */
+/** Grows a path until its group's bundle must be sent in chunks. */
 export interface BulkDetail {
   readonly kind: 'bulk'
   readonly path: string
@@ -14,11 +14,11 @@ export type Bulk = { readonly id: string; readonly atMs: number } & {
   readonly patience: 'asks-again'
 } & BulkDetail
 
-/** Such runs cost much: one in so many. */
+/** Bulk runs are expensive, so only one run in this many has one. */
 const BULK_ONE_IN = 16
-/** Early, so that changes come while it is read. */
+/** Start early, so that changes arrive while the bundle is being read. */
 const WITHIN_MS = 5_000
-/** More than one answer to `snapshot` holds, and not so much that nothing else is left to do. */
+/** Larger than one `snapshot` response, but small enough not to dominate the run. */
 const BYTES_MIN = 1_050_000
 const BYTES_SPREAD = 500_000
 
@@ -33,9 +33,11 @@ export function drawBulk(random: SeededRandom, { groups }: Topology): readonly B
 }
 
 export async function growLarge(
-  { ask }: Hands,
-  deed: Extract<Deed, { readonly kind: 'bulk' }>,
+  { ask }: AdminContext,
+  operation: Extract<AdminOperation, { readonly kind: 'bulk' }>,
 ): Promise<void> {
-  const set = { ballast: 'x'.repeat(deed.sizeBytes) }
-  await ask(deed, (control, caller) => control.changeEntries({ path: deed.path, set, remove: [] }, caller))
+  const set = { ballast: 'x'.repeat(operation.sizeBytes) }
+  await ask(operation, (control, caller) =>
+    control.changeEntries({ path: operation.path, set, remove: [] }, caller),
+  )
 }

@@ -3,48 +3,54 @@ import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Prepared } from '../../runtime/core/leader/leader.ts'
 import { prepareEntries } from '../../runtime/core/leader/prepare-apply.ts'
 import { webhooksOf } from '../cluster/simulated-receiver.ts'
-import type { Deed } from './deed.ts'
-import type { Hands } from './odd-deeds.ts'
-import type { Wish } from './contention.ts'
+import type { AdminOperation } from './admin-operation.ts'
+import type { AdminContext } from './edge-operations.ts'
+import type { ContendedChange } from './contention.ts'
 
-type Of<Kind extends Deed['kind']> = Extract<Deed, { readonly kind: Kind }>
+type Of<Kind extends AdminOperation['kind']> = Extract<AdminOperation, { readonly kind: Kind }>
 
-/** The path for writes with old inputs: no group layers it. */
+/** The path for writes from outdated state. No group includes it. */
 const OLD_PATH = '/old'
-/** How long after the freeze a group is tried again. */
+/** Delay from the freeze to the group's retry. */
 const RETRY_AFTER_MS = 100
-/** How long a group layers what is not its own. */
+/** How long a group includes another group's ConfigSets. */
 const RELAYERED_MS = 2_500
-/** A caller without any scope: every change that it asks for is refused. */
+/** A caller without scopes. Central denies all of its changes. */
 export const STRANGER = 'key/stranger'
 
-/** Many changes at once, a cancellation, a freeze and a retry among them. What is refused has its reasons. */
-export async function contend(hands: Hands, deed: Of<'contend'>): Promise<void> {
-  const { ask, wait } = hands
+/** Runs concurrent changes with a cancellation, a freeze and a retry. Rejections are expected. */
+export async function contend(context: AdminContext, operation: Of<'contend'>): Promise<void> {
+  const { ask, wait } = context
   const freeze = async (): Promise<void> => {
-    const { freezeAfterMs, freezeForMs, retry } = deed
+    const { freezeAfterMs, freezeForMs, retry } = operation
     await wait(freezeAfterMs)
     if (freezeForMs === 0) return
-    await ask(deed, (control, caller) => control.freeze(caller), 'freeze')
+    await ask(operation, (control, caller) => control.freeze(caller), 'freeze')
     await wait(RETRY_AFTER_MS)
-    await ask(deed, (control, caller) => control.rollout(retry, 'retry', caller), 'retry').catch(() => {})
+    await ask(operation, (control, caller) => control.rollout(retry, 'retry', caller), 'retry').catch(
+      () => {},
+    )
     await wait(freezeForMs)
-    await ask(deed, (control, caller) => control.thaw(caller), 'thaw')
+    await ask(operation, (control, caller) => control.thaw(caller), 'thaw')
   }
-  const wishes = deed.wishes.map((wish, index) => change(hands, deed, wish, index))
-  await Promise.allSettled([...wishes, freeze(), relayer(hands, deed), trespass(hands)])
+  const wishes = operation.wishes.map((wish, index) => change(context, operation, wish, index))
+  await Promise.allSettled([...wishes, freeze(), relayer(context, operation), writeUnauthorized(context)])
 }
 
-/** A group takes what another layers, while jobs wait that were asked for before; and goes back to its own. */
-async function relayer({ cluster, ask, wait }: Hands, deed: Of<'contend'>): Promise<void> {
-  const { relayers, relayersAfterMs } = deed
+/** Adds another group's ConfigSets to a group while earlier jobs are queued, and later restores its own list. */
+async function relayer({ cluster, ask, wait }: AdminContext, operation: Of<'contend'>): Promise<void> {
+  const { relayers, relayersAfterMs } = operation
   const [one, other] = (relayers ?? []).map(group =>
     cluster.topology.groups.find(({ name }) => name === group),
   )
   if (one === undefined || other === undefined) return
   const declares = (sets: readonly string[], part: string): Promise<unknown> => {
     const text = documentOf('Group', { name: one.name }, { sets, policy: `p-${one.name}` })
-    return ask(deed, (control, caller) => control.apply([{ file: deed.id, text }], {}, caller), part)
+    return ask(
+      operation,
+      (control, caller) => control.apply([{ file: operation.id, text }], {}, caller),
+      part,
+    )
   }
   await wait(relayersAfterMs)
   await declares([...new Set([...one.sets, ...other.sets])], 'relayer').catch(() => undefined)
@@ -52,20 +58,25 @@ async function relayer({ cluster, ask, wait }: Hands, deed: Of<'contend'>): Prom
   await declares(one.sets, 'own')
 }
 
-/** A caller without any right tries to write. */
-async function trespass({ cluster }: Hands): Promise<void> {
-  // Where several share a log, each request more goes to another of them.
+/** Attempts a write without permissions. */
+async function writeUnauthorized({ cluster }: AdminContext): Promise<void> {
+  // With several centrals, an extra request would shift which central receives later ones.
   if (cluster.central.all.length > 1) return
   const stranger: Caller = { principal: STRANGER, scopes: [] }
   const change = { path: OLD_PATH, set: { by: STRANGER }, remove: [] }
   await cluster.central.request(cluster.admin, control => control.changeEntries(change, stranger))
 }
 
-async function change({ ask, wait }: Hands, deed: Of<'contend'>, wish: Wish, index: number): Promise<void> {
+async function change(
+  { ask, wait }: AdminContext,
+  operation: Of<'contend'>,
+  wish: ContendedChange,
+  index: number,
+): Promise<void> {
   await wait(wish.waitMs)
-  const sources = [{ file: deed.id, text: manifestOf(wish) }]
+  const sources = [{ file: operation.id, text: manifestOf(wish) }]
   const job = await ask(
-    deed,
+    operation,
     async (control, caller) => {
       const planned = wish.isPlanned ? (await control.preview(sources, caller)).plan : undefined
       const options = planned === undefined ? {} : { planDigest: planned.digest }
@@ -73,13 +84,13 @@ async function change({ ask, wait }: Hands, deed: Of<'contend'>, wish: Wish, ind
     },
     `w${index}`,
   )
-  if (index !== deed.cancels) return
+  if (index !== operation.cancels) return
   const { id } = job as Awaited<ReturnType<Control['apply']>>
-  await wait(deed.cancelMs)
-  await ask(deed, (control, caller) => control.cancelJob(id, 'abort-and-observe', caller), 'cancel')
+  await wait(operation.cancelMs)
+  await ask(operation, (control, caller) => control.cancelJob(id, 'abort-and-observe', caller), 'cancel')
 }
 
-function manifestOf({ paths, value, behave }: Wish): string {
+function manifestOf({ paths, value, behave }: ContendedChange): string {
   const entries = { left: value, right: value, ...(behave === 'accept' ? {} : { behave }) }
   return paths.map(path => documentOf('ConfigSet', { path }, { entries })).join('')
 }
@@ -89,36 +100,36 @@ function documentOf(kind: string, metadata: object, spec: object): string {
 }
 
 /**
- * Makes inputs from the state as it is and hands them in later, as code that prepares outside the fold would:
- * the fold alone must find out which of them are too late.
+ * Prepares inputs from the current state and submits them later, as code outside the fold could. The fold must detect
+ * the outdated ones.
  */
-export async function writeFromOldState(hands: Hands, deed: Of<'old-write'>): Promise<void> {
-  const { cluster, wait } = hands
+export async function writeFromOldState(context: AdminContext, operation: Of<'old-write'>): Promise<void> {
+  const { cluster, wait } = context
   const made: Prepared[] = []
   const leading = () => cluster.central.composed?.leader
   const asAdmin = (work: () => Promise<unknown>): Promise<unknown> =>
     cluster.central.request(cluster.admin, work).catch(() => undefined)
-  for (let index = 0; index < deed.writers; index++) {
-    const id = `${deed.id}-${index}`
+  for (let index = 0; index < operation.writers; index++) {
+    const id = `${operation.id}-${index}`
     const caller: Caller = { principal: 'key/admin', scopes: ['admin'] }
     const request = { id, caller, action: 'config.change', options: {} }
     const change = { path: OLD_PATH, set: { by: id }, remove: [] }
     await asAdmin(async () =>
       leading()?.submit(preparation => {
         made.push(prepareEntries(preparation, request, change))
-        throw new OnlyMade()
+        throw new InputCaptured()
       }),
     )
   }
-  const handIn = async (prepared: Prepared, index: number): Promise<void> => {
-    await wait((deed.gapMs * index) / deed.writers)
+  const submitLater = async (prepared: Prepared, index: number): Promise<void> => {
+    await wait((operation.gapMs * index) / operation.writers)
     await asAdmin(async () => leading()?.submit(() => prepared))
   }
-  await Promise.all(made.map(handIn))
+  await Promise.all(made.map(submitLater))
 }
 
-/** As central's watch over the health of nodes would; central finds soon that it is over. */
-export async function raiseAlarm({ cluster }: Hands, { node }: Of<'alarm'>): Promise<void> {
+/** Raises an alert as central's node health monitor would. Central clears it soon afterwards. */
+export async function raiseAlarm({ cluster }: AdminContext, { node }: Of<'alarm'>): Promise<void> {
   const { central, admin, topology } = cluster
   const body = {
     change: 'raise',
@@ -133,5 +144,5 @@ export async function raiseAlarm({ cluster }: Hands, { node }: Of<'alarm'>): Pro
   await central.request(admin, async () => central.composed?.leader.submitFact(input)).catch(() => undefined)
 }
 
-/** Ends the making of an input that is kept for later. */
-class OnlyMade extends Error {}
+/** Aborts a submission after its input has been captured. */
+class InputCaptured extends Error {}

@@ -1,36 +1,39 @@
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
 
-/** What admins do who get in one another's way. Drawn by itself: it came later than the other deeds. */
+/**
+ * Operations in which admins conflict. They use a separate random stream, so that they do not shift the other
+ * operations.
+ */
 export type ContentionDetail =
-  /** Several changes at once, of which the later ones wait for the locks of the earlier; one may be cancelled there. */
+  /** Concurrent changes that queue for each other's locks. One may be cancelled while it waits. */
   | {
       readonly kind: 'contend'
-      readonly wishes: readonly Wish[]
-      /** Which of them is cancelled, so long after it was accepted; past the last one: none. */
+      readonly wishes: readonly ContendedChange[]
+      /** Index of the change to cancel, `cancelMs` after its acceptance. An index past the end cancels none. */
       readonly cancels: number
       readonly cancelMs: number
-      /** The cluster is frozen in the middle of it; 0: it is not. */
+      /** When to freeze the cluster, and for how long. A duration of 0 means no freeze. */
       readonly freezeAfterMs: number
       readonly freezeForMs: number
-      /** A group that is tried again just after the freeze. */
+      /** The group to retry just after the freeze starts. */
       readonly retry: string
-      /** Two groups: the first begins to layer what the second does, in the middle of it, and goes back later. */
+      /** Two groups. The first temporarily includes the ConfigSets of the second. */
       readonly relayers: readonly [string, string] | null
       readonly relayersAfterMs: number
     }
-  /** Writers that made their inputs from one and the same state hand them in one after the other. */
+  /** Several writers prepare inputs from the same state and submit them in sequence. */
   | { readonly kind: 'old-write'; readonly writers: number; readonly gapMs: number }
-  /** Something out of the ordinary is noticed of a node. */
+  /** Raises an alert for a node. */
   | { readonly kind: 'alarm'; readonly node: string }
 
-export interface Wish {
+export interface ContendedChange {
   readonly paths: readonly string[]
   readonly waitMs: number
-  /** One of few, so that content comes again. */
+  /** Drawn from few values, so that content repeats. */
   readonly value: number
   readonly behave: 'accept' | 'reject'
-  /** It holds to the digest of a plan that was asked for just before. */
+  /** Whether the apply requires the digest of a plan that was previewed just before. */
   readonly isPlanned: boolean
 }
 
@@ -39,7 +42,7 @@ export type Contention = { readonly id: string; readonly atMs: number } & {
   readonly patience: 'asks-again' | 'asks-once'
 } & (ContentionDetail | LateRepetition)
 
-/** The same request again, perhaps of the next life of central. */
+/** Repeats a request, possibly after central has restarted. */
 interface LateRepetition {
   readonly kind: 'twice'
   readonly path: string
@@ -52,7 +55,7 @@ const REJECTED_ONE_IN = 4
 const PLANNED_ONE_IN = 4
 const RELAYERS_ONE_IN = 3
 
-/** Each from a stream of its own, earliest first. */
+/** Draws each contention from its own random stream. */
 export function drawContentions(
   random: SeededRandom,
   { groups, nodes, receivers = 0, centrals = 1 }: Topology,
@@ -72,7 +75,9 @@ export function drawContentions(
     }
     if (share < 0.55 && receivers > 0)
       return { ...at, kind: 'alarm', node: nodes[own.integer(nodes.length)]?.name ?? '' }
-    const wishes = Array.from({ length: 3 + own.integer(3) }, () => drawWish(own, paths, centrals === 1))
+    const wishes = Array.from({ length: 3 + own.integer(3) }, () =>
+      drawContendedChange(own, paths, centrals === 1),
+    )
     return {
       ...at,
       kind: 'contend',
@@ -91,7 +96,11 @@ export function drawContentions(
   })
 }
 
-function drawWish(random: SeededRandom, paths: readonly string[], mayBePlanned: boolean): Wish {
+function drawContendedChange(
+  random: SeededRandom,
+  paths: readonly string[],
+  mayBePlanned: boolean,
+): ContendedChange {
   const some = paths.filter(() => random.fraction() < 0.5)
   return {
     paths: some.length === 0 ? [paths[random.integer(paths.length)] ?? ''] : some,

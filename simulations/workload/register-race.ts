@@ -1,61 +1,61 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Operation, RegisterValue } from '../checkers/linearizable.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { AskUntilAnswered } from './admins.ts'
-import type { Deed } from './deed.ts'
+import type { RetryingRequest } from './admins.ts'
+import type { AdminOperation } from './admin-operation.ts'
 
-/** Keys that admins race for lie apart from what groups roll out, so that many races cost no rollout. */
+/** No group includes this path, so races cause no rollouts. */
 export const RACE_PATH = '/races'
 const FRESH_WAIT_MS = 30_000
 
-/** An operation on a key, and the version that a read found. */
+/** An operation on a key, with the version that a read returned. */
 export interface KeyOperation extends Operation {
   readonly key: string
   readonly version?: number
-  /** True times between which it was asked for and answered; `toMs` is that of giving up when no answer came. */
+  /** True times of the request and the response. Without a response, `toMs` is when the admin gave up. */
   readonly fromMs: number
   readonly toMs: number
 }
 
-/** Lets admins race for keys, and writes down what each asked for and got, in whole instants that never coincide. */
+/** Runs admin races on keys and records their history, with unique integer timestamps. */
 export class RegisterRaces {
   readonly operations: KeyOperation[] = []
   readonly #cluster: Cluster
-  readonly #ask: AskUntilAnswered
+  readonly #request: RetryingRequest
   #instant = 0
 
-  constructor(cluster: Cluster, ask: AskUntilAnswered) {
+  constructor(cluster: Cluster, ask: RetryingRequest) {
     this.#cluster = cluster
-    this.#ask = ask
+    this.#request = ask
   }
 
-  async race(deed: Extract<Deed, { kind: 'race' }>): Promise<void> {
-    const racers = Array.from({ length: deed.admins }, async (_, index) => {
-      await new Promise<void>(resolve => this.#cluster.admin.later(index * deed.gapMs, resolve))
-      await this.#run(deed, index)
+  async race(operation: Extract<AdminOperation, { kind: 'race' }>): Promise<void> {
+    const racers = Array.from({ length: operation.admins }, async (_, index) => {
+      await new Promise<void>(resolve => this.#cluster.admin.later(index * operation.gapMs, resolve))
+      await this.#run(operation, index)
     })
     await Promise.all(racers)
   }
 
-  /** Reads, swaps what it read for a value that nobody else writes, and reads again. */
-  async #run(deed: Extract<Deed, { kind: 'race' }>, index: number): Promise<void> {
-    const seen = await this.#read(deed, `${index}a`)
+  /** Reads the key, swaps in a unique value, and reads it again. */
+  async #run(operation: Extract<AdminOperation, { kind: 'race' }>, index: number): Promise<void> {
+    const seen = await this.#read(operation, `${index}a`)
     if (seen === undefined) return
-    await this.#swap(deed, index, seen)
-    await this.#read(deed, `${index}b`)
+    await this.#swap(operation, index, seen)
+    await this.#read(operation, `${index}b`)
   }
 
   async #read(
-    deed: Extract<Deed, { kind: 'race' }>,
+    operation: Extract<AdminOperation, { kind: 'race' }>,
     part: string,
   ): Promise<{ readonly value: RegisterValue; readonly version: number } | undefined> {
-    const { key } = deed
+    const { key } = operation
     const { world } = this.#cluster
     const [startedAt, fromMs] = [++this.#instant, world.nowMs]
-    const who = racer(deed, part)
+    const who = racer(operation, part)
     try {
-      const { value, version } = (await this.#ask(
-        deed,
+      const { value, version } = (await this.#request(
+        operation,
         async control => {
           await control.waitForIndex(await control.barrier(), FRESH_WAIT_MS)
           return control.key(RACE_PATH, key).catch((error: unknown) => {
@@ -75,32 +75,32 @@ export class RegisterRaces {
         fromMs,
         toMs: world.nowMs,
       })
-      world.tell(who, `read ${key}: ${value ?? 'nothing'}, at version ${version}`)
+      world.record(who, `read ${key}: ${value ?? 'nothing'}, at version ${version}`)
       return { value, version }
     } catch {
-      // A read without an answer says nothing.
+      // A read without a response constrains nothing.
       return undefined
     }
   }
 
   async #swap(
-    deed: Extract<Deed, { kind: 'race' }>,
+    operation: Extract<AdminOperation, { kind: 'race' }>,
     index: number,
     { value: expected, version }: { readonly value: RegisterValue; readonly version: number },
   ): Promise<void> {
-    const { key } = deed
-    const value = `${deed.id}.${index}`
+    const { key } = operation
+    const value = `${operation.id}.${index}`
     const { world } = this.#cluster
     const [startedAt, fromMs] = [++this.#instant, world.nowMs]
     const change = { path: RACE_PATH, set: { [key]: value }, remove: [], ifMatch: { version, key } }
     const did = { kind: 'swap', expected, value } as const
     const note = (isDone: boolean | undefined): void => {
-      world.tell(racer(deed, `${index}`), OUTCOMES[`${isDone}`](key))
+      world.record(racer(operation, `${index}`), OUTCOMES[`${isDone}`](key))
       const endedAt = isDone === undefined ? Infinity : ++this.#instant
       this.operations.push({ key, startedAt, endedAt, did: { ...did, isDone }, fromMs, toMs: world.nowMs })
     }
     try {
-      await this.#ask(deed, (control, caller) => control.changeEntries(change, caller), `${index}w`)
+      await this.#request(operation, (control, caller) => control.changeEntries(change, caller), `${index}w`)
       note(true)
     } catch (error) {
       if (isKonorError(error, 'KONOR_ENGINE_VERSION_MOVED')) note(false)
@@ -109,8 +109,8 @@ export class RegisterRaces {
   }
 }
 
-/** Racers are numbered from one. */
-function racer({ by = 'admin' }: Deed, part: string): string {
+/** Returns a racer's name. Racers are numbered from 1. */
+function racer({ by = 'admin' }: AdminOperation, part: string): string {
   return `${by} ${Number.parseInt(part, 10) + 1}`
 }
 

@@ -2,30 +2,30 @@ import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 
-/** What one direction between two machines does to datagrams, beside what it does to everything. */
+/** Datagram conditions in one direction between two machines, in addition to the path's conditions. */
 export interface DatagramConditions {
-  /** Share that is lost. */
+  /** Fraction of datagrams that are lost. */
   readonly loss: number
-  /** Share that arrives twice. */
+  /** Fraction of datagrams that are duplicated. */
   readonly copies: number
-  /** Longest that one of two or a straggler comes later, evenly distributed: what was sent after it may overtake it. */
+  /** Maximum extra delay, uniformly distributed. It can reorder datagrams. */
   readonly spreadMs: number
-  /** Somebody records what passes and sends each of it once more, at most so much later; absent for nobody. */
+  /** If set, replays every datagram once within this delay. */
   readonly echoMs?: number
-  /** Share that comes once more with one bit changed. */
+  /** Fraction of datagrams that are replayed with one bit flipped. */
   readonly garbled?: number
 }
 
 export const GOOD_DATAGRAMS: DatagramConditions = { loss: 0, copies: 0, spreadMs: 0 }
 
-/** A changed datagram comes soon. */
+/** Maximum delay of a corrupted copy. */
 const ODD_MS = 50
 
 export type DatagramHandler = (datagram: Uint8Array, from: string) => void
 
-/** UDP between the machines of a network: each datagram arrives by itself, once, twice or never. */
+/** Simulated UDP. Each datagram independently arrives once, twice or never. */
 export class Datagrams {
-  /** How many datagrams `loss` has dropped, by `FROM>TO`. */
+  /** Number of datagrams that `loss` dropped, keyed by `FROM>TO`. */
   readonly dropped = new Map<string, number>()
   readonly #network: Network
   readonly #bound = new Map<string, { readonly program: Program; readonly handle: DatagramHandler }>()
@@ -39,7 +39,7 @@ export class Datagrams {
     return this.#bound.has(address)
   }
 
-  /** Until the answer is called, or the program ends. */
+  /** Binds an address until the returned function is called or the program exits. */
   bind(program: Program, address: string, handle: DatagramHandler): () => void {
     const bound = { program, handle }
     this.#bound.set(address, bound)
@@ -54,7 +54,7 @@ export class Datagrams {
     this.#path(from, to).conditions = conditions
   }
 
-  /** Sends from a machine; whether it arrives is told to nobody. */
+  /** Sends a datagram, without any delivery report. */
   send(from: Program, fromAddress: string, toAddress: string, datagram: Uint8Array): void {
     const near = from.machine.name
     const far = this.#network.machineAt(toAddress)?.name
@@ -73,7 +73,7 @@ export class Datagrams {
       const delayMs = this.#network.datagramDelayMs(near, far)
       if (delayMs === undefined) continue
       const lateMs = spreadMs > 0 ? random.fraction() * spreadMs : 0
-      // A copy, as the system makes one.
+      // Copy the bytes, as the OS does.
       const copy = datagram.slice()
       this.#network.world.after(delayMs + lateMs, () => this.#arrive(toAddress, copy, fromAddress))
     }

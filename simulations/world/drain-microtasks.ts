@@ -1,16 +1,16 @@
-/** Events between two looks of Node's own loop, so that signals and output get through a long run. */
+/** Number of events between turns of Node's event loop, which let signals and output through during a long run. */
 const EVENTS_PER_LOOP_TURN = 4_096
 
 /**
- * Resolves when no promise of the simulated programs has anything left to do. Node runs the queue of `nextTick` only
- * when its queue of microtasks is empty, and goes back and forth between the two without entering its event loop:
- * so this waits for exactly the end of all chains, however deep they are, at a fraction of what `setImmediate` costs.
+ * Resolves when all promise chains of the simulated programs have finished. Node runs the `nextTick` queue only when
+ * the microtask queue is empty, and alternates between them without entering the event loop. So this waits for chains
+ * of any depth, at a fraction of the cost of `setImmediate`.
  */
 export function drainMicrotasks(): Promise<void> {
   return new Promise(resolve => process.nextTick(resolve))
 }
 
-/** As `drainMicrotasks`, and every so many calls one turn of the event loop as well. */
+/** Returns a `drainMicrotasks` variant that periodically yields to the event loop. */
 export function createDrain(): () => Promise<void> {
   let count = 0
   return () => {

@@ -1,11 +1,11 @@
-/** Virtual time that one instant may not fill with events: a program that wakes itself for ever is stopped there. */
+/** Maximum number of events at one instant of virtual time. It stops a program that wakes itself forever. */
 const EVENTS_PER_INSTANT_MAX = 100_000
 const SECOND_MS = 1_000
 
-/** Something in the world works without end. There is no use in waiting for such a run: it would take for ever. */
-export class NeverRests extends Error {}
+/** Thrown on a suspected livelock, because the run would never finish. */
+export class LivelockError extends Error {}
 
-/** Counts what happens in a world, and stops it when that is more than its programs can have to do. */
+/** Counts a world's events and stops the run if their rate is implausibly high. */
 export class EventBudget {
   readonly #perSecondMax: number
   #instantMs = -Infinity
@@ -17,7 +17,7 @@ export class EventBudget {
     this.#perSecondMax = perSecondMax
   }
 
-  /** Call it before each event. Throws `NeverRests`. */
+  /** Call before each event. Throws `LivelockError`. */
   take(nowMs: number): void {
     if (nowMs > this.#instantMs) this.#inInstant = 0
     if (nowMs >= this.#secondMs + SECOND_MS) {
@@ -26,9 +26,9 @@ export class EventBudget {
     }
     this.#instantMs = nowMs
     if (++this.#inInstant > EVENTS_PER_INSTANT_MAX)
-      throw new NeverRests(`more than ${EVENTS_PER_INSTANT_MAX} events at ${seconds(nowMs)}`)
+      throw new LivelockError(`more than ${EVENTS_PER_INSTANT_MAX} events at ${seconds(nowMs)}`)
     if (++this.#inSecond > this.#perSecondMax)
-      throw new NeverRests(`more than ${this.#perSecondMax} events in the second up to ${seconds(nowMs)}`)
+      throw new LivelockError(`more than ${this.#perSecondMax} events in the second up to ${seconds(nowMs)}`)
   }
 }
 

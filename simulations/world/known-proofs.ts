@@ -1,18 +1,17 @@
 import type { MemberIdentity } from '../../runtime/network/gossip/wire/member-identity.ts'
 
-/** So many proofs of an identity are really verified by their first receiver, to see that it can sign. */
+/** Number of initial proofs per identity that get real verification, to check that the identity can sign. */
 const VERIFIED_FIRST = 4
 
 /**
- * The proofs that members of one world made, or that somebody verified there. A signature says the same to
- * everybody, so each is computed once, where outside each member has to verify it for itself. What nobody here
- * has signed is verified as outside: nothing that is forged or garbled is known.
+ * Caches the proofs that were signed or verified in one world, so that members do not each verify the same signature.
+ * Unknown proofs get real verification, so forged and corrupted ones still fail.
  */
 export class KnownProofs {
-  /** What was proven, and by which identity, by proof. */
+  /** Maps each proof to its identity and statement. */
   readonly #statements = new Map<string, string>()
 
-  /** An identity of this world. */
+  /** Wraps an identity so that it uses the cache. */
   remember({ id: own, prove, verify }: MemberIdentity): MemberIdentity {
     let proofs = 0
     return {
@@ -23,10 +22,10 @@ export class KnownProofs {
         return proof
       },
       verify: (proof, id, statement) => {
-        const [name, words] = [textOf(proof), id + textOf(statement)]
-        if (this.#statements.get(name) === words) return true
+        const [name, signed] = [textOf(proof), id + textOf(statement)]
+        if (this.#statements.get(name) === signed) return true
         const isGood = verify(proof, id, statement)
-        if (isGood) this.#statements.set(name, words)
+        if (isGood) this.#statements.set(name, signed)
         return isGood
       },
     }

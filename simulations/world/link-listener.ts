@@ -4,7 +4,7 @@ import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 import type { SimulatedLink } from './simulated-link.ts'
 
-/** A program that listens for links at an address, until it closes it or ends. */
+/** Listens for links at an address until it is closed or its program exits. */
 export class LinkListener implements LinkServer {
   readonly address: string
   readonly program: Program
@@ -37,7 +37,7 @@ export class LinkListener implements LinkServer {
     link.open(this.options.onLink)
   }
 
-  /** Ends the links of one machine, as a router does that is told of another way. */
+  /** Closes one machine's links, as a routing change would. */
   drop(machine: string): void {
     for (const link of this.#links) if (link.remoteAddress.startsWith(`${machine}:`)) link.close()
   }

@@ -6,9 +6,9 @@ import type { LocalMessage, World } from './world.ts'
 interface Bound {
   readonly program: Program
   readonly listener: LocalListener
-  /** Connections that were taken and are open. */
+  /** Accepted connections that are still open. */
   readonly streams: Set<SimulatedStream>
-  /** Called when none is open any more. */
+  /** Called when the last connection closes. */
   onIdle: () => void
 }
 
@@ -17,7 +17,7 @@ export class LocalSockets {
   readonly #world: World
   readonly #machine: string
   readonly #bound = new Map<string, Bound>()
-  /** The open connections of each program that dialled, by its name. */
+  /** Open client connections by program name. */
   readonly #dialled = new Map<string, Set<SimulatedStream>>()
 
   constructor(world: World, machine: string) {
@@ -36,7 +36,7 @@ export class LocalSockets {
         if (this.#bound.get(path) === bound) this.#bound.delete(path)
       }
       program.onEnd(unbind)
-      // As a server of Node does: it has closed when its last connection has.
+      // Like a Node server, finish closing only after the last connection closes.
       return async () => {
         unbind()
         if (bound.streams.size > 0) await new Promise<void>(resolve => (bound.onIdle = resolve))
@@ -45,8 +45,8 @@ export class LocalSockets {
   }
 
   /**
-   * The connections of a program break for itself at once, and for the other side so much later: somebody else, a child
-   * of it, holds them open. Answers how many there were.
+   * Breaks a program's connections. The other side notices after `lagMs`, as if a child process held them open.
+   * Returns the number of connections.
    */
   cut(program: string, lagMs: number): number {
     const open = [...(this.#dialled.get(program) ?? [])].filter(stream => !stream.destroyed)

@@ -3,16 +3,16 @@ import type { Program } from './program.ts'
 import { SimulatedFiles } from './simulated-files.ts'
 import type { World } from './world.ts'
 
-/** A computer: a clock of its own that may be wrong, files that outlive programs, sockets, and power that may fail. */
+/** A simulated computer with an imperfect clock, persistent files, sockets and a power supply that can fail. */
 export class Machine {
   readonly name: string
-  /** How many machines of that name there were, this one included. */
+  /** Number of machines that have had this name, including this one. */
   readonly build: number
   readonly world: World
   readonly files: SimulatedFiles
   readonly sockets: LocalSockets
   readonly #programs = new Set<Program>()
-  /** Local milliseconds per true one, and what the wall is off by. */
+  /** Local milliseconds per true millisecond. */
   #rate = 1
   #baseMs = 0
   #sinceMs = 0
@@ -39,19 +39,19 @@ export class Machine {
     return this.world.clock.wallMs() + this.#wallOffMs
   }
 
-  /** How much true time a delay of this machine's clock takes. */
+  /** Converts a delay on this machine's clock to true time. */
   trueDelayMs(delayMs: number): number {
     return delayMs / this.#rate
   }
 
-  /** Lets the clock run faster or slower from now on; 1 is true. Timers that are running keep their time. */
+  /** Sets the clock rate, where 1 is true time. Running timers keep their deadlines. */
   drift(rate: number): void {
     this.#baseMs = this.monotonicMs()
     this.#sinceMs = this.world.nowMs
     this.#rate = rate
   }
 
-  /** Moves the wall clock alone, as an operator or NTP may. */
+  /** Steps only the wall clock, as an operator or NTP may. */
   jumpWallBy(ms: number): void {
     this.#wallOffMs += ms
   }
@@ -64,11 +64,11 @@ export class Machine {
     this.#programs.delete(program)
   }
 
-  /** Power fails: every program is gone without a word to anybody, and with it what the disk had not kept. */
+  /** Cuts the power. All programs stop without closing their connections, and unsynced data may be lost. */
   powerOff(): void {
     if (!this.#isUp) return
     this.#isUp = false
-    this.world.tell(this.name, 'lost power', 'turn')
+    this.world.record(this.name, 'lost power', 'turn')
     for (const program of this.#programs) program.kill('power')
     this.files.losePower()
   }
@@ -76,6 +76,6 @@ export class Machine {
   powerOn(): void {
     if (this.#isUp) return
     this.#isUp = true
-    this.world.tell(this.name, 'regained power', 'turn')
+    this.world.record(this.name, 'regained power', 'turn')
   }
 }

@@ -4,50 +4,50 @@ import type { Pipe } from './pipe.ts'
 import { Datagrams } from './datagrams.ts'
 import { KnownProofs } from './known-proofs.ts'
 import type { LinkListener } from './link-listener.ts'
-import type { StreamDoor } from './simulated-gossip.ts'
+import type { StreamListener } from './simulated-gossip.ts'
 import type { World } from './world.ts'
 
-/** How one direction between two machines behaves. */
+/** Network conditions in one direction between two machines. */
 export interface PathConditions {
-  /** Least time that anything takes. */
+  /** Minimum latency. */
   readonly latencyMs: number
-  /** Mean of what comes on top, exponentially distributed. */
+  /** Mean additional latency, exponentially distributed. */
   readonly jitterMs: number
-  /** Share of packets that are lost. A link repeats them, which costs it time; a datagram is gone. */
+  /** Fraction of packets that are lost. Links retransmit them after a delay. Datagrams are dropped. */
   readonly loss: number
 }
 
 export const GOOD_PATH: PathConditions = { latencyMs: 0.2, jitterMs: 0.1, loss: 0 }
 
-/** What a link waits until it repeats a lost packet; doubled each time. */
+/** Initial retransmission timeout of a link. It doubles on each loss. */
 const RETRANSMIT_MS = 200
 const RETRANSMITS_MAX = 6
 
 interface Path {
   readonly random: SeededRandom
   conditions: PathConditions
-  /** How many of the faults that are on now block it. */
+  /** Number of active faults that block the path. */
   blocks: number
   readonly held: Set<Pipe>
 }
 
-/** The network between machines, each direction by itself. */
+/** The network between machines. Each direction is independent. */
 export class Network {
   readonly world: World
   readonly #machines = new Map<string, Machine>()
-  /** By where they begin, then by where they end. */
+  /** Keyed by source, then destination. */
   readonly #paths = new Map<string, Map<string, Path>>()
-  /** The listeners for links, by address. */
+  /** Link listeners by address. */
   readonly listeners = new Map<string, LinkListener>()
-  /** Machines whose links end somewhere else than where they dial to, with the address. */
+  /** Machines whose link connections are redirected, with the target address. */
   readonly detours = new Map<string, string>()
-  /** UDP, which gossip alone uses, and the listeners for its TCP connections, by `IP:PORT`. */
+  /** UDP, which only gossip uses. `streamListeners` holds gossip's TCP listeners by `IP:PORT`. */
   readonly datagrams = new Datagrams(this)
-  readonly doors = new Map<string, StreamDoor>()
+  readonly streamListeners = new Map<string, StreamListener>()
   readonly proofs = new KnownProofs()
-  readonly troubles = new LinkTroubles()
+  readonly linkFaults = new LinkFaults()
   readonly #ips = new Map<Machine, string>()
-  /** Names that stand for several machines, as a name with several addresses does. */
+  /** Host names that resolve to several machines. */
   readonly #shared = new Map<string, readonly Machine[]>()
   readonly #resolver: SeededRandom
 
@@ -58,7 +58,7 @@ export class Network {
 
   add(machine: Machine): void {
     this.#machines.set(machine.name, machine)
-    // Numbers beside names, as datagrams go to no name. A name that comes again is another machine.
+    // Assign an IP address, because datagrams cannot use names. A reused name is a new machine with a new address.
     const number = this.#ips.size + 1
     const ip = `10.0.${number >> 8}.${number & 255}`
     this.#ips.set(machine, ip)
@@ -69,7 +69,7 @@ export class Network {
     return this.#ips.get(machine) ?? ''
   }
 
-  /** The machine that `HOST:PORT` names, by name or number. */
+  /** Resolves `HOST:PORT`, where `HOST` is a name or an IP address. */
   machineAt(address: string): Machine | undefined {
     return this.#machines.get(address.slice(0, address.lastIndexOf(':')))
   }
@@ -78,7 +78,7 @@ export class Network {
     this.#shared.set(name, machines)
   }
 
-  /** Every machine that `HOST:PORT` names, in the order in which it is told this time. */
+  /** Resolves `HOST:PORT` to all its machines, in a rotated order that varies per call. */
   machinesAt(address: string): readonly Machine[] {
     const shared = this.#shared.get(address.slice(0, address.lastIndexOf(':')))
     if (shared === undefined) return [this.machineAt(address)].filter(one => one !== undefined)
@@ -94,7 +94,7 @@ export class Network {
     return this.#path(from, to).blocks > 0
   }
 
-  /** Lets nothing through in that direction until as many `unblock` as `block` were said. */
+  /** Blocks one direction until every `block` has a matching `unblock`. */
   block(from: string, to: string): void {
     this.#path(from, to).blocks++
   }
@@ -106,12 +106,12 @@ export class Network {
     path.held.clear()
   }
 
-  /** A pipe has something for a direction that is blocked: it is told when that is over. */
+  /** Registers a pipe to be released when the direction is unblocked. */
   hold(from: string, to: string, pipe: Pipe): void {
     this.#path(from, to).held.add(pipe)
   }
 
-  /** How long a packet of a link takes, repetitions included. */
+  /** Returns a link packet's delay, including retransmissions. */
   linkDelayMs(from: string, to: string): number {
     const { random, conditions } = this.#path(from, to)
     let delayMs = conditions.latencyMs + this.world.around(random, conditions.jitterMs)
@@ -121,7 +121,7 @@ export class Network {
     return delayMs
   }
 
-  /** How long a datagram takes; undefined when it is lost. */
+  /** Returns a datagram's delay, or undefined if it is lost. */
   datagramDelayMs(from: string, to: string): number | undefined {
     const { random, conditions, blocks } = this.#path(from, to)
     if (blocks > 0 || (conditions.loss > 0 && random.fraction() < conditions.loss)) return undefined
@@ -139,14 +139,14 @@ export class Network {
   }
 }
 
-/** What goes wrong on the links of one machine while the connection itself is well. */
-class LinkTroubles {
-  /** Links that were there since so long ago have hardly any room left: their other end does not read. */
+/** Link faults of one machine that leave the connection intact. */
+class LinkFaults {
+  /** Links opened before `sinceMs` have almost full buffers, as if their peer did not read. */
   readonly #jams = new Map<string, { readonly sinceMs: number; readonly waiting: (() => void)[] }>()
-  /** By machine, what happens to each message that is sent to it. */
+  /** Per machine, a function that corrupts each incoming message. */
   readonly spoils = new Map<string, (message: Uint8Array) => void>()
 
-  /** From now on links of a machine take only what is small; the answer ends it. */
+  /** Makes a machine's links accept only small messages. Returns a function that ends the fault. */
   jam(machine: string, nowMs: number): () => void {
     const jam = { sinceMs: nowMs, waiting: [] as (() => void)[] }
     this.#jams.set(machine, jam)
@@ -161,7 +161,7 @@ class LinkTroubles {
     return jam !== undefined && jam.sinceMs > openedAtMs
   }
 
-  /** Resolves when the links of a machine have room again. */
+  /** Resolves when the machine's link buffers have space again. */
   async passed(machine: string): Promise<void> {
     const jam = this.#jams.get(machine)
     if (jam !== undefined) await new Promise<void>(resolve => jam.waiting.push(resolve))

@@ -2,28 +2,31 @@ import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 
 /**
- * One direction of a connection between two programs: what is sent arrives in order and as it was sent, or not at all.
- * Where the network lets nothing through it waits, as TCP does, until it does again.
+ * One direction of a connection between two programs. Data arrives in order and intact, or not at all. During a
+ * partition it waits, as with TCP.
  */
 export class Pipe {
   readonly #network: Network
   readonly #from: Program
   readonly #to: Program
-  readonly #sentToNobody: () => void
-  /** In order; the first `#due` of them have arrived but for the network holding them. */
+  readonly #onPeerGone: () => void
+  /** Packets in order. The first `#due` are due, but a partition holds them. */
   readonly #queue: { readonly arrive: () => void; readonly wantsAnswer: boolean }[] = []
   #due = 0
   #lastArrivalMs = 0
 
-  /** `sentToNobody`: something arrived at a machine that lives, for a program that does not: it says so. */
-  constructor(network: Network, from: Program, to: Program, sentToNobody: () => void) {
+  /** `onPeerGone` is called when a packet reaches a running machine whose program has exited, like a TCP reset. */
+  constructor(network: Network, from: Program, to: Program, onPeerGone: () => void) {
     this.#network = network
     this.#from = from
     this.#to = to
-    this.#sentToNobody = sentToNobody
+    this.#onPeerGone = onPeerGone
   }
 
-  /** Runs `arrive` at the other end, when all before it has arrived. What ends a connection wants no answer. */
+  /**
+   * Runs `arrive` at the other end after all earlier packets. A packet that closes the connection sets `wantsAnswer`
+   * to false.
+   */
   send(arrive: () => void, wantsAnswer = true): void {
     const { world } = this.#network
     this.#queue.push({ arrive, wantsAnswer })
@@ -35,7 +38,7 @@ export class Pipe {
     })
   }
 
-  /** The network lets things through again. */
+  /** Resumes delivery after a partition. */
   release(): void {
     const delayMs = this.#network.linkDelayMs(this.#from.machine.name, this.#to.machine.name)
     this.#network.world.after(delayMs, () => this.#deliver())
@@ -50,7 +53,7 @@ export class Pipe {
       const packet = this.#queue.shift()
       if (packet === undefined) return
       if (this.#to.isAlive) this.#to.enter(packet.arrive)
-      else if (this.#to.machine.isUp && packet.wantsAnswer) this.#sentToNobody()
+      else if (this.#to.machine.isUp && packet.wantsAnswer) this.#onPeerGone()
     }
   }
 }

@@ -3,7 +3,7 @@ import { Machine } from './machine.ts'
 import { Program } from './program.ts'
 import { World } from './world.ts'
 
-test('a timer is never early by the clock of its machine, whatever that does on the way', async t => {
+test("a timer never fires early on its machine's clock, even if the rate changes", async t => {
   const world = new World('drift')
   const program = new Program(new Machine(world, 'm'), 'm/p', 1)
   const { clock, machine } = program
@@ -15,7 +15,7 @@ test('a timer is never early by the clock of its machine, whatever that does on 
     if (lateMs.length === 200) return
     dueMs = clock.monotonicMs() + 0.7
     clock.startTimer(0.7, again)
-    // A slower clock needs longer than what was computed when the timer began.
+    // A slower clock takes longer than the delay that was computed at the timer's start.
     machine.drift(0.8 + (lateMs.length % 5) / 10)
   }
   again()

@@ -3,18 +3,18 @@ import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Machine } from './machine.ts'
-import { createStoryLogger } from './story.ts'
+import { createTraceLogger } from './trace-log.ts'
 
-/** `exit`: in good order. `crash`: the system closes its sockets. `power`: nobody is told anything. */
+/** `exit` is a clean exit. On a `crash`, the OS closes the sockets. On `power`, peers get no notification. */
 export type EndOfProgram = 'exit' | 'crash' | 'power'
 
-/** A timer that would be early by less is armed for so long again: time that is too short to pass at all. */
+/** Minimum delay when re-arming an early timer. A smaller delay might not advance time at all. */
 const TIMER_GRAIN_MS = 0.01
 
 /**
- * One life of one operating-system process. Everything that reaches it comes through `enter`, and everything that it
- * does to the world is asked of adapters that look at `isAlive` first. So a crash needs no help of the code that runs:
- * from that moment on it hears nothing, and nothing of what it still computes gets out.
+ * One run of a simulated OS process. All input arrives through `enter`, and all output passes through adapters that
+ * check `isAlive`. A crash therefore needs no cooperation from the code under test, which receives no further input
+ * and has no further effect.
  */
 export class Program {
   readonly name: string
@@ -28,15 +28,15 @@ export class Program {
   readonly #backlog: (() => void)[] = []
   #state: 'runs' | 'stands' | 'ended' = 'runs'
 
-  /** `life` tells the starts of one program apart. */
+  /** `life` distinguishes the runs of one program. */
   constructor(machine: Machine, name: string, life: number) {
     const { world } = machine
     this.name = name
     this.machine = machine
-    // A machine that was rebuilt draws other keys than the one before it.
+    // A rebuilt machine must generate different keys than its predecessor.
     const build = machine.build === 1 ? '' : ` of build ${machine.build}`
     this.random = world.random(`program ${name} ${life}${build}`)
-    this.logger = createStoryLogger(this)
+    this.logger = createTraceLogger(this)
     this.faults = { hit: point => this.isAlive && world.onPoint(this, point) }
     this.clock = {
       monotonicMs: () => machine.monotonicMs(),
@@ -44,7 +44,7 @@ export class Program {
       startTimer: (delayMs, fire) => this.#startTimer(Math.max(0, delayMs), fire),
     }
     const fromMs = world.nowMs
-    this.life = { name, machine: machine.name, fromMs, toMs: undefined, end: undefined, stands: [] }
+    this.life = { name, machine: machine.name, fromMs, toMs: undefined, end: undefined, suspensions: [] }
     world.lives.push(this.life)
     machine.began(this)
   }
@@ -53,18 +53,18 @@ export class Program {
     return this.#state !== 'ended'
   }
 
-  /** Lets something reach the program: at once when it runs, later when it stands still, never when it is gone. */
+  /** Runs `work` immediately if the program is running, later if it is suspended, and never if it has ended. */
   enter(work: () => void): void {
     if (this.#state === 'runs') work()
     else if (this.#state === 'stands') this.#backlog.push(work)
   }
 
-  /** `enter` after `delayMs` of true time. */
+  /** Calls `enter` after `delayMs` of true time. */
   later(delayMs: number, work: () => void): CancelTimer {
     if (!this.isAlive) return () => {}
     let isCancelled = false
     const cancel = this.machine.world.after(delayMs, () =>
-      // A timer that is due while the program stands still may yet be cancelled by what comes before it.
+      // Earlier backlog entries may still cancel a timer that fell due during a suspension.
       this.enter(() => isCancelled || work()),
     )
     return () => {
@@ -73,7 +73,7 @@ export class Program {
     }
   }
 
-  /** Never early by the machine's own clock, whose rate may have changed on the way. */
+  /** Starts a timer that never fires early on the machine's clock, even if the clock rate changes. */
   #startTimer(delayMs: number, fire: () => void): CancelTimer {
     const { machine } = this
     const dueMs = machine.monotonicMs() + delayMs
@@ -87,8 +87,8 @@ export class Program {
     return () => cancel()
   }
 
-  /** A result as this program hears it: never, once it is gone. */
-  async heard<T>(pending: Promise<T>): Promise<T> {
+  /** Settles with the promise's result once the program is running. Never settles if the program has ended. */
+  async receive<T>(pending: Promise<T>): Promise<T> {
     try {
       const value = await pending
       return await this.#whenRunning(() => value)
@@ -99,24 +99,27 @@ export class Program {
     }
   }
 
-  /** Stands still, as in a long garbage collection or under SIGSTOP; what comes waits. */
+  /** Suspends the program, as a long GC pause or SIGSTOP would. Input is queued. */
   pause(): void {
     if (this.#state !== 'runs') return
     this.#state = 'stands'
-    this.life.stands.push({ fromMs: this.machine.world.nowMs, toMs: undefined })
-    this.machine.world.tell(this.name, 'was suspended')
+    this.life.suspensions.push({ fromMs: this.machine.world.nowMs, toMs: undefined })
+    this.machine.world.record(this.name, 'was suspended')
   }
 
   resume(): void {
     if (this.#state !== 'stands') return
     this.#state = 'runs'
-    const stand = this.life.stands.at(-1)
-    if (stand !== undefined) stand.toMs = this.machine.world.nowMs
-    this.machine.world.tell(this.name, 'resumed')
+    const suspension = this.life.suspensions.at(-1)
+    if (suspension !== undefined) suspension.toMs = this.machine.world.nowMs
+    this.machine.world.record(this.name, 'resumed')
     for (const work of this.#backlog.splice(0)) this.enter(work)
   }
 
-  /** At once when it has ended: what it still computes then opens nothing that stays. */
+  /**
+   * Registers an end listener. Calls it immediately if the program has ended, so that leftover code cannot leak
+   * resources.
+   */
   onEnd(listener: (end: EndOfProgram) => void): void {
     if (this.isAlive) this.#onEnd.push(listener)
     else listener(this.life.end ?? 'crash')
@@ -130,9 +133,9 @@ export class Program {
     this.#backlog.length = 0
     this.machine.ended(this)
     const { world } = this.machine
-    // That its machine lost power says it for all programs there.
+    // The machine's power loss line already covers its programs.
     if (end === 'power') world.trace.note(world.nowMs, 'cut off', this.name)
-    else world.tell(this.name, end === 'exit' ? 'exited' : 'crashed')
+    else world.record(this.name, end === 'exit' ? 'exited' : 'crashed')
     for (const listener of this.#onEnd.splice(0)) listener(end)
   }
 
@@ -149,12 +152,12 @@ export class Program {
   }
 }
 
-/** When a program ran, stood still and ended, in true time: for the checkers. Open spans have no `toMs` yet. */
+/** A program's run and suspension intervals in true time, for the checkers. Open intervals have no `toMs`. */
 export interface ProgramLife {
   readonly name: string
   readonly machine: string
   readonly fromMs: number
   toMs: number | undefined
   end: EndOfProgram | undefined
-  readonly stands: { readonly fromMs: number; toMs: number | undefined }[]
+  readonly suspensions: { readonly fromMs: number; toMs: number | undefined }[]
 }

@@ -21,7 +21,7 @@ async function machineWith(seed: string) {
   return { world, machine, disk, done }
 }
 
-test('what a disk says is durable survives a loss of power', async t => {
+test('synced data survives a power loss', async t => {
   for (let seed = 0; seed < 50; seed++) {
     const { machine, disk, done } = await machineWith(`durable ${seed}`)
     await done(disk().writeFileAtomic('/data/file', NEW, 0o600))
@@ -32,7 +32,7 @@ test('what a disk says is durable survives a loss of power', async t => {
   }
 })
 
-test('what a program that died left under a name is durable once its directory is ensured again', async t => {
+test("a crashed program's file is durable once its directory is ensured again", async t => {
   let left = 0
   for (let seed = 0; seed < 60; seed++) {
     const { world, machine, done } = await machineWith(`ended ${seed}`)
@@ -52,7 +52,7 @@ test('what a program that died left under a name is durable once its directory i
   t.true(left > 0 && left < 60, 'some died before the rename, some after it')
 })
 
-test('a replacement that is interrupted leaves the old or the new file, whole; both happen', async t => {
+test('an interrupted atomic write leaves the complete old or new file, and both occur', async t => {
   const seen = new Set<number | undefined>()
   for (let seed = 0; seed < 200; seed++) {
     const { world, machine, disk, done } = await machineWith(`replace ${seed}`)
@@ -67,7 +67,7 @@ test('a replacement that is interrupted leaves the old or the new file, whole; b
   t.deepEqual(seen, new Set([1, 2]))
 })
 
-test('writing over a file that is interrupted may tear it, and the bytes behind stay', async t => {
+test('an interrupted overwrite may tear the file, and preserves the tail', async t => {
   let torn = 0
   for (let seed = 0; seed < 100; seed++) {
     const { world, machine, disk, done } = await machineWith(`tear ${seed}`)
@@ -82,7 +82,7 @@ test('writing over a file that is interrupted may tear it, and the bytes behind 
   t.true(torn > 50)
 })
 
-test('a disk that lies loses what it said was durable', async t => {
+test('a disk that fakes syncs loses acknowledged data', async t => {
   let lost = 0
   for (let seed = 0; seed < 30; seed++) {
     const { machine, disk, done } = await machineWith(`lies ${seed}`)
@@ -95,7 +95,7 @@ test('a disk that lies loses what it said was durable', async t => {
   t.true(lost > 5)
 })
 
-test('a full disk says so, and a bit that rots is found by nobody here', async t => {
+test('a full disk returns ENOSPC, and bit rot goes undetected at this layer', async t => {
   const { machine, disk, done } = await machineWith('full')
   machine.files.conditions.failsWith = 'ENOSPC'
   await t.throwsAsync(done(disk().writeFileAtomic('/data/file', NEW, 0o600)), { code: 'ENOSPC' })

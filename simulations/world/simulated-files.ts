@@ -4,17 +4,17 @@ import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 import type { World } from './world.ts'
 
-/** What the disk loses or keeps as one piece. */
+/** The disk's unit of atomicity. */
 const PAGE_BYTES = 4_096
 
-/** What a program does with a disk, one after the other, to keep something: a machine may lose power at each. */
+/** The steps of a durable write. A machine may lose power at any of them. */
 export const DISK_STEPS = ['write', 'sync', 'rename', 'sync-dir'] as const
 export type DiskStep = (typeof DISK_STEPS)[number]
 
 interface Node {
-  /** As programs see it. */
+  /** The content in the page cache. */
   cached: Uint8Array
-  /** As the platters have it; undefined when they have nothing of it. */
+  /** The content on disk. Undefined if it was never synced. */
   durable: Uint8Array | undefined
   mode: number
 }
@@ -24,32 +24,32 @@ interface Directory {
   durable: Map<string, Node>
 }
 
-/** How a disk behaves now. Faults change it. */
+/** A disk's current behaviour. Faults change it. */
 export interface DiskConditions {
-  /** Mean time of a sync, exponentially distributed. */
+  /** Mean sync latency, exponentially distributed. */
   syncMs: number
-  /** Error code that every write or sync ends with (`ENOSPC`, `EIO`); undefined when it works. */
+  /** Error code of every write and sync (`ENOSPC`, `EIO`). Undefined if the disk works. */
   failsWith: string | undefined
-  /** Says that it has synced and has not. */
+  /** Reports syncs as successful without persisting anything. */
   lies: boolean
 }
 
 export const GOOD_DISK: Readonly<DiskConditions> = { syncMs: 1, failsWith: undefined, lies: false }
 
 /**
- * The files of one machine, with a cache between programs and platters. What is written is in the cache; `sync` brings
- * a file's bytes down, `syncDir` its names. Without power, each page and each name that was not brought down is there
- * or not as chance has it: so writes are lost, torn and reordered exactly as far as no sync forbids it.
+ * A machine's file system, with a page cache. `sync` persists a file's bytes, and `syncDir` persists a directory's
+ * entries. On a power loss, each unsynced page and entry survives at random, so writes can be lost, torn and reordered
+ * in every way that the syncs allow.
  */
 export class SimulatedFiles {
   readonly conditions: DiskConditions = { ...GOOD_DISK }
   readonly #world: World
   readonly #machine: string
   readonly #directories = new Map<string, Directory>()
-  /** Directories whose own names no sync of their parents has brought down. */
+  /** Directories whose entry in their parent is not yet synced. */
   readonly #unnamed = new Set<string>()
   readonly #random: SeededRandom
-  /** Called at each step: a write and a rename are in the cache by then, a sync has brought nothing down yet. */
+  /** Called at each step: after a write or rename reaches the cache, and before a sync persists anything. */
   onStep: (step: DiskStep) => void = () => {}
 
   constructor(world: World, machine: string) {
@@ -58,7 +58,7 @@ export class SimulatedFiles {
     this.#random = world.random(`disk ${machine}`)
   }
 
-  /** The file system as one program uses it: nothing is begun or heard of once that is gone. */
+  /** Returns a program's view of the file system. No operation starts or completes after the program ends. */
   asSeenBy(program: Program): FileSystem {
     const at = <T>(work: () => T): Promise<T> => this.#operation(program, 0, work)
     const synced = (step: DiskStep, work: () => void): Promise<void> =>
@@ -93,7 +93,7 @@ export class SimulatedFiles {
     }
   }
 
-  /** Whether a file of that name would outlive a loss of power now, all of it. */
+  /** Returns whether the whole file with this name would survive a power loss now. */
   isDurable(name: string): boolean {
     return [...this.#directories.values()].some(({ durable }) =>
       [...durable].some(
@@ -103,12 +103,12 @@ export class SimulatedFiles {
     )
   }
 
-  /** What the last sync has brought down of a file of that name. */
+  /** Returns the last synced content of the file with this name. */
   durableBytes(name: string): Uint8Array | undefined {
     return this.#stored(path => path.endsWith(`/${name}`))[0]?.[1].durable
   }
 
-  /** Forgets what no sync has brought down, as chance has it. */
+  /** Randomly discards unsynced data. */
   losePower(): void {
     for (const lost of this.#unnamed)
       if (this.#random.fraction() < 0.5)
@@ -132,7 +132,7 @@ export class SimulatedFiles {
     }
   }
 
-  /** Turns one bit of one stored file, as a bad sector does; answers which file it was. */
+  /** Flips one bit in a random stored file, like a bad sector. Returns the file's path. */
   rot(isVictim: (path: string) => boolean): string | undefined {
     const files = this.#stored(isVictim)
     const [path, node] = files[this.#random.integer(Math.max(1, files.length))] ?? []
@@ -181,7 +181,7 @@ export class SimulatedFiles {
 
   #write(node: Node, bytes: Uint8Array): void {
     this.#mayFail()
-    // What is longer than before hides all of it.
+    // A shorter write preserves the file's tail. A longer one replaces all of it.
     const next = new Uint8Array(node.cached.length > bytes.length ? node.cached : bytes)
     if (next.length > bytes.length) next.set(bytes)
     node.cached = next
@@ -231,7 +231,7 @@ export class SimulatedFiles {
     return directory && [...directory.cached.keys()].map(file => file.slice(path.length + 1))
   }
 
-  /** A directory is a name in its parent, as a file is: answers the first that was not there. */
+  /** Creates a directory and its parents, with unsynced entries. Returns the topmost one that it created. */
   #makeDir(path: string): string | undefined {
     if (this.#directories.has(path)) return undefined
     let first = path

@@ -6,24 +6,24 @@ import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 import { SimulatedSocket } from './simulated-socket.ts'
 
-/** While the network lets nothing through, a connection is tried again so often. */
+/** Interval between connection attempts during a partition. */
 const SYN_RETRY_MS = 1_000
 const SYN_RETRIES_MAX = 6
-/** Ports that nobody asked for by number. */
+/** First ephemeral port. */
 const FIRST_FREE_PORT = 40_000
 
-/** The listener for connections at an address. */
-export interface StreamDoor {
+/** A TCP listener at an address. */
+export interface StreamListener {
   readonly program: Program
   readonly handlers: StreamHandlers
 }
 
 /**
- * UDP, TCP and the event loop of one program over the simulated network, for the gossip host of the product. Packets,
- * seals, sessions and proofs above are the real ones: only their way is simulated.
+ * Provides UDP, TCP and the event loop of one program to the real gossip host. Packets, seals, sessions and proofs are
+ * real. Only the transport is simulated.
  */
 export function createSimulatedSockets(network: Network, program: Program): GossipSockets {
-  const { datagrams, doors } = network
+  const { datagrams, streamListeners: listeners } = network
   const bindable = (address: string, isTaken: (address: string) => boolean): string => {
     let port = FIRST_FREE_PORT
     const free = (): string => address.replace(/:0$/, `:${port}`)
@@ -54,24 +54,24 @@ export function createSimulatedSockets(network: Network, program: Program): Goss
       }
     },
     async listen(wanted, handlers) {
-      const address = bindable(formatGossipAddress(wanted), at => doors.has(at))
-      const door: StreamDoor = { program, handlers }
-      doors.set(address, door)
+      const address = bindable(formatGossipAddress(wanted), at => listeners.has(at))
+      const listener: StreamListener = { program, handlers }
+      listeners.set(address, listener)
       const shut = (): void => {
-        if (doors.get(address) === door) doors.delete(address)
+        if (listeners.get(address) === listener) listeners.delete(address)
       }
       program.onEnd(shut)
       return { port: Number(address.slice(address.lastIndexOf(':') + 1)), close: async () => shut() }
     },
     dial(to) {
       const socket = new SimulatedSocket(network, program, to.host)
-      knock(network, program, socket, formatGossipAddress(to), 0)
+      attemptConnect(network, program, socket, formatGossipAddress(to), 0)
       return socket
     },
-    // All that had arrived was given to the program before its timers: there is nothing to wait for but its promises.
+    // The program receives all pending input before its timers, so only its promises remain to wait for.
     nextTurn(act) {
       let isCancelled = false
-      // As `queueMicrotask`, without its bookkeeping of async contexts.
+      // Like `queueMicrotask`, without the async context tracking.
       void Promise.resolve().then(() => program.enter(() => isCancelled || act()))
       return () => {
         isCancelled = true
@@ -80,7 +80,13 @@ export function createSimulatedSockets(network: Network, program: Program): Goss
   }
 }
 
-function knock(network: Network, program: Program, near: SimulatedSocket, to: string, tries: number): void {
+function attemptConnect(
+  network: Network,
+  program: Program,
+  near: SimulatedSocket,
+  to: string,
+  tries: number,
+): void {
   const { world } = network
   const here = program.machine.name
   const there = network.machineAt(to)
@@ -92,15 +98,15 @@ function knock(network: Network, program: Program, near: SimulatedSocket, to: st
     const isLost = network.isBlocked(here, there.name) || network.isBlocked(there.name, here)
     if (isLost || !there.isUp) {
       if (tries >= SYN_RETRIES_MAX) return refuse('ETIMEDOUT')
-      return void world.after(SYN_RETRY_MS, () => knock(network, program, near, to, tries + 1))
+      return void world.after(SYN_RETRY_MS, () => attemptConnect(network, program, near, to, tries + 1))
     }
-    const door = network.doors.get(to)
-    if (door === undefined)
+    const listener = network.streamListeners.get(to)
+    if (listener === undefined)
       return void world.after(network.linkDelayMs(there.name, here), () => refuse('ECONNREFUSED'))
-    const far = new SimulatedSocket(network, door.program, network.ipOf(program.machine))
+    const far = new SimulatedSocket(network, listener.program, network.ipOf(program.machine))
     far.pause()
     near.join(far)
     far.join(near)
-    door.program.enter(() => door.handlers.onStream(far))
+    listener.program.enter(() => listener.handlers.onStream(far))
   })
 }

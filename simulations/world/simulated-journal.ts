@@ -4,23 +4,23 @@ import { MemoryDisk, MemoryJournal } from '../../runtime/journal/memory-journal.
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 
-/** How the journal's disk behaves now. Faults change it. */
+/** The current behaviour of the journal's disk. Faults change it. */
 export interface JournalConditions {
-  /** Mean time of a durable append, exponentially distributed. */
+  /** Mean latency of a durable append, exponentially distributed. */
   appendMs: number
-  /** No room: an append is refused and nothing is written. */
+  /** Rejects appends without writing anything. */
   isFull: boolean
-  /** Share of appends of which the writer is not told whether they happened. */
+  /** Fraction of appends whose outcome is unknown to the writer. */
   ambiguous: number
 }
 
-/** What an append takes at least, and what it takes more on average while nothing is wrong. */
+/** Minimum append latency, and the mean additional latency without faults. */
 export const FIRST_TRY_MS = 0.2
 export const USUAL_APPEND_MS = 1
-/** No append takes longer, however slow the disk is: what slows it would outlast itself by as much. */
+/** Caps an append's latency, so that a slow-disk fault does not long outlast its end. */
 const APPEND_MS_MAX = 10_000
 
-/** The time of one append on a log that several write, exponentially distributed. */
+/** Draws an exponentially distributed append latency for a shared log. */
 export function drawAppendMs(random: SeededRandom, meanMs: number): number {
   return Math.min(APPEND_MS_MAX, -Math.log(1 - random.fraction()) * meanMs)
 }
@@ -31,40 +31,38 @@ const GOOD_JOURNAL: JournalConditions = {
   ambiguous: 0,
 }
 
-/** What was durable, and is gone because an operator restored an older backup. */
+/** Durable records that a restore of an older backup discarded. */
 export interface LostRecords {
-  /** True time of the restore, and of the backup. */
+  /** True times of the restore and of the backup. */
   readonly atMs: number
   readonly keptMs: number
-  /** The last record that the backup held. */
+  /** Sequence number of the last record in the backup. */
   readonly keptSeq: number
   readonly records: readonly JournalRecord[]
   readonly writtenAtMs: readonly number[]
 }
 
-/** What outlives the lives of a central: its records. */
+/** The journal's storage, which survives restarts of central. */
 export class JournalStore {
   readonly disk = new MemoryDisk()
   readonly conditions: JournalConditions = { ...GOOD_JOURNAL }
   readonly random: SeededRandom
-  /** What the next timeline is called, above that one: a restore names it by its own clock. */
+  /** Returns a new journal timeline ID greater than `above`. A restore derives it from its own clock. */
   nameTimeline: (above: number) => number = above => above + 1
   /** True time at which each record became durable. */
   readonly writtenAtMs: number[] = []
-  /** Told of each append as it is asked for, in the very event in which its records were made. */
-  onAsked: (request: AppendRequest, program: Program) => void = () => {}
-  /** What restores took away, the earliest first. */
+  /** Called when an append is requested, in the same event that created its records. */
+  onAppendRequested: (request: AppendRequest, program: Program) => void = () => {}
+  /** The records that each restore discarded, oldest first. */
   readonly restores: LostRecords[] = []
-  /** How many blobs there were when each record was written. */
+  /** Number of blobs at the time each record was written. */
   readonly #blobCounts: number[] = []
 
   constructor(random: SeededRandom) {
     this.random = random
   }
 
-  /**
-   * No central has led on it since it was restored. The operators of a simulation always let the next one take over.
-   */
+  /** Whether no central has led since the last restore. Simulated operators always let the next central take over. */
   get isRestored(): boolean {
     return this.disk.head().timeline > (this.disk.records.at(-1)?.timeline ?? Infinity)
   }
@@ -76,7 +74,7 @@ export class JournalStore {
     }
   }
 
-  /** A restore of the backup that was made at `keptMs`. Answers the last record that it holds. */
+  /** Restores the backup taken at `keptMs`. Returns the sequence number of its last record. */
   restoreOlder(nowMs: number, keptMs: number): number {
     this.appended(nowMs)
     const kept = this.writtenAtMs.findLastIndex(atMs => atMs <= keptMs) + 1
@@ -91,7 +89,7 @@ export class JournalStore {
     const blobs = [...this.disk.blobs.keys()].slice(this.#blobCounts[kept - 1] ?? 0)
     for (const digest of blobs) this.disk.blobs.delete(digest)
     this.#forgetAfter(kept)
-    // That of the restore before goes as well: the backup knows nothing of it.
+    // Also discard the timeline of any previous restore, which the backup does not contain.
     this.disk.timeline = this.disk.records.at(-1)?.timeline ?? 1
     this.disk.beginTimeline(this.nameTimeline(this.disk.head().timeline))
     return kept
@@ -106,8 +104,8 @@ export class JournalStore {
 }
 
 /**
- * The journal of one life of a central, on a store that may be slow, full or unclear. An append
- * that is under way when the program ends has happened or not, as chance has it.
+ * Opens the journal for one run of central, on a store that may be slow, full or ambiguous. An append in flight when
+ * the program ends succeeds or not at random.
  */
 export function openSimulatedJournal(store: JournalStore, program: Program): Journal {
   const { conditions, random, disk } = store
@@ -118,7 +116,7 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
       if (end !== 'power' && random.fraction() < 0.5)
         inner.append(request).then(
           () => store.appended(program.machine.world.nowMs),
-          // Another one has written meanwhile: it has not happened.
+          // Another writer appended first, so this append failed.
           () => {},
         )
   })
@@ -126,7 +124,7 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
   return {
     head: () => inner.head(),
     async append(request: AppendRequest): Promise<JournalHead> {
-      store.onAsked(request, program)
+      store.onAppendRequested(request, program)
       pending.add(request)
       await later(FIRST_TRY_MS + program.machine.world.around(random, conditions.appendMs))
       pending.delete(request)
@@ -150,7 +148,7 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
   }
 }
 
-/** Nobody said whether an append happened. */
+/** Returns the error for an append with an unknown outcome. */
 export function unclear(): KonorError {
   return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no response to the append, so its outcome is unknown')
 }

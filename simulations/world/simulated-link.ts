@@ -11,12 +11,12 @@ import type { Network } from './network.ts'
 import { Pipe } from './pipe.ts'
 import type { EndOfProgram, Program } from './program.ts'
 
-/** Words of a link itself, such as those that it lives: they fit into the last room. */
+/** Maximum size of link control messages, such as heartbeats, which still fit in a jammed link. */
 const SMALL_BYTES_MAX = 80
 
 /**
- * One end of a link of the simulated network, with the semantics of the port: order, bounds, pushing back, closing. It
- * ends with its program; how the other end hears of that depends on how the program ended.
+ * One end of a simulated link, with the port's ordering, limits, backpressure and close semantics. It closes when its
+ * program ends. How the peer notices depends on how the program ended.
  */
 export class SimulatedLink implements Link {
   readonly remotePublicKey: PublicKey
@@ -34,9 +34,9 @@ export class SimulatedLink implements Link {
   #peerEnded = false
   #isHeld = false
   readonly #openedAtMs: number
-  /** What arrived and waits for the handler. */
+  /** Received messages that wait for the handler. */
   readonly #inbox: Uint8Array[] = []
-  /** Bytes that were sent and the other end has not handled. */
+  /** Bytes sent that the peer has not handled yet. */
   #unreadBytes = 0
   #waiting: (() => void)[] = []
 
@@ -51,7 +51,7 @@ export class SimulatedLink implements Link {
     owner.onEnd(end => this.#ownerEnded(end))
   }
 
-  /** The two ends of a new link, not open yet. */
+  /** Creates both ends of a link, not yet open. */
   static pair(
     network: Network,
     near: { readonly program: Program; readonly publicKey: PublicKey },
@@ -65,7 +65,7 @@ export class SimulatedLink implements Link {
     return { near: nearEnd, far: farEnd }
   }
 
-  /** Tells the other end, over the link itself, that it is open: so it is before anything that is sent after. */
+  /** Notifies the peer over the link that it is open, so that the notification precedes all messages. */
   announce(open: () => void): void {
     this.#out?.send(open)
   }
@@ -90,17 +90,17 @@ export class SimulatedLink implements Link {
     if (this.#unreadBytes + message.length > LINK_QUEUE_BYTES_MAX) return false
     if (message.length > SMALL_BYTES_MAX && this.#jammed !== undefined) return false
     this.#unreadBytes += message.length
-    // A copy, as every other transport makes one: the two ends share no memory.
+    // Copy the bytes, as a real transport does, so that the ends share no memory.
     const copy = message.slice()
-    this.#network.troubles.spoils.get(peer.#owner.machine.name)?.(copy)
-    if (this.#show(true, this, peer, copy)) this.#break()
+    this.#network.linkFaults.spoils.get(peer.#owner.machine.name)?.(copy)
+    if (this.#observe(true, this, peer, copy)) this.#break()
     else this.#out?.send(() => peer.#take(copy))
     return true
   }
 
   async drained(): Promise<void> {
     const jammed = this.#jammed
-    if (jammed !== undefined) await this.#network.troubles.passed(jammed)
+    if (jammed !== undefined) await this.#network.linkFaults.passed(jammed)
     if (this.#isClosing || this.#unreadBytes === 0) return
     await new Promise<void>(resolve => this.#waiting.push(resolve))
   }
@@ -108,35 +108,35 @@ export class SimulatedLink implements Link {
   close(reason?: Error): void {
     if (this.#isClosing) return
     this.#end(reason)
-    if (this.#owner.isAlive) this.#sayEnd()
+    if (this.#owner.isAlive) this.#sendEnd()
   }
 
-  /** The machine on whose links there is hardly any room left, if it is one of the two. */
+  /** The jammed machine at either end, if any. */
   get #jammed(): string | undefined {
-    const { troubles } = this.#network
+    const { linkFaults: troubles } = this.#network
     const ends = this.#peer === undefined ? [] : [this.#owner, this.#peer.#owner]
     return ends.map(({ machine }) => machine.name).find(name => troubles.isJammed(name, this.#openedAtMs))
   }
 
   #join(peer: SimulatedLink): void {
     this.#peer = peer
-    // When a program dies and its machine lives on, the system of that machine ends the link.
-    this.#out = new Pipe(this.#network, this.#owner, peer.#owner, () => peer.#sayEnd())
+    // If a program dies while its machine stays up, the OS closes the link.
+    this.#out = new Pipe(this.#network, this.#owner, peer.#owner, () => peer.#sendEnd())
   }
 
-  #sayEnd(): void {
+  #sendEnd(): void {
     const peer = this.#peer
-    if (peer !== undefined) this.#out?.send(() => peer.#hearEnd(), false)
+    if (peer !== undefined) this.#out?.send(() => peer.#onPeerEnd(), false)
   }
 
-  #hearEnd(): void {
+  #onPeerEnd(): void {
     this.#peerEnded = true
     this.#handleInbox()
   }
 
   #ownerEnded(end: EndOfProgram): void {
     this.#isClosing = true
-    if (end !== 'power') this.#sayEnd()
+    if (end !== 'power') this.#sendEnd()
   }
 
   #take(message: Uint8Array): void {
@@ -154,7 +154,7 @@ export class SimulatedLink implements Link {
       let isCut = false
       if (this.#peer !== undefined) {
         this.#peer.#read(message.length)
-        isCut = this.#show(false, this.#peer, this, message)
+        isCut = this.#observe(false, this.#peer, this, message)
       }
       this.#handle(this.#handler, message)
       if (isCut) this.#break()
@@ -162,15 +162,15 @@ export class SimulatedLink implements Link {
     if (this.#peerEnded && !this.#isClosing && this.#inbox.length === 0) this.#end(undefined)
   }
 
-  /** Whether the link breaks at this message. */
-  #show(isSent: boolean, from: SimulatedLink, to: SimulatedLink, bytes: Uint8Array): boolean {
+  /** Passes a message to the world's observers. Returns whether the link breaks at it. */
+  #observe(isSent: boolean, from: SimulatedLink, to: SimulatedLink, bytes: Uint8Array): boolean {
     const { world } = this.#network
     const message = { isSent, from: from.#owner, to: to.#owner, link: this.#identity, bytes }
     world.onWire(message)
     return world.cuts.size > 0 && [...world.cuts].some(cut => cut(message))
   }
 
-  /** The connection is reset: neither end hears more of it. */
+  /** Resets the connection at both ends. */
   #break(): void {
     const reason = new KonorError('KONOR_LINK_BROKEN', 'the connection was reset')
     for (const end of [this, this.#peer])
@@ -222,11 +222,11 @@ export class SimulatedLink implements Link {
 const TEXT = 0x60
 
 /**
- * The name of a message on a link, from its first bytes: `t` comes first in the canonical encoding of a message. The
- * rest, which may be a large bundle, is not read.
+ * Returns a link message's type from its first bytes, where the canonical encoding puts `t`. It does not decode the
+ * rest, which may be a large bundle.
  */
 export function messageKind(bytes: Uint8Array): string | undefined {
-  // A map of up to 23 entries has a head of one byte.
+  // A CBOR map of up to 23 entries has a one-byte header.
   const [head = 0, one, t, length = 0] = bytes
   if (head >> 5 !== 5 || one !== TEXT + 1 || t !== 't'.charCodeAt(0)) return undefined
   return String.fromCharCode(...bytes.subarray(4, 4 + length - TEXT))

@@ -10,25 +10,25 @@ import { SimulatedLog } from './log-service/simulated-log.ts'
 import { drawAppendMs, FIRST_TRY_MS, type JournalStore, unclear } from './simulated-journal.ts'
 import { LogConnection } from './log-service/log-connection.ts'
 
-/** What a central waits for an answer of the log. */
-const ANSWER_MS = 4_000
-/** A subscription that could not be served is tried again so often. */
+/** Timeout for a response from the log. */
+const RESPONSE_TIMEOUT_MS = 4_000
+/** Retry interval for a subscription that cannot be served. */
 const RETRY_MS = 300
 
 /**
- * `plain`: a journal that several may write, as the port promises it, and nothing more goes wrong than a lost answer.
- * `stream`: the product's journal on a log service, and all that may go wrong with that.
+ * `plain` is an ideal multi-writer journal as the port specifies it, whose only fault is a lost response. `stream` is
+ * the production journal on a simulated log service, with all of its faults.
  */
 export type SharedLogKind = 'plain' | 'stream'
 
-/** One log on a machine of its own, reached over the network by any number of centrals. */
+/** A log on its own machine, which any number of centrals reach over the network. */
 export class SharedLog {
   readonly store: JournalStore
   readonly machine: Machine
   readonly network: Network
   readonly subscriptions = new Set<Subscription>()
 
-  /** What the log is made of, when the journal of the product on it is to run as well. */
+  /** The log service, for the `stream` kind. */
   readonly service: SimulatedLog | undefined
 
   constructor(network: Network, machine: Machine, store: JournalStore, kind: SharedLogKind) {
@@ -38,13 +38,13 @@ export class SharedLog {
     this.service = kind === 'stream' ? new SimulatedLog(network, machine, store) : undefined
   }
 
-  /** The log as one life of a central sees it. */
+  /** Opens the log for one run of a central. */
   openFor(program: Program): SharedJournal {
     if (this.service === undefined) return new SharedLogClient(this, program)
     const journal = openSimulatedStreamJournal(this.service, program)
     const append = journal.append.bind(journal)
     journal.append = request => {
-      this.store.onAsked(request, program)
+      this.store.onAppendRequested(request, program)
       return append(request)
     }
     return journal
@@ -80,13 +80,13 @@ class SharedLogClient implements SharedJournal {
   }
 
   head(): Promise<JournalHead> {
-    return this.#ask(() => this.#inner.head())
+    return this.#request(() => this.#inner.head())
   }
 
   append(request: AppendRequest): Promise<JournalHead> {
-    this.#log.store.onAsked(request, this.#program)
+    this.#log.store.onAppendRequested(request, this.#program)
     const { conditions, random } = this.#log.store
-    return this.#ask(async () => {
+    return this.#request(async () => {
       await this.#laterThere(FIRST_TRY_MS + drawAppendMs(random, conditions.appendMs))
       if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the log's disk is full")
       const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
@@ -102,7 +102,7 @@ class SharedLogClient implements SharedJournal {
   }
 
   async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
-    const records = await this.#ask(async () => {
+    const records = await this.#request(async () => {
       const all: JournalRecord[] = []
       for await (const record of this.#inner.read(fromSeq, toSeq)) all.push(record)
       return all
@@ -111,19 +111,19 @@ class SharedLogClient implements SharedJournal {
   }
 
   find(id: string): Promise<number | undefined> {
-    return this.#ask(() => this.#inner.find(id))
+    return this.#request(() => this.#inner.find(id))
   }
 
   getBlob(digest: Parameters<MemoryJournal['getBlob']>[0]): Promise<Uint8Array | undefined> {
-    return this.#ask(() => this.#inner.getBlob(digest))
+    return this.#request(() => this.#inner.getBlob(digest))
   }
 
   getCheckpoint(atSeq?: number): ReturnType<MemoryJournal['getCheckpoint']> {
-    return this.#ask(() => this.#inner.getCheckpoint(atSeq))
+    return this.#request(() => this.#inner.getCheckpoint(atSeq))
   }
 
   putCheckpoint(checkpoint: Parameters<MemoryJournal['putCheckpoint']>[0]): Promise<void> {
-    return this.#ask(() => this.#inner.putCheckpoint(checkpoint))
+    return this.#request(() => this.#inner.putCheckpoint(checkpoint))
   }
 
   follow(fromSeq: number, follower: JournalFollower): () => void {
@@ -132,7 +132,7 @@ class SharedLogClient implements SharedJournal {
   }
 
   beat(epoch: number, lastSeq?: number): Promise<void> {
-    return this.#ask(async () => this.#log.beat(epoch, lastSeq))
+    return this.#request(async () => this.#log.beat(epoch, lastSeq))
   }
 
   async close(): Promise<void> {
@@ -143,14 +143,14 @@ class SharedLogClient implements SharedJournal {
     return new Promise(resolve => this.#log.machine.world.after(delayMs, resolve))
   }
 
-  /** One request to the log. What is not answered in time may have happened. */
-  #ask<T>(work: () => Promise<T>, onSilence: () => KonorError = silent): Promise<T> {
+  /** Sends a request to the log. A request that times out may still have taken effect. */
+  #request<T>(work: () => Promise<T>, onSilence: () => KonorError = silent): Promise<T> {
     const [log, program] = [this.#log, this.#program]
     const near = program.machine.name
     return new Promise((resolve, reject) => {
-      // What a program that is gone still asks leaves no machine.
+      // A program that has ended sends nothing.
       if (!program.isAlive) return
-      const cancel = program.later(ANSWER_MS, () => reject(onSilence()))
+      const cancel = program.later(RESPONSE_TIMEOUT_MS, () => reject(onSilence()))
       const answer = (act: () => void): void => {
         if (log.isCutTo(near)) return
         program.later(log.network.linkDelayMs(log.machine.name, near), () => {
@@ -169,7 +169,7 @@ class SharedLogClient implements SharedJournal {
   }
 }
 
-/** What one central is told of the log, in order, however often the way there fails. */
+/** Delivers the log's records to one central in order, across network failures. */
 class Subscription {
   readonly #log: SharedLog
   readonly #program: Program
@@ -193,7 +193,7 @@ class Subscription {
     this.#log.subscriptions.delete(this)
   }
 
-  /** Sends what there is, unless something is on its way already. */
+  /** Sends the pending records, unless a batch is already in flight. */
   pump(): void {
     const { records } = this.#log.store.disk
     if (this.#isOver || this.#isUnderWay || this.#nextSeq > records.length) return
@@ -228,7 +228,7 @@ function silent(): KonorError {
   return new KonorError('KONOR_JOURNAL_IO', 'the log did not respond in time')
 }
 
-/** The shared journal of the product, for one life of a central, on the log service of the world. */
+/** Opens the production shared journal on the simulated log service, for one run of a central. */
 export function openSimulatedStreamJournal(service: SimulatedLog, program: Program): StreamJournal {
   const { clock, random, logger, faults } = program
   return new StreamJournal({ service: new LogConnection(service, program), clock, random, logger, faults })

@@ -3,13 +3,13 @@ import type { Network } from './network.ts'
 import { Pipe } from './pipe.ts'
 import type { Program } from './program.ts'
 
-/** What the two systems hold of one direction before a writer has to wait. */
+/** Bytes that both kernels buffer in one direction before the writer must wait. */
 const WINDOW_BYTES = 256 * 1024
 
 type SocketEvent = 'data' | 'error' | 'end' | 'drain' | 'close'
 type Listener = (argument: never) => void
 
-/** One end of a TCP connection over the simulated network. What is written before it connects waits. */
+/** One end of a simulated TCP connection. Writes before it connects are queued. */
 export class SimulatedSocket implements ByteStream {
   readonly remoteAddress: string | undefined
   readonly #owner: Program
@@ -30,9 +30,9 @@ export class SimulatedSocket implements ByteStream {
     this.#network = network
     this.#owner = owner
     this.remoteAddress = remoteAddress
-    // The system closes what a program leaves open; without power nobody does.
+    // The OS closes a program's open sockets, except on a power loss.
     owner.onEnd(end => {
-      if (end !== 'power' && !this.#isClosed) this.#sayEnd()
+      if (end !== 'power' && !this.#isClosed) this.#sendEnd()
       this.#isClosed = true
     })
   }
@@ -41,7 +41,7 @@ export class SimulatedSocket implements ByteStream {
     return this.#isClosed
   }
 
-  /** Both ends are connected; what was written here already goes out. */
+  /** Connects this end to its peer and flushes the queued writes. */
   join(peer: SimulatedSocket): void {
     this.#peer = peer
     this.#out = new Pipe(this.#network, this.#owner, peer.#owner, () => this.#wasReset())
@@ -60,19 +60,19 @@ export class SimulatedSocket implements ByteStream {
   end(): void {
     if (this.#isClosed || this.#hasEnded) return
     this.#hasEnded = true
-    this.#sayEnd()
+    this.#sendEnd()
     if (this.#peerEnded && this.#inbox.length === 0) this.#close()
   }
 
   destroy(): void {
     if (this.#isClosed) return
-    if (!this.#hasEnded) this.#sayEnd()
+    if (!this.#hasEnded) this.#sendEnd()
     this.#hasEnded = true
     this.#inbox.length = 0
     this.#close()
   }
 
-  /** It could not be connected. */
+  /** Fails the connection attempt. */
   fail(error: Error): void {
     if (this.#isClosed) return
     this.#emit('error', error)
@@ -95,7 +95,7 @@ export class SimulatedSocket implements ByteStream {
     else listeners.push(listener)
   }
 
-  /** Only for `close`, which happens once. */
+  /** Supports only `close`, which is emitted once. */
   once(event: 'close', listener: () => void): void {
     this.on(event, listener)
   }
@@ -105,20 +105,20 @@ export class SimulatedSocket implements ByteStream {
     else this.#out.send(act)
   }
 
-  #sayEnd(): void {
+  #sendEnd(): void {
     const end = (): void => {
-      if (this.#peer !== undefined) this.#peer.#hearEnd()
+      if (this.#peer !== undefined) this.#peer.#onPeerEnd()
     }
     if (this.#out === undefined) this.#early.push(end)
     else this.#out.send(end, false)
   }
 
-  /** What was sent arrived at a machine where the program that had the other end is gone. */
+  /** Handles a reset: data reached a machine where the peer's program has ended. */
   #wasReset(): void {
-    this.#owner.enter(() => this.#hearEnd())
+    this.#owner.enter(() => this.#onPeerEnd())
   }
 
-  #hearEnd(): void {
+  #onPeerEnd(): void {
     this.#peerEnded = true
     this.#read()
   }
@@ -140,7 +140,7 @@ export class SimulatedSocket implements ByteStream {
     }
     if (!this.#peerEnded || this.#isPaused || this.#isClosed || this.#inbox.length > 0) return
     this.#emit('end')
-    // The writing half follows the reading one, as Node's sockets have it by default.
+    // Close the write side after the read side, as Node's sockets do by default.
     if (!this.#hasEnded) this.end()
     else this.#close()
   }

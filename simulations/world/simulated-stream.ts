@@ -2,31 +2,31 @@ import type { LocalStream } from '../../runtime/lib/ports/local-stream.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
 
-/** What the system takes of a stream before a writer has to wait. */
+/** Bytes that the kernel buffers before the writer must wait. */
 const KERNEL_BYTES = 208 * 1024
-/** Least and most time from a write to the read at the other end. */
+/** Minimum delay from a write to the peer's read, and its random spread. */
 const HOP_MS_MIN = 0.01
 const HOP_MS_SPREAD = 0.04
 const PROMPT_SHARE = 0.75
 
 /**
- * Told of what is written at this end, read there, and of its end, before its owner is. Answers whether the connection
- * breaks at what was written: the other side has closed it, and reads no more of it.
+ * Observes writes, reads and the close at this end before the owner does. For a write, returns whether the connection
+ * breaks and the peer never reads the data.
  */
-type Show = (what: 'said' | 'heard' | 'closed', bytes?: Uint8Array) => boolean
+type StreamObserver = (what: 'said' | 'heard' | 'closed', bytes?: Uint8Array) => boolean
 
 type StreamEvent = 'data' | 'error' | 'drain' | 'connect' | 'close'
 type Listener = (argument: never) => void
 
-/** One end of a connected Unix socket of a simulated machine. */
+/** One end of a connected Unix socket on a simulated machine. */
 export class SimulatedStream implements LocalStream {
   readonly #owner: Program
   readonly #random: SeededRandom
-  readonly #show: Show
+  readonly #show: StreamObserver
   readonly #listeners = new Map<StreamEvent, Listener[]>()
   readonly #inbox: Uint8Array[] = []
   #peer: SimulatedStream | undefined
-  /** Bytes that were written here and not read over there. */
+  /** Bytes written that the peer has not read yet. */
   #unreadBytes = 0
   #lastArrivalMs = 0
   #isPaused = false
@@ -35,12 +35,12 @@ export class SimulatedStream implements LocalStream {
   #peerEnded = false
   #isClosed = false
 
-  constructor(owner: Program, random: SeededRandom, show: Show = () => false) {
+  constructor(owner: Program, random: SeededRandom, show: StreamObserver = () => false) {
     this.#owner = owner
     this.#random = random
     this.#show = show
-    // The system closes what a program leaves open.
-    owner.onEnd(() => this.#peer !== undefined && !this.#isClosed && this.#sayEnd(true))
+    // The OS closes a program's open sockets.
+    owner.onEnd(() => this.#peer !== undefined && !this.#isClosed && this.#sendEnd(true))
   }
 
   get destroyed(): boolean {
@@ -77,7 +77,7 @@ export class SimulatedStream implements LocalStream {
     if (this.#isClosed || this.#isEnded) return
     if (last !== undefined) this.write(last)
     this.#isEnded = true
-    if (this.#owner.isAlive) this.#sayEnd()
+    if (this.#owner.isAlive) this.#sendEnd()
     if (this.#peerEnded && this.#inbox.length === 0) this.#close()
   }
 
@@ -88,13 +88,13 @@ export class SimulatedStream implements LocalStream {
 
   destroy(cause?: Error): void {
     if (this.#isClosed) return
-    if (!this.#isEnded && this.#owner.isAlive) this.#sayEnd(true)
+    if (!this.#isEnded && this.#owner.isAlive) this.#sendEnd(true)
     this.#isEnded = true
     this.#inbox.length = 0
     this.#close(cause)
   }
 
-  /** It breaks here, and the other end hears of that so much later, after all that was written. */
+  /** Breaks this end now. The peer notices after `lagMs`, following all data already written. */
   cut(cause: Error, lagMs: number): void {
     if (this.#isClosed) return
     const peer = this.#peer
@@ -102,10 +102,10 @@ export class SimulatedStream implements LocalStream {
     this.#inbox.length = 0
     this.#close(cause)
     const { world } = this.#owner.machine
-    if (peer !== undefined) world.after(lagMs, () => peer.#owner.enter(() => peer.#hearEnd(true)))
+    if (peer !== undefined) world.after(lagMs, () => peer.#owner.enter(() => peer.#onPeerEnd(true)))
   }
 
-  /** What was written last is lost, and both ends hear that the connection is reset. */
+  /** Drops the last write and resets the connection at both ends. */
   #break(peer: SimulatedStream): void {
     const cause = Object.assign(new Error('ECONNRESET'), { code: 'ECONNRESET' })
     this.#isEnded = true
@@ -154,7 +154,7 @@ export class SimulatedStream implements LocalStream {
 
   readonly #onces = new Map<Listener, Listener>()
 
-  /** In order with everything that was written before. */
+  /** Runs `act` at the peer, in order with earlier writes. */
   #arrive(act: () => void): void {
     const { world } = this.#owner.machine
     const delayMs = HOP_MS_MIN + world.within(this.#random, HOP_MS_SPREAD)
@@ -163,13 +163,13 @@ export class SimulatedStream implements LocalStream {
     if (peer !== undefined) world.after(this.#lastArrivalMs - world.nowMs, () => peer.#owner.enter(act))
   }
 
-  #sayEnd(isGone = false): void {
+  #sendEnd(isGone = false): void {
     const peer = this.#peer
-    if (peer !== undefined) this.#arrive(() => peer.#hearEnd(isGone))
+    if (peer !== undefined) this.#arrive(() => peer.#onPeerEnd(isGone))
   }
 
-  /** `isGone`: the other end reads no more. A blocked writer gets EPIPE then, even while it is paused. */
-  #hearEnd(isGone = false): void {
+  /** `isGone` means that the peer no longer reads. A blocked writer then gets EPIPE, even while paused. */
+  #onPeerEnd(isGone = false): void {
     if (isGone && this.#isPaused && this.writableLength > 0)
       return this.#close(Object.assign(new Error('EPIPE'), { code: 'EPIPE' }))
     this.#peerEnded = true
@@ -181,7 +181,7 @@ export class SimulatedStream implements LocalStream {
     const { world } = this.#owner.machine
     world.trace.note(world.nowMs, 'socket', this.#owner.name, bytes)
     this.#inbox.push(bytes)
-    // A reader that is a little late gets what came meanwhile in one piece.
+    // A slightly late reader gets the accumulated data as one chunk.
     if (world.within(this.#random, 1) < PROMPT_SHARE) this.#read()
     else world.after(HOP_MS_SPREAD, () => this.#owner.enter(() => this.#read()))
   }
@@ -196,7 +196,7 @@ export class SimulatedStream implements LocalStream {
       this.#emit('data', Buffer.concat(chunks))
     }
     if (!this.#peerEnded || this.#isClosed || this.#inbox.length > 0) return
-    // The writing half follows the reading one, as Node's sockets have it by default.
+    // Close the write side after the read side, as Node's sockets do by default.
     if (!this.#isEnded) this.end()
     else this.#close()
   }

@@ -7,7 +7,7 @@ import { Program } from './program.ts'
 import { createSimulatedTransport } from './simulated-transport.ts'
 import { World } from './world.ts'
 
-/** Two programs on two machines, and their network. */
+/** Creates two programs on two machines, and their network. */
 function twoMachines() {
   const world = new World('links')
   const network = new Network(world)
@@ -23,7 +23,7 @@ function twoMachines() {
 
 testLinkConformance(test, 'simulated', () => {
   const { world, network, far } = twoMachines()
-  // Both ends are one program here; somebody has to let time pass while the tests wait.
+  // Both ends are in one program. A background loop advances virtual time while the tests wait.
   const transport = createSimulatedTransport(network, far)
   const pass = (): void =>
     void world.run(1_000).then(() => {
@@ -37,7 +37,7 @@ const keyPair = createKeyPair(new Uint8Array(32))
 
 async function linked() {
   const { world, network, near, far } = twoMachines()
-  const heard: string[] = []
+  const received: string[] = []
   let closed = 0
   await createSimulatedTransport(network, far).listen({
     address: 'far:7601',
@@ -46,7 +46,7 @@ async function linked() {
     handshakeTimeoutMs: 1_000,
     onLink: link => {
       void link.closed.then(() => closed++)
-      return { onMessage: message => void heard.push(`${message[0]} at ${Math.floor(world.nowMs)}`) }
+      return { onMessage: message => void received.push(`${message[0]} at ${Math.floor(world.nowMs)}`) }
     },
   })
   const dialled = createSimulatedTransport(network, near).dial({
@@ -57,21 +57,21 @@ async function linked() {
     handler: () => ({ onMessage() {} }),
   })
   await world.run(100)
-  return { world, network, near, far, link: await dialled, heard, closedOverThere: () => closed }
+  return { world, network, near, far, link: await dialled, received, closedOverThere: () => closed }
 }
 
-test('what is sent into a partition arrives when it is over, in order', async t => {
-  const { world, network, link, heard } = await linked()
+test('messages sent during a partition arrive in order after it heals', async t => {
+  const { world, network, link, received } = await linked()
   network.block('near', 'far')
   for (const value of [1, 2, 3]) link.send(Uint8Array.of(value))
   await world.run(900)
-  t.deepEqual(heard, [])
+  t.deepEqual(received, [])
   network.unblock('near', 'far')
   await world.run(1_000)
-  t.deepEqual(heard, ['1 at 1000', '2 at 1000', '3 at 1000'])
+  t.deepEqual(received, ['1 at 1000', '2 at 1000', '3 at 1000'])
 })
 
-test('a program that crashes is noticed at once; a machine without power only when it is back', async t => {
+test('a peer notices a crash immediately, and a power loss only after the machine restarts', async t => {
   const crashed = await linked()
   crashed.near.kill('crash')
   await crashed.world.run(100)
@@ -88,24 +88,24 @@ test('a program that crashes is noticed at once; a machine without power only wh
   cut.link.send(Uint8Array.of(2))
   await cut.world.run(1_000)
   t.true(isOver)
-  t.deepEqual(cut.heard, [])
+  t.deepEqual(cut.received, [])
 })
 
-test('a program that stands still hears everything later, and its timers are late', async t => {
-  const { world, far, link, heard } = await linked()
+test('a suspended program receives its messages and timers after it resumes', async t => {
+  const { world, far, link, received } = await linked()
   far.pause()
   let firedAtMs = 0
   far.clock.startTimer(10, () => (firedAtMs = world.nowMs))
   link.send(Uint8Array.of(1))
   await world.run(900)
-  t.deepEqual([heard.length, firedAtMs], [0, 0])
+  t.deepEqual([received.length, firedAtMs], [0, 0])
   far.resume()
-  t.deepEqual(heard, ['1 at 1000'])
+  t.deepEqual(received, ['1 at 1000'])
   t.is(firedAtMs, 1_000)
 })
 
-/** Found by `konor simulate --seed 198`: a central that was killed while it began kept its address for ever. */
-test('a program that is gone binds nothing any more', async t => {
+/** Regression test for `konor simulate --seed 198`, where a central killed during startup held its address forever. */
+test('a program that has ended cannot bind an address', async t => {
   const { world, network, far } = twoMachines()
   const listenOptions = {
     address: 'far:7601',

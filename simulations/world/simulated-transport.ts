@@ -6,17 +6,17 @@ import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 import { SimulatedLink } from './simulated-link.ts'
 
-/** While the network lets nothing through, a dial is tried again so often, until its time is over. */
+/** Interval between dial attempts during a partition, until the dial times out. */
 const DIAL_RETRY_MS = 1_000
-/** Of several addresses of one name the next is tried when one did not answer for so long, as Node does. */
+/** Delay before trying a name's next address, as in Node's Happy Eyeballs. */
 const NEXT_ADDRESS_MS = 250
-/** Ports that nobody asked for by number. */
+/** First ephemeral port. */
 const FIRST_FREE_PORT = 40_000
 
 /**
- * Links of one program over the simulated network. `HOST` of an address is the name of a machine. Keys are compared,
- * not proven: the real handshake is tested with real sockets. So a program may dial under the key of another, `asKey`,
- * which it need not have.
+ * Creates a program's link transport over the simulated network. An address's `HOST` is a machine name. Keys are
+ * compared instead of authenticated, because tests with real sockets cover the handshake. A program can therefore dial
+ * as `asKey` without its secret key.
  */
 export function createSimulatedTransport(
   network: Network,
@@ -25,7 +25,7 @@ export function createSimulatedTransport(
 ): LinkTransport {
   return {
     async listen(options) {
-      // What a program that is gone still tries must not hold the port against its next life.
+      // A program that has ended must not bind the port that its next run needs.
       if (!program.isAlive) return new Promise(() => {})
       let port = FIRST_FREE_PORT
       const free = (): string => options.address.replace(/:0$/, `:${port}`)
@@ -74,11 +74,11 @@ class Dial {
     const machines = network.machinesAt(options.address)
     const [far] = machines
     if (far === undefined) program.enter(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'no such host'))
-    else if (machines.length === 1) this.#knock(far)
+    else if (machines.length === 1) this.#attempt(far)
     else this.#tryEach(machines)
   }
 
-  /** Links to the first of the machines that takes a connection. */
+  /** Connects to the first machine that accepts the connection. */
   #tryEach([far, ...others]: readonly Machine[]): void {
     if (this.#isOver || !this.#program.isAlive) return
     if (far === undefined)
@@ -101,13 +101,13 @@ class Dial {
     })
   }
 
-  #knock(far: Machine): void {
+  #attempt(far: Machine): void {
     const near = this.#program.machine.name
     const delayMs = this.#network.linkDelayMs(near, far.name)
     this.#network.world.after(delayMs, () => {
       if (this.#isOver || !this.#program.isAlive) return
       const isLost = this.#network.isBlocked(near, far.name) || this.#network.isBlocked(far.name, near)
-      if (isLost || !far.isUp) return void this.#network.world.after(DIAL_RETRY_MS, () => this.#knock(far))
+      if (isLost || !far.isUp) return void this.#network.world.after(DIAL_RETRY_MS, () => this.#attempt(far))
       this.#arrive(far, this.#options.address)
     })
   }

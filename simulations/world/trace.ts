@@ -1,9 +1,9 @@
-/** Events between two marks: where two runs part is found to that many. */
+/** Number of events between marks. It is the resolution for locating where two runs diverge. */
 const EVENTS_PER_MARK = 1_024
 
 /**
- * One number for all that happened in a run, in its order: two runs of one seed must agree on it. It is made to be
- * cheap (two 32-bit lanes of multiply and xor, after FNV-1a), not to resist anybody.
+ * An order-sensitive hash of all events in a run. Two runs of one seed must produce the same hash. It uses two 32-bit
+ * multiply-xor lanes based on FNV-1a, for speed, and is not cryptographic.
  */
 export class Trace {
   #high = 0x811c9dc5
@@ -13,22 +13,22 @@ export class Trace {
   readonly #float = new Float64Array(1)
   readonly #words = new Uint32Array(this.#float.buffer)
 
-  /** How many events were noted. */
+  /** Number of recorded events. */
   get events(): number {
     return this.#events
   }
 
-  /** 16 hexadecimal digits over everything so far. */
+  /** The hash of all events so far, as 16 hex digits. */
   get hash(): string {
     return hex(this.#high) + hex(this.#low)
   }
 
-  /** The hash after each 1,024 events. */
+  /** The hash after every 1,024 events. */
   get marks(): readonly string[] {
     return this.#marks
   }
 
-  /** One event: when, what, whose, and what it carried. */
+  /** Records an event's time, type, source and payload. */
   note(atMs: number, what: string, who: string, carried?: Uint8Array): void {
     this.#float[0] = atMs
     this.#mix(this.#words[0] ?? 0)
@@ -44,7 +44,7 @@ export class Trace {
     this.#mix(0x100)
   }
 
-  /** All of a short message; of a long one its length and a sample, for it has a digest inside. */
+  /** Hashes a short message fully. A long message contains a digest, so its length and a sample suffice. */
   #mixBytes(bytes: Uint8Array): void {
     this.#mix(bytes.length)
     const stride = bytes.length <= 256 ? 1 : Math.floor(bytes.length / 128)

@@ -4,54 +4,54 @@ import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { createDrain } from './drain-microtasks.ts'
 import { EventBudget } from './event-budget.ts'
 import type { Program, ProgramLife } from './program.ts'
-import { Story, type StoryLine } from './story.ts'
+import { TraceLog, type TraceLine } from './trace-log.ts'
 import { Trace } from './trace.ts'
 
-/** Told of what programs log as information, which is too much for a story. */
+/** Receives programs' info logs, which are too verbose for the trace. */
 export type InfoListener = (program: Pick<Program, 'name' | 'machine'>, fields: object) => void
 
-/** A message on a link, as it leaves one program or reaches the handler of the other. */
+/** A link message, observed when it is sent or when it reaches the receiver's handler. */
 export interface WireMessage {
   readonly isSent: boolean
   readonly from: Program
   readonly to: Program
-  /** One object for both directions of one link. */
+  /** Identifies the link. Both directions share it. */
   readonly link: object
   readonly bytes: Uint8Array
 }
 
-/** What happens at one end of a connection over a Unix socket of a machine: what is written there, read, or its end. */
+/** A write, read or close at one end of a Unix socket connection. */
 export interface LocalMessage {
   readonly what: 'said' | 'heard' | 'closed'
   readonly end: 'server' | 'client'
   readonly server: Program
   readonly client: Program
-  /** One object for both ends. */
+  /** Identifies the connection. Both ends share it. */
   readonly connection: object
-  /** Of what is said or heard: whole frames. */
+  /** For writes and reads, the complete frames. */
   readonly bytes?: Uint8Array
 }
 
 export interface WorldOptions {
-  /** Everything takes as long as it does on average. Default: false. */
+  /** Uses the mean for every random delay. Defaults to false. */
   readonly isSteady?: boolean
-  /** More events in a second of virtual time are endless work, and end the run. Default: as many as there are. */
+  /** Maximum number of events per second of virtual time before the run fails as a livelock. Defaults to no limit. */
   readonly eventsPerSecondMax?: number
 }
 
-/** Told of each point in product code that a program passes; it may crash or stop the program there. */
+/** Called at each fault point that a program passes. It may crash or suspend the program there. */
 export type PointListener = (program: Program, point: FaultPoint) => void
 
 /**
- * The one thread in which everything of a run happens: true time, what is due when, where randomness comes from, and
- * what is written down about it. Between two events every promise is run to its end, so the order of events alone
- * decides what happens; and that order is (deadline, insertion).
+ * The single-threaded discrete-event scheduler of a run. It owns true time, timers, randomness and the trace. All
+ * promises are drained between events, so only the event order determines the outcome. Events are ordered by deadline,
+ * then by insertion.
  */
 export class World {
-  /** True time. Programs see the clocks of their machines. */
+  /** True time. Programs see their machine's clock instead. */
   readonly clock = new VirtualClock()
   readonly trace = new Trace()
-  readonly story = new Story()
+  readonly traceLog = new TraceLog()
   /** Every program that ever ran. */
   readonly lives: ProgramLife[] = []
   readonly #random: SeededRandom
@@ -60,17 +60,17 @@ export class World {
   readonly #budget: EventBudget
   #events = 0
   #stop = false
-  /** Set by the injector of faults. */
+  /** Set by the fault injector. */
   onPoint: PointListener = () => {}
   onInfo: InfoListener = () => {}
-  /** Set by the checker of what programs said to one another. */
+  /** Set by the observers of link traffic. */
   onWire: (message: WireMessage) => void = () => {}
-  /** Asked of each message, whether its link breaks there: on its way, or as soon as it is taken. */
+  /** Predicates that decide whether a link breaks at a message, in transit or just after receipt. */
   readonly cuts = new Set<(message: WireMessage) => boolean>()
-  /** The same of what is said on a local connection. */
+  /** Like `cuts`, for Unix socket messages. */
   readonly localCuts = new Set<(message: LocalMessage) => boolean>()
 
-  /** Whether everything takes as long as it does on average: for stories that people read. */
+  /** Uses the mean for every random delay, for readable traces. */
   readonly #isSteady: boolean
 
   constructor(seed: string, { isSteady = false, eventsPerSecondMax = Infinity }: WorldOptions = {}) {
@@ -79,7 +79,9 @@ export class World {
     this.#budget = new EventBudget(eventsPerSecondMax)
   }
 
-  /** A time with that mean, exponentially distributed. Zero draws nothing, so that what is quiet replays as it was. */
+  /**
+   * Returns an exponentially distributed delay. A mean of 0 consumes no randomness, so it does not shift other draws.
+   */
   around(random: SeededRandom, meanMs: number): number {
     if (meanMs === 0 || this.#isSteady) return meanMs
     return -Math.log(1 - random.fraction()) * meanMs
@@ -89,53 +91,53 @@ export class World {
     return this.clock.monotonicMs()
   }
 
-  /** Events that happened. */
+  /** Number of events so far. */
   get events(): number {
     return this.#events
   }
 
-  /** A stream for one consumer: what others draw does not move it. */
+  /** Returns an independent random stream for one consumer. */
   random(label: string): SeededRandom {
     return this.#random.fork(label)
   }
 
-  /** One more machine of that name; answers how many there were. */
+  /** Counts a new machine with this name, and returns the total so far. */
   countBuild(name: string): number {
     const build = (this.#builds.get(name) ?? 0) + 1
     this.#builds.set(name, build)
     return build
   }
 
-  /** Does something after `delayMs` of true time, whichever programs live then. */
+  /** Schedules `act` after `delayMs` of true time, independently of any program. */
   after(delayMs: number, act: () => void): () => void {
     return this.clock.startTimer(delayMs, act)
   }
 
-  /** A time below `spreadMs`, each as likely as another. */
+  /** Returns a uniformly distributed delay below `spreadMs`. */
   within(random: SeededRandom, spreadMs: number): number {
     return (this.#isSteady ? 0.5 : random.fraction()) * spreadMs
   }
 
-  /** Writes down what somebody did. */
-  tell(who: string, what: string, kind?: StoryLine['kind']): void {
-    this.story.tell({ atMs: this.nowMs, who, what, ...(kind && { kind }) })
+  /** Adds a line to the trace and to its hash. */
+  record(who: string, what: string, kind?: TraceLine['kind']): void {
+    this.traceLog.add({ atMs: this.nowMs, who, what, ...(kind && { kind }) })
     this.trace.note(this.nowMs, what, who)
   }
 
-  /** Ends `run` after the event that is under way. */
+  /** Stops `run` after the current event. */
   stop(): void {
     this.#stop = true
   }
 
   /**
-   * Lets `ms` pass, or less when `isDone` holds after some event; answers whether it does. Throws `NeverRests` when
-   * something works without end.
+   * Advances time by `ms`, or until `isDone` holds after an event. Returns whether it holds. Throws `LivelockError` if
+   * the event budget is exceeded.
    */
   async run(ms: number, isDone: () => boolean = () => false): Promise<boolean> {
     const untilMs = this.nowMs + ms
     this.#stop = false
-    // In a tick of Node's own (a message of another process) ticks run before promises: the first drain would end too
-    // early, and the run would differ from that of the same seed elsewhere.
+    // Switch to a microtask first. Inside a Node tick, such as an IPC message handler, ticks run before promises. The
+    // first drain would then end too early and make the run nondeterministic.
     await Promise.resolve()
     await this.#drain()
     while (!this.#stop && !isDone()) {

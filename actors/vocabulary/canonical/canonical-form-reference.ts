@@ -2,7 +2,7 @@ import type { CborValue } from './cbor-value.ts'
 import { digestOfBytes } from './digest.ts'
 import { CBOR_DEPTH_MAX, encodeCanonical } from './encode-canonical.ts'
 
-/** Values whose bytes and digests must never change: each stands for one rule of the canonical form. */
+/** Golden vectors, one per rule of the canonical form. Their bytes and digests must never change. */
 const VECTORS: readonly (readonly [rule: string, value: CborValue])[] = [
   ['null', null],
   ['false', false],
@@ -35,8 +35,8 @@ const VECTORS: readonly (readonly [rule: string, value: CborValue])[] = [
 ]
 
 /**
- * The reference page of the canonical form, with its golden vectors. The page is committed; a test compares,
- * so that a change of any byte or digest is seen before a journal is.
+ * Generates the reference page for the canonical form, with its golden vectors. A test compares it with the committed
+ * page, so that an encoding change is caught before it affects a journal.
  */
 export function canonicalFormReference(): string {
   const rows = VECTORS.map(([rule, value]) => {
@@ -50,7 +50,7 @@ export function canonicalFormReference(): string {
 function show(value: CborValue): string {
   if (value instanceof Uint8Array) return `h'${Buffer.from(value).toString('hex')}'`
   if (typeof value !== 'string') return JSON.stringify(value)
-  // Escaped, so that an editor that normalises text cannot change what the row says.
+  // Escape non-ASCII characters, so that Unicode normalization in an editor cannot change the row.
   const escaped = [...JSON.stringify(value)].map(character => {
     const code = character.codePointAt(0) ?? 0
     return code < 0x7f ? character : `\\u{${code.toString(16)}}`

@@ -7,8 +7,8 @@ import { decodeCanonical, decodeCbor } from './decode-cbor.ts'
 import { digestOf, isDigest } from './digest.ts'
 import { CBOR_DEPTH_MAX, encodeCanonical } from './encode-canonical.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** Regular runs use a tenth of the inputs. `KONOR_TEST=full` uses all. */
+const RUN_MULTIPLIER = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const text = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40 }),
@@ -33,7 +33,7 @@ const { value: anyValue } = fc.letrec<{ value: CborValue }>(tie => ({
   ),
 }))
 
-/** Byte by byte as the RFC describes the order, by sorting whole encodings: an oracle that shares no code. */
+/** An independent oracle for key order. It compares whole encodings bytewise, as the RFC specifies. */
 function assertSorted(encodedKeys: readonly Uint8Array[]): boolean {
   return encodedKeys.every(
     (key, index) => index === 0 || Buffer.compare(encodedKeys[index - 1] ?? key, key) < 0,
@@ -50,7 +50,7 @@ function refusedAs(run: () => unknown, code: 'KONOR_CBOR_MALFORMED' | 'KONOR_CBO
   return false
 }
 
-test('what is encoded decodes to itself, and another decoder agrees', t => {
+test('values round-trip, and an independent decoder agrees', t => {
   const oracle = new Decoder({ mapsAsObjects: false, useRecords: false, tagUint8Array: false })
   fc.assert(
     fc.property(anyValue, value => {
@@ -58,7 +58,7 @@ test('what is encoded decodes to itself, and another decoder agrees', t => {
       t.deepEqual(decodeCanonical(bytes), value)
       t.deepEqual(fromOracle(oracle.decode(bytes)), value)
     }),
-    { numRuns: 50 * MORE },
+    { numRuns: 50 * RUN_MULTIPLIER },
   )
 })
 
@@ -71,7 +71,7 @@ function fromOracle(decoded: unknown): unknown {
   return typeof decoded === 'bigint' ? Number(decoded) : decoded
 }
 
-test('the order in which keys were set does not matter, and keys stand in the order of their encodings', t => {
+test('keys are sorted by their encodings, regardless of insertion order', t => {
   const entries = fc.uniqueArray(fc.tuple(fc.string({ unit: 'binary', maxLength: 300 }), fc.nat()), {
     selector: ([key]) => key,
     maxLength: 12,
@@ -87,7 +87,7 @@ test('the order in which keys were set does not matter, and keys stand in the or
   )
 })
 
-test('every looser encoding of a value decodes to it and is refused as canonical', t => {
+test('non-canonical encodings decode leniently but fail canonical decoding', t => {
   fc.assert(
     fc.property(anyValue, fc.infiniteStream(fc.nat(5)), (value, choices) => {
       const loose = encodeLoosely(value, () => choices.next().value ?? 0)
@@ -96,13 +96,11 @@ test('every looser encoding of a value decodes to it and is refused as canonical
       if (Buffer.compare(loose, canonical) === 0) t.deepEqual(decodeCanonical(loose), value)
       else t.true(refusedAs(() => decodeCanonical(loose), 'KONOR_CBOR_MALFORMED'))
     }),
-    { numRuns: 50 * MORE },
+    { numRuns: 50 * RUN_MULTIPLIER },
   )
 })
 
-/**
- * Encodes with any head width, any float width, indefinite lengths and any order of keys, as `choose` says.
- */
+/** Encodes with arbitrary head widths, float widths, indefinite lengths and key order, driven by `choose`. */
 function encodeLoosely(value: CborValue, choose: () => number): Buffer {
   if (value === null || typeof value === 'boolean') return Buffer.from(encodeCanonical(value))
   if (typeof value === 'number') return looseNumber(value, choose())
@@ -140,7 +138,7 @@ function looseString(major: number, bytes: Buffer, choose: () => number): Buffer
   ])
 }
 
-/** A head at least as wide as its argument needs; `choice` widens it. */
+/** Returns a head that is wide enough for its argument. `choice` widens it further. */
 function looseHead(major: number, argument: number, choice: number): Buffer {
   const needed =
     argument < 24 ? 0 : argument < 0x100 ? 1 : argument < 0x10000 ? 2 : argument < 0x100000000 ? 3 : 4
@@ -152,7 +150,7 @@ function looseHead(major: number, argument: number, choice: number): Buffer {
   return head
 }
 
-test('no bytes make the decoder throw anything but its code', t => {
+test('the decoder throws only KONOR_CBOR_MALFORMED on arbitrary bytes', t => {
   const random = fc.uint8Array({ maxLength: 200 })
   const mutated = fc.tuple(anyValue, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
     const bytes = encodeCanonical(value)
@@ -176,15 +174,15 @@ test('no bytes make the decoder throw anything but its code', t => {
         t.deepEqual(decodeCbor(encodeCanonical(value)), value)
       }
     }),
-    { numRuns: 300 * MORE },
+    { numRuns: 300 * RUN_MULTIPLIER },
   )
 })
 
-test('canonical is what encodes to the same bytes again, and nothing else', t => {
-  // Short heads, small counts and short keys: so that many of them are well-formed, and nearly canonical.
+test('bytes are canonical if and only if they re-encode identically', t => {
+  // Short heads, small counts and short keys make many inputs well-formed and nearly canonical.
   const heads = '00171819 1a1b2038 41586061 62787980 818298a0 a1a2a3b8 f4f6f9fa fb3c3ec3 a9ff'
   const byte = fc.constantFrom(...Buffer.from(heads.replaceAll(' ', ''), 'hex'))
-  const soup = fc.array(byte, { maxLength: 12 }).map(bytes => Uint8Array.from(bytes))
+  const randomBytes = fc.array(byte, { maxLength: 12 }).map(bytes => Uint8Array.from(bytes))
   const floats = fc.tuple(fc.constantFrom(0xfa, 0xfb), fc.float({ noNaN: true })).map(([head, value]) => {
     const bytes = Buffer.alloc(head === 0xfa ? 5 : 9, head)
     if (head === 0xfa) bytes.writeFloatBE(value, 1)
@@ -192,7 +190,7 @@ test('canonical is what encodes to the same bytes again, and nothing else', t =>
     return bytes
   })
   fc.assert(
-    fc.property(fc.oneof(soup, floats), bytes => {
+    fc.property(fc.oneof(randomBytes, floats), bytes => {
       let isCanonical = false
       try {
         isCanonical = Buffer.compare(encodeCanonical(decodeCbor(bytes)), bytes) === 0
@@ -202,12 +200,12 @@ test('canonical is what encodes to the same bytes again, and nothing else', t =>
       if (isCanonical) t.deepEqual(decodeCanonical(bytes), decodeCbor(bytes))
       else t.true(refusedAs(() => decodeCanonical(bytes), 'KONOR_CBOR_MALFORMED'))
     }),
-    { numRuns: 2_000 * MORE },
+    { numRuns: 2_000 * RUN_MULTIPLIER },
   )
 })
 
-test('a count is not believed before its bytes are there', t => {
-  const lies = [
+test('rejects a length that exceeds the input without allocating for it', t => {
+  const oversized = [
     '9affffffff',
     '9bffffffffffffffff',
     'baffffffff',
@@ -215,7 +213,7 @@ test('a count is not believed before its bytes are there', t => {
     '5affffffff',
     '7bffffffffffffffff',
   ]
-  for (const hex of lies) {
+  for (const hex of oversized) {
     const bytes = Buffer.from(`${hex}00`, 'hex')
     const before = process.memoryUsage().heapUsed
     t.true(
@@ -226,7 +224,7 @@ test('a count is not believed before its bytes are there', t => {
   }
 })
 
-test('nesting ends at the same depth both ways, and never in a stack overflow', t => {
+test('the encoder and decoder share one depth limit and never overflow the stack', t => {
   const nested = (depth: number): CborValue => (depth === 0 ? 1 : [nested(depth - 1)])
   t.deepEqual(decodeCanonical(encodeCanonical(nested(CBOR_DEPTH_MAX))), nested(CBOR_DEPTH_MAX))
   t.true(refusedAs(() => encodeCanonical(nested(CBOR_DEPTH_MAX + 1)), 'KONOR_CBOR_UNSUPPORTED'))
@@ -240,7 +238,7 @@ test('nesting ends at the same depth both ways, and never in a stack overflow', 
   t.true(refusedAs(() => encodeCanonical(endless), 'KONOR_CBOR_UNSUPPORTED'))
 })
 
-test('what has no canonical form is refused', t => {
+test('rejects values that have no canonical form', t => {
   const unsupported: readonly unknown[] = [
     -0,
     NaN,
@@ -268,7 +266,7 @@ test('what has no canonical form is refused', t => {
   }
 })
 
-test('malformed items are named by their code', t => {
+test('rejects malformed items with KONOR_CBOR_MALFORMED', t => {
   const malformed = [
     '',
     'ff',
@@ -302,7 +300,7 @@ test('malformed items are named by their code', t => {
   }
 })
 
-test('a hostile key is only a key', t => {
+test('a __proto__ key does not change the prototype', t => {
   const value = decodeCbor(Buffer.from('a1695f5f70726f746f5f5fa16161f5', 'hex')) as Record<string, unknown>
   t.deepEqual(Object.keys(value), ['__proto__'])
   t.is(value['a'], undefined)

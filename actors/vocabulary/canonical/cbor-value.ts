@@ -1,6 +1,6 @@
 /**
- * What canonical CBOR can hold: JSON plus byte strings. Integers beyond 2^53, NaN, infinities, -0 and
- * `undefined` are refused, so that one value has one encoding and one digest.
+ * The values that canonical CBOR can encode: JSON plus byte strings. Integers beyond 2^53, NaN, infinities, -0 and
+ * `undefined` are rejected, so that each value has one encoding and one digest.
  */
 export type CborValue =
   | null

@@ -4,16 +4,15 @@ import { CBOR_DEPTH_MAX } from './encode-canonical.ts'
 import { halfBitsOf, halfToNumber } from './half-float.ts'
 
 /**
- * Decodes one well-formed CBOR item (RFC 8949) that fills `bytes` exactly: definite or indefinite lengths,
- * any integer or float width, text keys only, no tags. Memory is bounded by the input's length: no count is
- * believed before that many bytes are there. Throws `KONOR_CBOR_MALFORMED` for anything else; duplicate keys
- * are refused.
+ * Decodes one well-formed CBOR item (RFC 8949) that fills `bytes` exactly. Accepts definite and indefinite lengths and
+ * any integer or float width. Throws `KONOR_CBOR_MALFORMED` for anything else, including tags and non-text or
+ * duplicate keys. Lengths are checked against the remaining input, so the input size bounds memory use.
  */
 export function decodeCbor(bytes: Uint8Array): CborValue {
   return new Reader(bytes, false).whole()
 }
 
-/** As `decodeCbor`, and refuses bytes that are not the canonical encoding of their own value. */
+/** Like `decodeCbor`, but rejects any encoding that is not canonical. */
 export function decodeCanonical(bytes: Uint8Array): CborValue {
   return new Reader(bytes, true).whole()
 }
@@ -24,7 +23,7 @@ const BREAK = Symbol('break')
 
 class Reader {
   readonly #bytes: Buffer
-  /** Refuses every form but the one that `encodeCanonical` gives. */
+  /** Accepts only the form that `encodeCanonical` produces. */
   readonly #isStrict: boolean
   #at = 0
 
@@ -50,7 +49,7 @@ class Reader {
   #itemOrBreak(depth: number): CborValue | typeof BREAK {
     const initial = this.#take(1)
     const major = initial >> 5
-    // The same bound as the encoder's: what is decoded can be encoded again.
+    // Use the encoder's limit, so that every decoded value can be encoded again.
     const opens = major === 4 || major === 5
     if (opens && depth >= CBOR_DEPTH_MAX) throw malformed(`nesting deeper than ${CBOR_DEPTH_MAX}`)
     const info = initial & 0x1f
@@ -75,8 +74,7 @@ class Reader {
   }
 
   #array(count: number, depth: number): CborValue[] {
-    // Every item takes a byte at least: a count beyond what is left is a lie, found before any memory is
-    // taken.
+    // Each item needs at least one byte, so an oversized count is rejected before any allocation.
     if (count > this.#bytes.length - this.#at) throw malformed('an array longer than its bytes')
     const items: CborValue[] = []
     for (let index = 0; count === INDEFINITE || index < count; index++) {
@@ -99,13 +97,13 @@ class Reader {
       const key = this.#keyOrBreak(depth + 1)
       if (key === BREAK && count === INDEFINITE) break
       if (typeof key !== 'string') throw malformed('a map key that is not text')
-      // Keys in strict order are different keys.
+      // In strict mode, the order check also rules out duplicates.
       if (!this.#isStrict) {
         if (Object.hasOwn(map, key)) throw malformed('a duplicate key')
       } else if (index > 0 && !this.#isAfter(beforeAt, keyAt)) throw notCanonical()
       beforeAt = keyAt
       const value = this.item(depth + 1)
-      // A plain assignment to this one name would set the prototype and lose the entry.
+      // Plain assignment to this key would set the prototype and lose the entry.
       if (key === '__proto__')
         Object.defineProperty(map, key, { value, enumerable: true, configurable: true, writable: true })
       else map[key] = value
@@ -113,7 +111,7 @@ class Reader {
     return map
   }
 
-  /** Nearly every key is a short name. */
+  /** Fast path for short ASCII keys, which are the common case. */
   #keyOrBreak(depth: number): CborValue | typeof BREAK {
     const length = (this.#bytes[this.#at] ?? 0) - 0x60
     if (length < 0 || length >= 24 || this.#at + length >= this.#bytes.length) return this.#itemOrBreak(depth)
@@ -124,8 +122,8 @@ class Reader {
   }
 
   /**
-   * Whether the key at `keyAt`, the last one read, follows the one at `beforeAt` in the bytewise order of encodings. No
-   * encoding begins with another one, so they differ before either ends, or are the same key.
+   * Returns whether the key just read at `keyAt` sorts bytewise after the key at `beforeAt`. Encodings are
+   * prefix-free, so distinct keys differ before either ends.
    */
   #isAfter(beforeAt: number, keyAt: number): boolean {
     const bytes = this.#bytes
@@ -162,7 +160,7 @@ class Reader {
     return Uint8Array.from(Buffer.concat(chunks))
   }
 
-  /** The next definite chunk of an indefinite string, or undefined at its break. */
+  /** Reads the next chunk of an indefinite string. Returns undefined at the break. */
   #chunk(major: number): Uint8Array | undefined {
     const initial = this.#take(1)
     if (initial === 0xff) return undefined
@@ -206,7 +204,7 @@ class Reader {
       if (Number.isInteger(value) || sizeBytes !== floatBytesOf(value)) throw notCanonical()
       return value
     }
-    // An integral float and the integer are one value for us; beyond the safe range it has no canonical form.
+    // An integral float equals the integer. Beyond the safe range, it has no canonical form.
     return Number.isInteger(value) ? safe(value) : value
   }
 
@@ -224,7 +222,7 @@ class Reader {
     return INDEFINITE
   }
 
-  /** Less would have fitted a shorter head. */
+  /** In strict mode, rejects an argument that would fit a shorter head. */
   #atLeast(least: number, argument: number): number {
     if (this.#isStrict && argument < least) throw notCanonical()
     return argument
@@ -259,7 +257,7 @@ function safe(value: number): number {
   return value
 }
 
-/** Bytes of the shortest float that holds a finite number with a fraction exactly. */
+/** Returns the size of the shortest float that represents a finite non-integer exactly. */
 function floatBytesOf(value: number): 2 | 4 | 8 {
   if (Math.fround(value) !== value) return 8
   return halfBitsOf(value) === undefined ? 4 : 2
@@ -273,24 +271,23 @@ function malformed(what: string): KonorError {
   return new KonorError('KONOR_CBOR_MALFORMED', `malformed CBOR: ${what}`)
 }
 
-/** Texts up to this length are tried as ASCII: a decoder of UTF-8 costs more for them than looking at each byte. */
+/** Strings up to this length are tried as ASCII, because a byte scan is cheaper than the UTF-8 decoder. */
 const ASCII_BYTES_MAX = 512
-/** Texts up to this length are put together letter by letter: even the simplest call costs more than they do. */
-const LETTERS_MAX = 12
-/** Map keys are remembered by place: few names come again and again. A power of two. */
-const NAMES = 2_048
+/** Strings up to this length are built character by character, which is cheaper than a native call. */
+const CHAR_LOOP_MAX = 12
+/** Slots in the direct-mapped cache of map keys, which repeat often. Must be a power of two. */
+const KEY_CACHE_SLOTS = 2_048
 const NAME_BYTES_MAX = 40
 
-const names: (string | undefined)[] = Array.from({ length: NAMES }, () => undefined)
+const names: (string | undefined)[] = Array.from({ length: KEY_CACHE_SLOTS }, () => undefined)
 
 /**
- * The text that `length` bytes from `at` on are, all of which are there, when it is ASCII and not long, as nearly all
- * are. Undefined: ask a decoder of UTF-8.
+ * Decodes a short ASCII string. Returns undefined if the UTF-8 decoder is needed. The caller has checked the bounds.
  */
 function asciiText(bytes: Buffer, at: number, length: number): string | undefined {
   if (length > ASCII_BYTES_MAX) return undefined
   const end = at + length
-  if (length <= LETTERS_MAX) {
+  if (length <= CHAR_LOOP_MAX) {
     let text = ''
     for (let index = at; index < end; index++) {
       const code = bytes[index] ?? 0
@@ -303,17 +300,17 @@ function asciiText(bytes: Buffer, at: number, length: number): string | undefine
   return bytes.toString('latin1', at, end)
 }
 
-/** As `asciiText`, for the key of a map: all its occurrences are one string, which costs no memory. */
+/** Like `asciiText`, but interns map keys, so that repeated keys allocate nothing. */
 function asciiName(bytes: Buffer, at: number, length: number): string | undefined {
   if (length > NAME_BYTES_MAX) return asciiText(bytes, at, length)
   const end = at + length
   let mixed = length
   for (let index = at; index < end; index++) mixed = (Math.imul(mixed, 31) + (bytes[index] ?? 0)) | 0
-  const place = (mixed ^ (mixed >>> 15)) & (NAMES - 1)
-  const known = names[place]
+  const slot = (mixed ^ (mixed >>> 15)) & (KEY_CACHE_SLOTS - 1)
+  const known = names[slot]
   if (known !== undefined && isText(known, bytes, at, length)) return known
   const name = asciiText(bytes, at, length)
-  if (name !== undefined) names[place] = name
+  if (name !== undefined) names[slot] = name
   return name
 }
 

@@ -2,33 +2,32 @@ import { KonorError } from '../errors/konor-error.ts'
 import type { CborValue } from './cbor-value.ts'
 import { halfBitsOf } from './half-float.ts'
 
-/** Deepest nesting of arrays and maps that is encoded or decoded. */
+/** Maximum nesting depth of arrays and maps, for encoding and decoding. */
 export const CBOR_DEPTH_MAX = 64
 
 const utf8 = new TextEncoder()
-/** What the one writer starts with, and the most that it keeps between two values. */
+/** The initial size of the shared buffer, and the most that is retained between values. */
 const INITIAL_BYTES = 64 * 1024
-/** Longest text that is tried as ASCII first: names, addresses and digests in hexadecimal. At most 255. */
+/** Maximum string length for the ASCII fast path, which covers names, addresses and hex digests. At most 255. */
 const SHORT_TEXT_LENGTH = 80
-/** Most maps have no more keys than this. */
+/** Maps with up to this many keys, which is most maps, use insertion sort. */
 const FEW_KEYS = 24
 
 /**
- * A value as deterministic CBOR (RFC 8949 section 4.2.1): shortest integers and floats, definite lengths, map
- * keys in the bytewise order of their encodings. Refuses (`KONOR_CBOR_UNSUPPORTED`) what has no single form:
- * NaN, infinities, -0, integers beyond 2^53 - 1, `undefined`, functions, text with a lone surrogate, nesting
- * beyond 64.
+ * Encodes a value as deterministic CBOR (RFC 8949 section 4.2.1): shortest integers and floats, definite lengths, and
+ * map keys sorted by their encodings. Throws `KONOR_CBOR_UNSUPPORTED` for NaN, infinities, -0, integers beyond 2^53 -
+ * 1, `undefined`, functions, lone surrogates and nesting beyond 64 levels.
  */
 export function encodeCanonical(value: CborValue): Uint8Array {
   return encodeWith(true, value, copyOf)
 }
 
-/** What `use` makes of the canonical form, which is not copied for it: `use` must neither keep it nor encode. */
-export function withCanonical<Made>(value: CborValue, use: (bytes: Uint8Array) => Made): Made {
+/** Passes the canonical encoding to `use` without copying it. `use` must not retain the bytes or call the encoder. */
+export function withCanonical<Result>(value: CborValue, use: (bytes: Uint8Array) => Result): Result {
   return encodeWith(true, value, use)
 }
 
-/** As `encodeCanonical`, with the keys of maps as they were written: for readers, never for a digest. */
+/** Like `encodeCanonical`, but preserves key insertion order. Never use the result for a digest. */
 export function encodeAsWritten(value: CborValue): Uint8Array {
   return encodeWith(false, value, copyOf)
 }
@@ -37,7 +36,7 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   return bytes.slice()
 }
 
-function encodeWith<Made>(isSorted: boolean, value: CborValue, use: (bytes: Uint8Array) => Made): Made {
+function encodeWith<Result>(isSorted: boolean, value: CborValue, use: (bytes: Uint8Array) => Result): Result {
   try {
     writer.isSorted = isSorted
     writer.value(value, 0)
@@ -141,7 +140,7 @@ class Writer {
     this.#raw(bytes)
   }
 
-  /** The common case, without a second buffer; false, and nothing written, when there is more than ASCII in it. */
+  /** Fast path without a temporary buffer. Returns false and writes nothing if the text is not ASCII. */
   #shortAscii(text: string, length: number): boolean {
     this.#reserve(length + 2)
     const bytes = this.#bytes
@@ -212,21 +211,21 @@ class Writer {
   }
 }
 
-/** Encoding is synchronous and calls nobody, so one writer, with its buffer, serves every value in turn. */
+/** Encoding is synchronous and not reentrant, so all calls share one writer and buffer. */
 const writer = new Writer()
 
 /**
- * Puts text keys into the bytewise order of their encodings: the shorter encoding first (its head byte or length
- * argument is lower), then UTF-8 order. ASCII keys, nearly all, are compared without encoding them.
+ * Sorts keys in the bytewise order of their encodings: by length, then by UTF-8 bytes. ASCII keys are compared without
+ * encoding.
  */
 export function sortKeys(keys: string[]): void {
   const compare = keys.every(isAscii) ? compareAscii : compareEncodedText
-  if (keys.length <= FEW_KEYS) insertInOrder(keys, compare)
+  if (keys.length <= FEW_KEYS) insertionSort(keys, compare)
   else if (!isInOrder(keys, compare)) keys.sort(compare)
 }
 
-/** For few keys `Array.prototype.sort` takes longer to set up than this takes to end. */
-function insertInOrder(keys: string[], compare: (a: string, b: string) => number): void {
+/** For a few keys, insertion sort is faster than the setup of `Array.prototype.sort`. */
+function insertionSort(keys: string[], compare: (a: string, b: string) => number): void {
   for (let next = 1; next < keys.length; next++) {
     const key = keys[next] ?? ''
     let at = next

@@ -1,4 +1,4 @@
-/** The IEEE 754 half that equals `value` exactly, if there is one. `value` is a finite non-integer single. */
+/** Returns the IEEE 754 half that equals `value` exactly, if any. `value` must be a finite, non-integer single. */
 export function halfBitsOf(value: number): number | undefined {
   const sign = value < 0 ? 0x8000 : 0
   const magnitude = Math.abs(value)
@@ -12,7 +12,7 @@ export function halfBitsOf(value: number): number | undefined {
   return Number.isInteger(subnormal) && subnormal > 0 ? sign | subnormal : undefined
 }
 
-/** The number that a half stands for. */
+/** Decodes an IEEE 754 half. */
 export function halfToNumber(bits: number): number {
   const exponent = (bits >> 10) & 0x1f
   const fraction = bits & 0x3ff

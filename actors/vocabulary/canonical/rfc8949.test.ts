@@ -4,14 +4,14 @@ import type { CborValue } from './cbor-value.ts'
 import { decodeCanonical, decodeCbor } from './decode-cbor.ts'
 import { encodeCanonical } from './encode-canonical.ts'
 
-// RFC 8949, appendix A, table 6: every row that our value model can hold, and every row that it refuses.
+// The examples from RFC 8949, appendix A, table 6, split into supported and rejected values.
 
 const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'))
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
 const array25 = Array.from({ length: 25 }, (_, index) => index + 1)
 
-/** Rows that are deterministic already: both ways. */
+/** Rows that are already deterministic. They are tested in both directions. */
 const DETERMINISTIC: readonly (readonly [string, CborValue])[] = [
   ['00', 0],
   ['01', 1],
@@ -54,7 +54,7 @@ const DETERMINISTIC: readonly (readonly [string, CborValue])[] = [
   ['a56161614161626142616361436164614461656145', { a: 'A', b: 'B', c: 'C', d: 'D', e: 'E' }],
 ]
 
-/** Rows that decode, and are another encoding of their value than ours. */
+/** Rows that decode but are not the canonical encoding of their value. */
 const OTHER_FORMS: readonly (readonly [string, CborValue])[] = [
   ['f90000', 0],
   ['f93c00', 1],
@@ -74,11 +74,8 @@ const OTHER_FORMS: readonly (readonly [string, CborValue])[] = [
   ['bf6346756ef563416d7421ff', { Fun: true, Amt: -2 }],
 ]
 
-/**
- * Rows beyond our values: big integers, -0, NaN, infinities, tags, undefined, other simple values, integer
- * keys.
- */
-const REFUSED = [
+/** Unsupported rows: big integers, -0, NaN, infinities, tags, undefined, other simple values and integer keys. */
+const UNSUPPORTED = [
   '1bffffffffffffffff c249010000000000000000 3bffffffffffffffff c349010000000000000000',
   'f98000 fa7f7fffff fb7e37e43c8800759c f97c00 f97e00 f9fc00 fa7f800000 fa7fc00000 faff800000',
   'fb7ff0000000000000 fb7ff8000000000000 fbfff0000000000000 f7 f0 f8ff',
@@ -86,14 +83,14 @@ const REFUSED = [
   'd818456449455446 d82076687474703a2f2f7777772e6578616d706c652e636f6d a201020304',
 ].flatMap(row => row.split(' '))
 
-test('deterministic rows encode and decode both ways', t => {
+test('deterministic rows round-trip', t => {
   for (const [hex, value] of DETERMINISTIC) {
     t.is(hexOf(encodeCanonical(value)), hex)
     t.deepEqual(decodeCanonical(bytesOf(hex)), value)
   }
 })
 
-test('other forms decode and are refused as canonical', t => {
+test('non-canonical rows decode leniently but fail canonical decoding', t => {
   for (const [hex, value] of OTHER_FORMS) {
     t.deepEqual(decodeCbor(bytesOf(hex)), value)
     const thrown = t.throws(() => decodeCanonical(bytesOf(hex)), undefined, hex)
@@ -101,14 +98,14 @@ test('other forms decode and are refused as canonical', t => {
   }
 })
 
-test('rows beyond our values are refused', t => {
-  for (const hex of REFUSED) {
+test('rejects rows outside the value model', t => {
+  for (const hex of UNSUPPORTED) {
     const thrown = t.throws(() => decodeCbor(bytesOf(hex)), undefined, hex)
     t.true(isKonorError(thrown, 'KONOR_CBOR_MALFORMED'), hex)
   }
 })
 
-test('the 16-bit floats are exact, every one of them', t => {
+test('every 16-bit float round-trips exactly', t => {
   for (let bits = 0; bits < 0x10000; bits++) {
     const bytes = Uint8Array.of(0xf9, bits >> 8, bits & 0xff)
     const exponent = (bits >> 10) & 0x1f

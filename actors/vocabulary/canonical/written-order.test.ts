@@ -7,14 +7,14 @@ import { type Entries, inWrittenOrder, ORDER_KEY, withWrittenOrder } from './wri
 
 const stored = (entries: Entries) => encodeCanonical(withWrittenOrder(entries))
 const read = (bytes: Uint8Array) => inWrittenOrder(decodeCanonical(bytes) as Entries)
-/** JSON with a bound on what canonical CBOR can hold. */
+/** JSON values, limited to those that canonical CBOR can encode. */
 const value = fc.jsonValue({ maxDepth: 4 }).map(one => JSON.parse(JSON.stringify(one), exact) as CborValue)
 const exact = (_: string, one: unknown): unknown => {
   if (typeof one === 'string') return one.toWellFormed()
   return typeof one === 'number' && Number.isInteger(one) && !Number.isSafeInteger(one) ? 1 : one
 }
 
-test('maps come back as they were written, and what is read is stored as the same bytes', t => {
+test('maps keep their key order through a round trip and re-encode to the same bytes', t => {
   fc.assert(
     fc.property(fc.dictionary(fc.stringMatching(/^[a-z]{1,4}$/), value), entries => {
       const bytes = stored(entries)
@@ -27,14 +27,14 @@ test('maps come back as they were written, and what is read is stored as the sam
   )
 })
 
-test('what needs no order has none: entries of before keep their digest', t => {
+test('entries in natural order get no order entry and keep their digest', t => {
   const entries = { zz: 1, a: { b: 1, cc: [{ d: 1, ee: 2 }], 404: 'x' } }
   t.deepEqual(stored(entries), encodeCanonical(entries))
   t.deepEqual(stored({ a: 1, b: 2 }), stored({ b: 2, a: 1 }))
   t.notDeepEqual(stored({ a: { b: 1, c: 1 } }), stored({ a: { c: 1, b: 1 } }))
 })
 
-test('an order that does not fit its value changes nothing', t => {
+test('ignores an order that does not match its value', t => {
   const a = { b: 1, c: 2 }
   for (const order of [[[0, 0]], [[1]], [['x', 'y']], [], 7, [[1, 0], 9, [[0]]]]) {
     const found = inWrittenOrder({ a, [ORDER_KEY]: { a: order as CborValue } })

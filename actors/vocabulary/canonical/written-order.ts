@@ -1,22 +1,22 @@
 import type { CborValue } from './cbor-value.ts'
 import { CBOR_DEPTH_MAX, sortKeys } from './encode-canonical.ts'
 
-/** The reserved entry that tells in which order the maps within entries were written. */
+/** The reserved entry that records the original key order of the maps inside entry values. */
 export const ORDER_KEY = '$order'
 
 export type Entries = Readonly<Record<string, CborValue>>
 type Members = Readonly<Record<string, CborValue>>
 
 /**
- * How one value was written: where each key of a map stands among its keys in canonical order (empty for a list and for
- * a map in that order), then for each member with an order of its own its place and that order.
+ * The key order of one value. The first element lists each key's index in canonical order. It is empty for a list or
+ * an already sorted map. Then follow an index and an `Order` for each member that needs one.
  */
 type Order = readonly (readonly number[] | number | Order)[]
 
 /**
- * Entries with the order in which the maps in their values were written, where the canonical form would lose it: the
- * first route that matches wins, so order is part of a value and of its digest. The order of the entries themselves
- * means nothing. See docs/adr/0017.
+ * Adds the original key order of nested maps, which the canonical form would lose. Order is part of a value and its
+ * digest because it can be significant, as in a first-match routing table. The order of the entries themselves is
+ * ignored. See docs/adr/0017.
  */
 export function withWrittenOrder(entries: Entries): Entries {
   const orders: Record<string, CborValue> = Object.create(null)
@@ -28,7 +28,7 @@ export function withWrittenOrder(entries: Entries): Entries {
   return Object.assign(Object.create(null), entries, { [ORDER_KEY]: orders }) as Entries
 }
 
-/** Entries as they were written, from what `withWrittenOrder` gave and the canonical form sorted. */
+/** Restores the original key order that `withWrittenOrder` recorded. */
 export function inWrittenOrder(entries: Entries): Entries {
   const orders = Object.hasOwn(entries, ORDER_KEY) ? entries[ORDER_KEY] : undefined
   if (!isMap(orders)) return entries
@@ -45,60 +45,60 @@ function orderOf(value: CborValue, depth: number): Order | undefined {
   const keys = isList ? [] : Object.keys(value)
   const sorted = [...keys]
   sortKeys(sorted)
-  const places = isNatural(keys, sorted) ? [] : placesOf(keys, sorted)
-  const order: (readonly number[] | number | Order)[] = [places]
+  const indexes = isNatural(keys, sorted) ? [] : indexesOf(keys, sorted)
+  const order: (readonly number[] | number | Order)[] = [indexes]
   const members = isList
     ? (value as readonly CborValue[])
     : sorted.map(key => (value as Members)[key] ?? null)
-  for (const [place, member] of members.entries()) {
+  for (const [index, member] of members.entries()) {
     const inner = orderOf(member, depth + 1)
-    if (inner !== undefined) order.push(place, inner)
+    if (inner !== undefined) order.push(index, inner)
   }
-  return places.length === 0 && order.length === 1 ? undefined : order
+  return indexes.length === 0 && order.length === 1 ? undefined : order
 }
 
-/** Whether a map that is decoded from the canonical form has its keys in this order by itself. */
+/** Returns whether decoding the canonical form already yields this key order. */
 function isNatural(keys: readonly string[], sorted: readonly string[]): boolean {
-  if (keys.every((key, place) => key === sorted[place])) return true
-  // Whole numbers come first in every object of JavaScript, whatever order they were written in.
+  if (keys.every((key, index) => key === sorted[index])) return true
+  // JavaScript objects always list integer keys first, regardless of insertion order.
   const [own, others] = [keys, sorted].map(all => all.filter(key => !isIndex(key))) as [string[], string[]]
-  return own.every((key, place) => key === others[place])
+  return own.every((key, index) => key === others[index])
 }
 
 function isIndex(key: string): boolean {
   return /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1
 }
 
-function placesOf(keys: readonly string[], sorted: readonly string[]): readonly number[] {
-  const places = new Map(sorted.map((key, place) => [key, place]))
-  return keys.map(key => places.get(key) ?? 0)
+function indexesOf(keys: readonly string[], sorted: readonly string[]): readonly number[] {
+  const indexes = new Map(sorted.map((key, index) => [key, index]))
+  return keys.map(key => indexes.get(key) ?? 0)
 }
 
-/** What does not fit the value is no order of it: the value stays as it is. */
+/** Applies an order to a value. Ignores an order that does not match the value. */
 function ordered(value: CborValue, order: CborValue | undefined): CborValue {
   if (typeof value !== 'object' || value === null || !Array.isArray(order)) return value
-  const [places, ...inner] = order as readonly CborValue[]
+  const [indexes, ...inner] = order as readonly CborValue[]
   const innerAt = new Map<number, CborValue>()
   for (let at = 0; at < inner.length; at += 2) innerAt.set(inner[at] as number, inner[at + 1] ?? null)
-  const member = (one: CborValue, place: number): CborValue =>
-    innerAt.has(place) ? ordered(one, innerAt.get(place)) : one
+  const member = (one: CborValue, index: number): CborValue =>
+    innerAt.has(index) ? ordered(one, innerAt.get(index)) : one
   if (Array.isArray(value)) return (value as readonly CborValue[]).map(member)
   const keys = Object.keys(value)
   sortKeys(keys)
   const map: Record<string, CborValue> = {}
-  const all = isPermutation(places, keys.length) ? places : keys.keys()
-  for (const place of all) {
-    const key = keys[place] ?? ''
-    put(map, key, member((value as Members)[key] ?? null, place))
+  const all = isPermutation(indexes, keys.length) ? indexes : keys.keys()
+  for (const index of all) {
+    const key = keys[index] ?? ''
+    put(map, key, member((value as Members)[key] ?? null, index))
   }
   return map
 }
 
-function isPermutation(places: unknown, length: number): places is readonly number[] {
-  if (!Array.isArray(places) || places.length !== length) return false
+function isPermutation(indexes: unknown, length: number): indexes is readonly number[] {
+  if (!Array.isArray(indexes) || indexes.length !== length) return false
   return (
-    new Set(places).size === length &&
-    places.every(place => Number.isInteger(place) && place >= 0 && place < length)
+    new Set(indexes).size === length &&
+    indexes.every(index => Number.isInteger(index) && index >= 0 && index < length)
   )
 }
 
@@ -108,7 +108,7 @@ function isMap(value: CborValue | undefined): value is Members {
   )
 }
 
-/** A plain assignment to this one name would set the prototype and lose the member. */
+/** Plain assignment to `__proto__` would set the prototype and lose the member. */
 function put(map: Record<string, CborValue>, key: string, value: CborValue): void {
   if (key === '__proto__')
     Object.defineProperty(map, key, { value, enumerable: true, configurable: true, writable: true })

@@ -1,7 +1,9 @@
 /**
- * One row of the error table. `status` is the HTTP status of the problem document, `exit` the exit code of
- * the CLI, `retryable` whether the same request may succeed later unchanged, `title` the constant short text
- * and `help` what the reader should do next (both go to the generated error reference).
+ * One row of the error table.
+ * - `status`: the HTTP status of the problem document.
+ * - `exit`: the CLI exit code.
+ * - `retryable`: whether the unchanged request may succeed later.
+ * - `title`, `help`: a fixed summary and the next step. Both appear in the generated error reference.
  */
 export interface ErrorSpec {
   readonly status: number
@@ -11,7 +13,7 @@ export interface ErrorSpec {
   readonly help: string
 }
 
-/** Declares a part of the error table with its keys kept as literal types. */
+/** Declares a part of the error table and preserves its keys as literal types. */
 export function errorTable<const T extends Record<`KONOR_${string}`, ErrorSpec>>(table: T): T {
   return table
 }

@@ -18,7 +18,7 @@ import { sealErrors } from './seal.ts'
 import { socketErrors } from './socket.ts'
 import { sourceErrors } from './source.ts'
 
-/** The one table of errors: problem documents, exit codes and the error reference are made from it. */
+/** The error table. It is the source of problem documents, exit codes and the error reference. */
 export const errors = {
   ...agentErrors,
   ...analyticsErrors,

@@ -1,9 +1,7 @@
 import { type ErrorCode, errors } from './index.ts'
 import type { ErrorSpec } from './error-spec.ts'
 
-/**
- * One place in a document that is wrong: a JSON pointer, what was expected, and where it stands in its file.
- */
+/** One problem in a document: its JSON pointer, the expected value and its position in the file. */
 export interface ErrorDetail {
   readonly pointer?: string
   readonly message: string
@@ -14,13 +12,13 @@ export interface ErrorDetail {
 export interface KonorErrorOptions {
   readonly cause?: unknown
   readonly errors?: readonly ErrorDetail[]
-  /** Facts that belong to this occurrence (what moved, which bound); never a secret. */
+  /** Facts about this occurrence, such as the changed resource or the exceeded limit. Never include a secret. */
   readonly details?: Readonly<Record<string, unknown>>
-  /** What to do next, where the advice that the table gives for the code would mislead. */
+  /** Overrides the table's help text where that would mislead. */
   readonly help?: string
 }
 
-/** An operating error: typed, with a stable code of the table. Programmer errors are assertions instead. */
+/** An operational error with a stable code from the error table. Programmer errors use assertions instead. */
 export class KonorError extends Error {
   readonly code: ErrorCode
   readonly errors: readonly ErrorDetail[]
@@ -36,7 +34,7 @@ export class KonorError extends Error {
     this.#help = options.help
   }
 
-  /** What to do next. */
+  /** The suggested next step. */
   get help(): string | undefined {
     return this.#help ?? this.spec.help
   }
@@ -46,7 +44,7 @@ export class KonorError extends Error {
   }
 }
 
-/** Whether a thrown thing is an operating error of the given code (or of any code). */
+/** Returns whether a thrown value is a `KonorError`, optionally with the given code. */
 export function isKonorError(thrown: unknown, code?: ErrorCode): thrown is KonorError {
   return thrown instanceof KonorError && (code === undefined || thrown.code === code)
 }

@@ -1,6 +1,6 @@
 import { KonorError } from './konor-error.ts'
 
-/** Why a system does not open a file, and what its reader can do. */
+/** The explanation and help text for each system error code. */
 const REASONS: Readonly<Record<string, readonly [why: string, help: string]>> = {
   ENOENT: ['no such file or directory', 'Check the path. A relative path starts from the current directory.'],
   ENOTDIR: ['a component of the path is not a directory', 'Check the path.'],
@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<string, readonly [why: string, help: string]>> = 
   ],
 }
 
-/** `KONOR_CLI_FILE_UNREADABLE` for a file that the system did not open: `message` goes on with the reason. */
+/** Returns a `KONOR_CLI_FILE_UNREADABLE` error. The reason is appended to `message`. */
 export function unreadableFile(message: string, cause: unknown): KonorError {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const [why, help] = REASONS[code] ?? [cause instanceof Error ? cause.message : String(cause)]

@@ -87,7 +87,7 @@ withAnsible('a plan shows the diff of a file, and nothing of a task with no_log'
 
 withAnsible('no host, an unreachable host and a broken playbook are failures', async t => {
   t.regex(failureOf(await withTasks(t, '- ping:', 'webs').plan()), /no hosts matched the play "webs"/)
-  const away = runnerOf(t, ANSIBLE_MODULE, engine, {
+  const unreachable = runnerOf(t, ANSIBLE_MODULE, engine, {
     'db/apply.yml': playbook('- { visit: {}, ignore_unreachable: true }'),
     'db/action_plugins/visit.py': `from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
@@ -96,6 +96,6 @@ class ActionModule(ActionBase):
         raise AnsibleConnectionFailure('no route')
 `,
   })
-  t.regex(failureOf(await away.plan()), /here: visit: host unreachable: .*no route/)
+  t.regex(failureOf(await unreachable.plan()), /here: visit: host unreachable: .*no route/)
   t.regex(failureOf(await withTasks(t, '- no_such_module: {}').plan()), /no_such_module.*apply\.yml/)
 })

@@ -7,7 +7,7 @@ import { type Program, readIfThere } from '../engine-process.ts'
 import {
   type Engine,
   EngineFailure,
-  type EngineMaker,
+  type EngineFactory,
   type EnginePlan,
   jsonIn,
   type Output,
@@ -15,15 +15,18 @@ import {
 } from '../engine.ts'
 import { CALLBACK } from './callback.ts'
 import { plainVariables } from './plain-variables.ts'
-import { allSaid, diagnosticsIn, logLineOf, openTasks, planIn, warningsIn } from './read-run.ts'
+import { callbackEventsIn, diagnosticsIn, logLineOf, openTasks, planIn, warningsIn } from './read-run.ts'
 
-/** From here on a shell says that a signal ended the program. */
+/** Shells use exit codes from this value up for programs killed by a signal. */
 const SIGNALLED = 128
 const CALLBACK_FILE = 'konor.py'
 const INVENTORIES = ['inventory', 'inventory.yml', 'inventory.yaml', 'inventory.ini']
 
-/** The same run whatever the shell of the agent and `ansible.cfg` say. Debugging would print what `no_log` hides. */
-const STEADY = {
+/**
+ * Overrides the agent's environment and `ansible.cfg`, so that runs are reproducible. Debug output would reveal what
+ * `no_log` hides.
+ */
+const FIXED_ENV = {
   ANSIBLE_STDOUT_CALLBACK: 'konor',
   ANSIBLE_DEBUG: '0',
   ANSIBLE_VERBOSITY: '0',
@@ -32,13 +35,13 @@ const STEADY = {
   ANSIBLE_DIFF_ALWAYS: '0',
   ANSIBLE_RETRY_FILES_ENABLED: '0',
   ANSIBLE_ENABLE_TASK_DEBUGGER: '0',
-  // Results have the module's arguments with their aliases resolved. This is off by default since ansible-core 2.21.
+  // Includes module arguments in results, with aliases resolved. This is off by default since ansible-core 2.21.
   ANSIBLE_INJECT_INVOCATION: '1',
 }
 
 /**
- * A plan may wait at the gate for days. So the check runs again, and a loss that the gate has not seen stops the apply.
- * Until the playbook is through, the state names no order: after a failure its commands are due again.
+ * A plan may await approval for days, so this script repeats the check and aborts on any unapproved destructive
+ * change. The state's `order` stays empty until the playbook finishes, so its commands run again after a failure.
  */
 const CHECK_THEN_APPLY = `
 scratch=$1; shift
@@ -53,25 +56,25 @@ fi
 exec "$@"
 `
 
-/** What the callback writes after a run without a failure. That of the last apply is the state. */
+/** Written by the callback after a successful run. The result of the last apply is the state. */
 interface Result {
   /** The digest of the module and the values. */
   readonly order: string
-  /** The fingerprints of the tasks that could not be checked, and were approved. */
+  /** Fingerprints of the approved tasks that check mode could not verify. */
   readonly approved?: readonly string[]
   readonly outputs: Readonly<Record<string, Output>>
-  /** The check did not run a task that may set an output. */
+  /** Set if the check skipped a task that may set an output. */
   readonly mayLackOutputs?: true
 }
 
-export const ansibleOn: EngineMaker = ({ need }) => ansibleEngine(need('ansible-playbook'))
+export const ansibleOn: EngineFactory = ({ need }) => ansibleEngine(need('ansible-playbook'))
 
-/** A folder with the playbooks `apply.yml` and `destroy.yml`. See docs/guides/platform/pulumi-and-ansible.md. */
+/** Runs a folder with the playbooks `apply.yml` and `destroy.yml`. See docs/guides/platform/pulumi-and-ansible.md. */
 export function ansibleEngine(file: string): Engine {
   return {
     plan: (place, isDestroy) => plan(file, place, isDestroy),
     applying(place, isDestroy) {
-      const run = playing(file, place, isDestroy, place.stateFile)
+      const run = playbookCommand(file, place, isDestroy, place.stateFile)
       if (isDestroy) return run
       return {
         ...run,
@@ -80,18 +83,18 @@ export function ansibleEngine(file: string): Engine {
       }
     },
     readLine: logLineOf,
-    isOrderlyEnd(code, lines) {
-      const said = allSaid(lines)
-      const isThrough = said.some(({ is }) => is === 'ended')
-      return isThrough || (code < SIGNALLED && openTasks(lines, []).length === 0)
+    isCleanExit(code, lines) {
+      const events = callbackEventsIn(lines)
+      const hasEnded = events.some(({ is }) => is === 'ended')
+      return hasEnded || (code < SIGNALLED && openTasks(lines, []).length === 0)
     },
     diagnostics: ({ module }, lines, code) => diagnosticsIn(module, lines, code),
     unknownAfter: async (_, lines, { changes }) => openTasks(lines, changes),
     outputs: async ({ stateFile }) => (await resultIn(stateFile))?.outputs ?? {},
-    // An apply that fails leaves no outputs, but the check before it may have known them.
+    // A failed apply leaves no outputs, but the preceding check may have computed them.
     secrets: async ({ scratch }) => secretsIn(await resultIn(join(scratch, 'result'))),
     keeps: name => name !== CALLBACK_FILE,
-    isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+    isCompleteState: state => jsonIn(Buffer.from(state).toString()) !== undefined,
   }
 }
 
@@ -108,7 +111,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   await writeFile(join(scratch, 'variables.yml'), plainVariables(place))
   await writeFile(join(scratch, 'order.json'), JSON.stringify({ order }))
   await writeFile(join(scratch, 'losses'), '')
-  const run = playing(file, place, isDestroy, join(scratch, 'result'))
+  const run = playbookCommand(file, place, isDestroy, join(scratch, 'result'))
   const { code, stdout, stderr } = await place.run({
     ...run,
     args: [...run.args, '--check', '--diff'],
@@ -127,10 +130,10 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   })
   // These files reach the state only through the apply, which runs after the approval.
   await writeFile(join(scratch, 'order.json'), JSON.stringify({ order, approved: risks }))
-  const underWay = { ...applied, order: '', approved: risks }
-  await writeFile(join(scratch, 'under-way'), JSON.stringify(underWay), { mode: 0o600 })
+  const inProgress = { ...applied, order: '', approved: risks }
+  await writeFile(join(scratch, 'under-way'), JSON.stringify(inProgress), { mode: 0o600 })
   const after = shown.isEmpty ? applied : checked
-  // A destroy goes through the gate even where its check finds nothing.
+  // A destroy requires approval even if its check finds no changes.
   const whole = { address: basename(path), action: 'destroy', why: 'check mode found no changes' } as const
   return {
     changes: isDestroy && changes.length === 0 ? [whole] : changes,
@@ -142,7 +145,12 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   }
 }
 
-function playing(file: string, { module, scratch }: Workplace, isDestroy: boolean, result: string): Program {
+function playbookCommand(
+  file: string,
+  { module, scratch }: Workplace,
+  isDestroy: boolean,
+  result: string,
+): Program {
   const inventories = INVENTORIES.filter(name => existsSync(join(module, name)))
   const args = [
     ...inventories.map(name => `--inventory=${name}`),
@@ -150,7 +158,7 @@ function playing(file: string, { module, scratch }: Workplace, isDestroy: boolea
     playbookOf(module, isDestroy ? 'destroy' : 'apply') ?? '',
   ]
   const env = {
-    ...STEADY,
+    ...FIXED_ENV,
     ...(inventories.length > 0 && { ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: '1' }),
     ANSIBLE_LOCAL_TEMP: join(scratch, 'tmp'),
     KONOR_ORDER: join(scratch, 'order.json'),
@@ -164,7 +172,7 @@ function playbookOf(module: string, name: string): string | undefined {
   return [`${name}.yml`, `${name}.yaml`].find(playbook => existsSync(join(module, playbook)))
 }
 
-/** Files that runs have written do not count, or a generated password would make an applied order a new one. */
+/** Excludes files that runs wrote. Otherwise, a generated password would change the digest of an applied operation. */
 async function digestOfOrder({ module, values }: Workplace, files: readonly string[]): Promise<string> {
   const hash = createHash('sha256').update(digestOf(values))
   for (const name of files.map(file => relative(module, file)).sort()) {

@@ -2,36 +2,36 @@ import { jsonIn } from '../engine.ts'
 import { TASK_RULES } from './task-rules.ts'
 
 /** One task on one host. */
-export interface TaskSeen {
-  /** `web1: Install nginx` */
+export interface TaskOnHost {
+  /** For example, `web1: Install nginx`. */
   readonly address: string
-  /** Tells it from another task of the same name. */
+  /** Distinguishes tasks with the same name. */
   readonly id: string
 }
 
-/** Why the check cannot tell whether a task destroys something. */
+/** Why check mode cannot determine whether a task is destructive. */
 export interface Risk {
   readonly reason: string
-  /** Identifies the task between orders. A risk without a fingerprint needs approval in every order. */
+  /** Identifies the task across operations. A risk without a fingerprint needs approval every time. */
   readonly fingerprint?: string
 }
 
 /** A task that the apply will run, or may run. */
-export interface PlannedTask extends TaskSeen {
-  /** `unchecked`: check mode could not tell whether the task changes anything. */
+export interface PlannedTask extends TaskOnHost {
+  /** `unchecked` means that check mode could not determine whether the task changes anything. */
   readonly is: 'changed' | 'unchecked'
   readonly loss: 'replace' | 'destroy' | null
   readonly why: string | null
   readonly risk?: Risk | null
-  /** The error with which the task failed in check mode, after a task whose effect it may need. */
+  /** The task's error in check mode, if it may depend on the effect of an earlier task. */
   readonly error?: string | null
 }
 
-/** A line of the callback below. */
-export type Said =
-  | ({ readonly is: 'begun' | 'ok' | 'skipped' } & TaskSeen)
+/** One output line of the callback plugin. */
+export type CallbackEvent =
+  | ({ readonly is: 'begun' | 'ok' | 'skipped' } & TaskOnHost)
   | PlannedTask
-  /** A task's own words: a diff, or the message of `debug`. */
+  /** Free text from a task: a diff or a `debug` message. */
   | { readonly is: 'words'; readonly text: string }
   | ({
       readonly is: 'failed'
@@ -39,20 +39,21 @@ export type Said =
       readonly detail?: string
       /** `FILE:LINE` */
       readonly at?: string
-    } & Partial<TaskSeen>)
+    } & Partial<TaskOnHost>)
   | { readonly is: 'ended' }
 
-export function saidIn(line: string): Said | undefined {
-  return line.startsWith('{"is":') ? (jsonIn(line) as Said | undefined) : undefined
+export function parseCallbackEvent(line: string): CallbackEvent | undefined {
+  return line.startsWith('{"is":') ? (jsonIn(line) as CallbackEvent | undefined) : undefined
 }
 
 /**
- * The callback plugin through which Ansible reports: ansible-core has no output for programs. It is a text here, so
- * that the single file has it. Ansible gives it the results of a task with `no_log` already emptied.
+ * The callback plugin that reports Ansible's progress, because ansible-core has no machine-readable output. It is a
+ * string so that the single-file binary includes it. Ansible empties the results of `no_log` tasks before the plugin
+ * sees them.
  *
- * It appends the address of each loss and each risk to the file `KONOR_LOSSES`. After a run without a failure it writes
- * the outputs to the file `KONOR_RESULT`, with the fields of the JSON file `KONOR_ORDER`. Outputs never go through its
- * standard output.
+ * It appends the address of each destructive or risky task to the file `KONOR_LOSSES`. After a successful run, it
+ * writes the outputs and the fields of the JSON file `KONOR_ORDER` to the file `KONOR_RESULT`. It never prints outputs
+ * to stdout.
  */
 export const CALLBACK = String.raw`
 import functools, hashlib, json, os, re, shlex, sys

@@ -1,6 +1,6 @@
 import { MAKE, PASSWORD, type TestModule } from '../modules.test.kit.ts'
 
-/** A playbook of one play on this machine, with these tasks. */
+/** Returns a playbook with one local play and these tasks. */
 export function playbook(tasks: string, hosts = 'all'): string {
   return `- hosts: ${hosts}
   gather_facts: false

@@ -2,14 +2,15 @@ import { basename } from 'node:path'
 import type { Workplace } from '../engine.ts'
 
 /**
- * Since ansible-core 2.19, `!unsafe "007"` is a number and `!unsafe "no"` is false. Every text that YAML could read as
- * another type matches this pattern. Such a text cannot be a part of a template's delimiters, so it needs no tag.
+ * Since ansible-core 2.19, `!unsafe "007"` is a number and `!unsafe "no"` is false. This pattern matches every string
+ * that YAML could read as another type. Such a string cannot contain template delimiters, so it needs no tag.
  */
 const INERT = /^[\w\s.:+~<=!&*-]*$/
 
 /**
- * The order as extra variables, in YAML. Extra variables win over all others, so the form's fields stand below one
- * name: a field `ansible_host` steers no connection. A text is `!unsafe`, which Ansible never takes for a template.
+ * Encodes a deployment's inputs as YAML extra variables. Extra variables override all others, so form fields are
+ * nested under one name, and a field `ansible_host` cannot redirect a connection. Strings are tagged `!unsafe`, so
+ * Ansible never evaluates them as templates.
  */
 export function plainVariables({ path, values }: Pick<Workplace, 'path' | 'values'>): string {
   const variables = { konor_path: path, konor_name: basename(path), konor_with: values }
@@ -26,7 +27,7 @@ function plain(value: unknown): string {
     const fields = Object.entries(value).map(([name, inner]) => `? ${plain(name)} : ${plain(inner)}`)
     return `{${fields.join(', ')}}`
   }
-  // YAML 1.1 would read 1e-7 as text.
+  // YAML 1.1 would read 1e-7 as a string.
   return typeof value === 'number' && !Number.isSafeInteger(value)
     ? `!!float ${value}`
     : JSON.stringify(value)

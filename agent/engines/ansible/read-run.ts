@@ -5,20 +5,20 @@ import type {
   PlanNote,
   ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import { type EnginePlan, lastWords, type LogLine } from '../engine.ts'
-import { type PlannedTask, type Said, saidIn } from './callback.ts'
+import { type EnginePlan, tailDiagnostic, type LogLine } from '../engine.ts'
+import { type PlannedTask, type CallbackEvent, parseCallbackEvent } from './callback.ts'
 
 const UNCHECKED = 'check mode cannot predict its effect'
 const NO_SAVED_PLAN =
   'Ansible has no saved plans. The apply runs the playbook again and may change more than check mode found.'
 
-/** What a check is about. */
+/** The context of a check run. */
 export interface Checked {
-  /** What a task that changes something does, unless it is marked as a loss. */
+  /** The action of a changed task that is not marked as destructive. */
   readonly action: Exclude<ChangeAction, 'replace'>
-  /** Just this playbook with these values was the last to be applied. */
+  /** Whether the last apply used exactly this playbook and these values. */
   readonly isAsApplied: boolean
-  /** The fingerprints of the risks that the last apply had. They need no second approval. */
+  /** Fingerprints of the risks in the last apply. They need no second approval. */
   readonly approved: readonly string[]
 }
 
@@ -28,27 +28,28 @@ export interface CheckedPlan extends Required<Pick<EnginePlan, 'changes' | 'text
 }
 
 /**
- * An unchecked task alone is no reason to apply an order again, or every playbook with a command would always have
- * drifted. It counts as a change in a new order. An unchecked loss counts whenever the playbook will run.
+ * Builds a plan from check mode output. An unchecked task does not count as drift, or every playbook with a command
+ * would always drift. It counts as a change only if the module or values changed. An unchecked destructive task counts
+ * whenever the playbook will run.
  */
 export function planIn(lines: readonly string[], { action, isAsApplied, approved }: Checked): CheckedPlan {
-  const all = allSaid(lines)
+  const all = callbackEventsIn(lines)
   const isEmpty = isAsApplied && !all.some(({ is }) => is === 'changed')
   const changes: ResourceChange[] = []
   const text: string[] = []
   const tasks: PlannedTask[] = []
-  for (const said of all) {
-    if (said.is === 'words' && said.text.trim() !== '')
-      text.push(said.text.trimEnd().replaceAll(/^/gm, '    '))
-    if (said.is !== 'changed' && said.is !== 'unchecked') continue
-    tasks.push(said)
-    const why = [said.why, said.is === 'unchecked' && UNCHECKED].filter(Boolean).join('; ')
-    const change = { address: said.address, action: said.loss ?? action, ...(why && { why }) }
-    const counts = said.is === 'changed' || !isAsApplied || (said.loss !== null && !isEmpty)
+  for (const event of all) {
+    if (event.is === 'words' && event.text.trim() !== '')
+      text.push(event.text.trimEnd().replaceAll(/^/gm, '    '))
+    if (event.is !== 'changed' && event.is !== 'unchecked') continue
+    tasks.push(event)
+    const why = [event.why, event.is === 'unchecked' && UNCHECKED].filter(Boolean).join('; ')
+    const change = { address: event.address, action: event.loss ?? action, ...(why && { why }) }
+    const counts = event.is === 'changed' || !isAsApplied || (event.loss !== null && !isEmpty)
     if (counts) changes.push(change)
-    text.push(`${counts ? change.action : 'not checked:'} ${said.address}${why && ` (${why})`}`)
+    text.push(`${counts ? change.action : 'not checked:'} ${event.address}${why && ` (${why})`}`)
   }
-  // A destroy waits for approval as a whole.
+  // A destroy needs approval as a whole.
   const needsApproval = ({ risk }: PlannedTask): boolean =>
     !isEmpty && action !== 'destroy' && !!risk && !approved.includes(risk.fingerprint ?? '')
   return {
@@ -68,7 +69,7 @@ function noteOf({ address, risk, error }: PlannedTask, needsApproval: boolean): 
   return { kind: 'warning', text, address, ...(needsApproval && { needsApproval }) }
 }
 
-/** Ansible wraps a warning over several lines. The source lines that it quotes after one may hold a secret. */
+/** Joins warnings that Ansible wraps over several lines. Omits the quoted source lines, which may hold a secret. */
 export function warningsIn(module: string, stderr: string): readonly PlanNote[] {
   const found = stderr.matchAll(/^\[(?:DEPRECATION )?WARNING\]: ?(.*(?:\n(?!\[[A-Z ]+\]:|Origin: ).+)*)/gm)
   const texts = [...found].map(([, text = '']) =>
@@ -82,57 +83,57 @@ function oneLine(text: string): string {
 }
 
 export function logLineOf(line: string): LogLine | undefined {
-  const said = saidIn(line)
-  if (said === undefined) return line.trim() === '' ? undefined : { text: line, isFree: true }
-  if (said.is === 'words') return { text: said.text.trim().replaceAll(/\s*\n\s*/g, ' | '), isFree: true }
-  if (said.is === 'ended' || said.is === 'begun' || said.is === 'skipped' || said.address === undefined)
+  const event = parseCallbackEvent(line)
+  if (event === undefined) return line.trim() === '' ? undefined : { text: line, isFree: true }
+  if (event.is === 'words') return { text: event.text.trim().replaceAll(/\s*\n\s*/g, ' | '), isFree: true }
+  if (event.is === 'ended' || event.is === 'begun' || event.is === 'skipped' || event.address === undefined)
     return undefined
-  return { text: `${said.is} ${said.address}`, isFree: false }
+  return { text: `${event.is} ${event.address}`, isFree: false }
 }
 
-/** The last failure comes first: earlier ones may have been rescued. */
+/** Returns the last failure first, because earlier ones may have been rescued. */
 export function diagnosticsIn(module: string, lines: readonly string[], code: number): readonly Diagnostic[] {
-  const failures = allSaid(lines).flatMap((said): Diagnostic[] => {
-    if (said.is !== 'failed') return []
-    const [, file, line] = /^(.+):(\d+)$/.exec(said.at ?? '') ?? []
+  const failures = callbackEventsIn(lines).flatMap((event): Diagnostic[] => {
+    if (event.is !== 'failed') return []
+    const [, file, line] = /^(.+):(\d+)$/.exec(event.at ?? '') ?? []
     return [
       {
-        ...lastWords(said.summary, said.detail ?? ''),
-        ...(said.address && { address: said.address }),
+        ...tailDiagnostic(event.summary, event.detail ?? ''),
+        ...(event.address && { address: event.address }),
         ...(file && { file: relative(module, file), line: Number(line) }),
       },
     ]
   })
   if (failures.length > 0) return failures.toReversed()
-  const words = lines
-    .filter(line => saidIn(line) === undefined)
+  const plainLines = lines
+    .filter(line => parseCallbackEvent(line) === undefined)
     .map(line => line.replaceAll(`${module}/`, ''))
-  // After the error Ansible quotes the playbook and gives advice, at length.
+  // Skip the playbook excerpt and advice that Ansible prints after the error.
   const error = /^(?:ERROR!|\[ERROR\]:) ([^]*?)(?:, but may\s+be elsewhere|(?![^]))/m.exec(
-    words.join('\n'),
+    plainLines.join('\n'),
   )?.[1]
   return [
     error
       ? { summary: error.trim() }
-      : lastWords(`ansible-playbook exited with code ${code}`, words.join('\n')),
+      : tailDiagnostic(`ansible-playbook exited with code ${code}`, plainLines.join('\n')),
   ]
 }
 
-/** The tasks that were begun on a host, and have no result. */
+/** Returns the tasks that started on a host and have no result. */
 export function openTasks(
   lines: readonly string[],
   changes: readonly ResourceChange[],
 ): readonly ResourceChange[] {
   const open = new Map<string, string>()
-  for (const said of allSaid(lines))
-    if (said.is === 'begun') open.set(said.id, said.address)
-    else if ('id' in said && said.id !== undefined) open.delete(said.id)
+  for (const event of callbackEventsIn(lines))
+    if (event.is === 'begun') open.set(event.id, event.address)
+    else if ('id' in event && event.id !== undefined) open.delete(event.id)
   return [...open.values()].map(address => ({
     address,
     action: changes.find(change => change.address === address)?.action ?? 'change',
   }))
 }
 
-export function allSaid(lines: readonly string[]): readonly Said[] {
-  return lines.flatMap(line => saidIn(line) ?? [])
+export function callbackEventsIn(lines: readonly string[]): readonly CallbackEvent[] {
+  return lines.flatMap(line => parseCallbackEvent(line) ?? [])
 }

@@ -1,7 +1,7 @@
 /**
- * The part of the callback plugin that decides whether a task destroys something. The functions are pure, except that
- * one reads the file of a `script` task. `args` are the arguments of one loop item. Ansible has rendered them unless
- * the task was skipped by its condition or failed before it ran.
+ * The part of the callback plugin that decides whether a task is destructive. The functions are pure, except one that
+ * reads the file of a `script` task. `args` are the arguments of one loop item. Ansible has rendered them, unless the
+ * task's condition skipped it or it failed before it ran.
  */
 export const TASK_RULES = String.raw`
 COMMANDS = ('command', 'shell', 'raw', 'script', 'expect', 'win_command', 'win_shell')

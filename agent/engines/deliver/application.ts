@@ -1,26 +1,26 @@
-// The Application of Argo CD: what one of ours looks like, and what its status means.
+// The default namespace of Argo CD Applications.
 
-import type { ArgoOptions, ArgoSeen } from '../../../actors/vocabulary/delivery.ts'
+import type { ArgoOptions, ArgoStatus } from '../../../actors/vocabulary/delivery.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import type { KubeObject, Names } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
-import { type Ground, short } from './work.ts'
+import { type DeliveryLocation, short } from './work.ts'
 
 export const ARGO_NAMESPACE_DEFAULT = 'argocd'
-/** Argo CD takes it away when it has looked. */
+/** Argo CD removes this annotation after it has refreshed the Application. */
 export const REFRESH_ANNOTATION = 'argocd.argoproj.io/refresh'
-/** With a newer one, a look that had begun before does not take the request away. */
+/** A newer timestamp prevents a refresh that started earlier from clearing the request. */
 export const REFRESH_TIME_ANNOTATION = 'argocd.argoproj.io/refresh-timestamp'
-/** With it, an Application goes only after its objects. */
+/** With this finalizer, Argo CD deletes an Application's objects before the Application. */
 export const FINALIZER = 'resources-finalizer.argocd.argoproj.io'
 export const SYNC_OPTIONS_ANNOTATION = 'argocd.argoproj.io/sync-options'
 export const PROJECT_DEFAULT = 'default'
 export const OWN_CLUSTER = 'https://kubernetes.default.svc'
 const STEP_INFO = 'konor-step'
-/** The second keeps a sync from taking the objects of another Application. */
+/** `FailOnSharedResource` prevents a sync from taking over another Application's objects. */
 const SYNC_OPTIONS = ['CreateNamespace=true', 'FailOnSharedResource=true']
 const RESOURCES_NAMED_MAX = 5
-/** The controller's message for a sync that it holds until a sync window allows it. */
+/** The controller's message for a sync that waits for a sync window. */
 const BLOCKED = 'Sync operation blocked by sync window'
 
 export interface Operation {
@@ -38,9 +38,9 @@ export interface Resource {
 }
 
 export interface Application extends KubeObject {
-  /** Is there from the request of a sync to its end. */
+  /** Present from the request of a sync until its end. */
   readonly operation?: Operation
-  /** This field and the next are not Argo CD's. `withHealthDetails` adds them. */
+  /** This field and the next are added by `withHealthDetails`, not by Argo CD. */
   readonly unhealthy?: readonly Resource[]
   readonly isSuspendedAsOrdered?: true
   readonly status?: NonNullable<KubeObject['status']> & {
@@ -56,8 +56,12 @@ export interface Application extends KubeObject {
   }
 }
 
-/** It has no automated sync: nothing is mended unasked. */
-export function applicationOf(options: ArgoOptions, { delivery }: Ground, names: Names): KubeObject {
+/** Builds the Application. It has no automated sync, so Argo CD never repairs drift on its own. */
+export function applicationOf(
+  options: ArgoOptions,
+  { delivery }: DeliveryLocation,
+  names: Names,
+): KubeObject {
   const { namespace = ARGO_NAMESPACE_DEFAULT, project = PROJECT_DEFAULT, destination = OWN_CLUSTER } = options
   return {
     apiVersion: 'argoproj.io/v1alpha1',
@@ -80,7 +84,7 @@ export function applicationOf(options: ArgoOptions, { delivery }: Ground, names:
   }
 }
 
-/** Pinned to a commit, so that no later push reaches the cluster past the gate. */
+/** Pins the Application to a commit, so that a later push cannot bypass the approval gate. */
 export function pinnedTo(application: KubeObject, commit: string): KubeObject {
   const { spec } = application
   return {
@@ -89,7 +93,7 @@ export function pinnedTo(application: KubeObject, commit: string): KubeObject {
   }
 }
 
-/** A sync window with `manualSync` holds only automated syncs. */
+/** A sync window with `manualSync` blocks only automated syncs. */
 export function syncOf(commit: string, step: string, isAutomated: boolean): object {
   return {
     initiatedBy: { username: 'konor', ...(isAutomated && { automated: true }) },
@@ -114,46 +118,53 @@ export function isUnprocessed({ status = {} }: Application): boolean {
 }
 
 export interface Unsynced extends Omit<Wait, 'address'> {
-  /** It is synced, and pods come or go, as they also do by themselves. */
-  readonly isPassing?: boolean
+  /** Set if the Application is synced and only its pods are changing, which also happens in normal operation. */
+  readonly isTransient?: boolean
 }
 
-/** Why it is not synced at that commit and healthy; undefined when it is. */
+/** Returns why the Application is not synced to the commit and healthy, or `undefined` if it is. */
 export function unsynced(application: Application, commit: string): Unsynced | undefined {
   const { operation, metadata, status = {} } = application
   const { sync = {}, health = {}, operationState: last = {}, resources = [] } = status
-  const saying = (...parts: readonly (string | undefined)[]) => ({
+  const withErrors = (...parts: readonly (string | undefined)[]) => ({
     why: [...new Set([...parts, ...errorsOf(application)])].filter(Boolean).join(': '),
   })
   if (metadata.deletionTimestamp !== undefined) return { why: deletionText(application) }
   if (operation !== undefined)
     return last.phase === 'Running' || last.phase === 'Terminating'
-      ? saying(`its sync is ${last.phase}`, last.message)
-      : saying('Argo CD has not started its sync yet', unprocessedText(application))
-  if (isUnprocessed(application)) return saying(unprocessedText(application))
+      ? withErrors(`its sync is ${last.phase}`, last.message)
+      : withErrors('Argo CD has not started its sync yet', unprocessedText(application))
+  if (isUnprocessed(application)) return withErrors(unprocessedText(application))
   const isOfCommit = (last.operation?.sync?.revision ?? last.syncResult?.revision) === commit
   if (isOfCommit && (last.phase === 'Failed' || last.phase === 'Error')) {
     const failed = (last.syncResult?.resources ?? []).filter(
       one => one.status === 'SyncFailed' || one.hookPhase === 'Failed',
     )
-    return { ...saying(`its sync is ${last.phase}`, last.message, namesOf(failed)), isFinal: true }
+    return { ...withErrors(`its sync is ${last.phase}`, last.message, namesOf(failed)), isFinal: true }
   }
   if (sync.revision !== commit)
-    return saying(
+    return withErrors(
       `Argo CD reports ${sync.revision ? short(sync.revision) : 'no commit'} instead of ${short(commit)}`,
     )
   if (sync.status !== 'Synced')
-    return saying(
+    return withErrors(
       `it is ${sync.status ?? 'Unknown'}`,
       namesOf(resources.filter(one => one.status === 'OutOfSync')),
     )
   if (health.status === 'Healthy' || application.isSuspendedAsOrdered) return undefined
-  const ailing =
+  const unhealthyResources =
     application.unhealthy ?? resources.filter(one => (one.health?.status ?? 'Healthy') !== 'Healthy')
   const unnamed =
-    ailing.length === 0 && !health.message ? 'see the Argo CD UI for the affected object' : undefined
-  const said = saying(`it is ${health.status ?? 'Unknown'}`, health.message, namesOf(ailing), unnamed)
-  return { ...said, isPassing: health.status === 'Progressing' }
+    unhealthyResources.length === 0 && !health.message
+      ? 'see the Argo CD UI for the affected object'
+      : undefined
+  const reason = withErrors(
+    `it is ${health.status ?? 'Unknown'}`,
+    health.message,
+    namesOf(unhealthyResources),
+    unnamed,
+  )
+  return { ...reason, isTransient: health.status === 'Progressing' }
 }
 
 export function deletionText(application: Application): string {
@@ -169,7 +180,7 @@ function unprocessedText(application: Application): string | undefined {
     : undefined
 }
 
-export function seenOf(application: Application, commit: string | undefined, seenAtMs: number): ArgoSeen {
+export function seenOf(application: Application, commit: string | undefined, seenAtMs: number): ArgoStatus {
   const { metadata, status } = application
   const message = commit && unsynced(application, commit)?.why
   return {
@@ -182,7 +193,7 @@ export function seenOf(application: Application, commit: string | undefined, see
   }
 }
 
-/** Whether Argo CD may leave an object when it deletes the Application. */
+/** Returns whether Argo CD may retain an object when it deletes the Application. */
 export function isKeptByArgo({ kind, metadata: { annotations = {} } }: KubeObject): boolean {
   return (
     kind === 'CustomResourceDefinition' ||

@@ -9,12 +9,13 @@ const OWN_CLUSTER_NAME = 'in-cluster'
 
 type Key = (typeof KEYS)[number]
 
-/** One `--argocd-allow` of the agent. A key that is left out matches everything. */
+/** One `--argocd-allow` rule. An omitted key matches everything. */
 export type ArgoRule = Readonly<Partial<Record<Key, string>>>
 
 /**
- * Reads `project=shop,path=/shop`, also with spaces for the commas. Throws `KONOR_CLI_USAGE` for any other form.
- * A list in an environment variable is split at commas. Each rule must name a project, so half a rule allows nothing.
+ * Parses `project=shop,path=/shop`, with commas or spaces as separators. Throws `KONOR_CLI_USAGE` for any other form.
+ * A list in an environment variable is split at commas, so each rule must name a project. A fragment of a rule then
+ * allows nothing.
  */
 export function parseArgoRule(text: string): ArgoRule {
   const refusal = new KonorError(
@@ -32,7 +33,7 @@ export function parseArgoRule(text: string): ArgoRule {
   return rule
 }
 
-/** Throws unless a rule allows the order. Without rules every order is allowed. */
+/** Throws unless a rule allows the operation. Without rules, every operation is allowed. */
 export function refuseDisallowed(
   rules: readonly ArgoRule[],
   path: string,

@@ -2,15 +2,16 @@ import { groupOf, type KubeObject } from '../kubernetes/objects.ts'
 import { SYNC_OPTIONS_ANNOTATION } from './application.ts'
 
 const IGNORE_HEALTH_ANNOTATION = 'argocd.argoproj.io/ignore-healthcheck'
-/** Kubernetes allows 256 KiB of annotations. The rest is left for those that Argo CD and controllers add. */
+/** Kubernetes allows 256 KiB of annotations. The remainder is reserved for those that Argo CD and controllers add. */
 const ANNOTATIONS_BYTES_MAX = 240 * 1024
 
-/** Adds the annotations with which Argo CD treats an object as the plain engines do. The author's own ones stay. */
+/** Adds annotations that make Argo CD treat an object as the plain engines do. Preserves the author's annotations. */
 export function annotatedForArgo(object: KubeObject): KubeObject {
   const { annotations = {} } = object.metadata
   const options = annotations[SYNC_OPTIONS_ANNOTATION] ?? ''
   const added = {
-    // Since Argo CD 3.2 a CronJob whose last run failed is Degraded, and would fail every order until its next run.
+    // Since Argo CD 3.2, a CronJob whose last run failed is Degraded, which would fail every operation until its next
+    // run.
     ...(groupOf(object) === 'batch' &&
       object.kind === 'CronJob' &&
       !(IGNORE_HEALTH_ANNOTATION in annotations) && { [IGNORE_HEALTH_ANNOTATION]: 'true' }),
@@ -24,7 +25,7 @@ export function annotatedForArgo(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, annotations: { ...annotations, ...added } } }
 }
 
-/** Go writes each of `<`, `>` and `&` as an escape of six bytes. */
+/** Go encodes each of `<`, `>` and `&` as a six-byte escape. */
 function goJsonBytes(value: object): number {
   return Buffer.byteLength(JSON.stringify(value).replaceAll(/[<>&]/g, '\\u0000'))
 }

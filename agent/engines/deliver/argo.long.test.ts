@@ -14,7 +14,7 @@ import { findOnPath } from '../engine-process.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
 import { namesOf } from '../kubernetes/objects.ts'
 import { recordingPlans } from '../plans.test.kit.ts'
-import { APPLICATION_DEFINITION, APPLICATIONS, PlayedArgo } from './argo.test.kit.ts'
+import { APPLICATION_DEFINITION, APPLICATIONS, FakeArgo } from './argo.test.kit.ts'
 import { errorOf } from './deliver.test.kit.ts'
 import { delivering } from './delivering.ts'
 import { renderFolder } from './render.ts'
@@ -51,7 +51,7 @@ function mapOf(size: string): object {
 
 function start(t: ExecutionContext) {
   const repository = teamRepository(t)
-  const argo = new PlayedArgo(t, api, repository.git)
+  const argo = new FakeArgo(t, api, repository.git)
   const kubectl = findOnPath('kubectl') ?? ''
   const plans = recordingPlans(delivering(kubernetesEngine(kubectl), kubectl, renderFolder))
   const runner = runnerOf(t, 'kubernetes', plans.engine)

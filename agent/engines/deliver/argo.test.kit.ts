@@ -7,11 +7,11 @@ import type { Application } from './application.ts'
 
 const GROUP = '/apis/argoproj.io/v1alpha1'
 export const APPLICATIONS = `${GROUP}/namespaces/argocd/applications`
-/** Argo CD's own definition of the kind requires one. */
+/** Argo CD's own CRD requires a start time. */
 const STARTED_AT = '2026-01-01T00:00:00Z'
 const FREE = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
-/** As that of Argo CD, it has no subresource for its status. */
+/** Like Argo CD's CRD, it has no status subresource. */
 export const APPLICATION_DEFINITION = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
@@ -35,19 +35,19 @@ const PLURALS = {
 }
 
 /**
- * A stand-in for the controller of Argo CD, written after `controller/appcontroller.go`, `sync.go` and `health.go`.
- * It reads ConfigMaps, Jobs and CronJobs from the commit in Git, creates them in the cluster, and writes what it finds.
- * It runs no hooks. With `size: stuck` a sync never ends, with `refused` it fails, and `sick` is Degraded.
+ * A fake Argo CD controller, modeled on `controller/appcontroller.go`, `sync.go` and `health.go`. It reads ConfigMaps,
+ * Jobs and CronJobs from a Git commit, creates them in the cluster and writes the status. It runs no hooks. With
+ * `size: stuck` a sync never ends, with `refused` it fails, and with `sick` the Application is Degraded.
  */
-export class PlayedArgo {
+export class FakeArgo {
   /** The namespaces whose Applications it processes. */
   readonly namespaces = new Set(['argocd'])
-  /** A deny window that is active. With `manualSync` it lets manual syncs through. */
+  /** An active deny window. With `manualSync`, it allows manual syncs. */
   window: { readonly manualSync: boolean } | undefined
-  /** How each sync has ended: `Succeeded COMMIT`. */
+  /** The result of each sync, such as `Succeeded COMMIT`. */
   readonly syncs: string[] = []
-  /** It does nothing meanwhile, and so its last word stands. */
-  isAsleep = false
+  /** Pauses the controller, so its last status stays in place. */
+  isPaused = false
   readonly #api: KubernetesApi
   readonly #git: Git
   readonly #read = new Map<string, readonly KubeObject[]>()
@@ -56,13 +56,13 @@ export class PlayedArgo {
     this.#api = api
     this.#git = git
     let isEnded = false
-    const turn = async (): Promise<boolean> => {
-      if (isEnded || this.isAsleep) return isEnded
+    const tick = async (): Promise<boolean> => {
+      if (isEnded || this.isPaused) return isEnded
       for (const one of await this.applications())
         if (this.namespaces.has(one.metadata.namespace ?? '')) await this.#reconcile(one)
       return false
     }
-    const running = pollUntil('the test has ended', turn, { timeoutMs: 30 * 60_000 })
+    const running = pollUntil('the test has ended', tick, { timeoutMs: 30 * 60_000 })
     t.teardown(async () => void (await ((isEnded = true), running)))
   }
 
@@ -113,7 +113,7 @@ export class PlayedArgo {
   async #sync(application: Application) {
     if (application.status?.operationState?.phase === 'Terminating')
       return { phase: 'Failed', message: 'Operation terminated' }
-    // An operation in progress is resumed from the status, whatever the field `operation` has now.
+    // Argo CD resumes a running operation from the status, regardless of the current `operation` field.
     const revision = application.status?.operationState?.operation?.sync?.revision ?? ''
     const wanted = this.#objectsAt(application, revision)
     if (hasSize(wanted, 'stuck')) return undefined

@@ -22,7 +22,7 @@ function objectOf(type: string, annotations: Record<string, string>): KubeObject
   return { apiVersion, kind, metadata: { name: 'x', annotations } }
 }
 
-test('a rule of the runner limits project, namespace, destination and path, also by their defaults', t => {
+test("a runner's rule restricts project, namespace, destination and path, including their defaults", t => {
   const rules = ['project=shop-* path=/shop', 'project=bank,namespace=bank,destination=in-cluster'].map(
     parseArgoRule,
   )
@@ -55,12 +55,12 @@ test('a runner with rules has no other way to create an Application', async t =>
   t.throws(() => enginesNamed(['script'], ['project=shop']), { message: /bypass --argocd-allow/ })
 })
 
-test('--replace is refused, and not ignored', async t => {
+test('--replace is rejected instead of ignored', async t => {
   const planned = await startDelivering(t).plan('small', { flags: { replace: ['ConfigMap/a'] } })
   t.regex(errorOf(planned), /--replace does not work with deliver/)
 })
 
-test('what a sync recreates is a note, and needs approval unless its kind holds no data', t => {
+test('an object that a sync recreates gets a note, and needs approval unless its kind is stateless', t => {
   const noteOf = (type: string, annotations: Record<string, string>) =>
     syncNotesOf([objectOf(type, annotations)], '', () => true)[0]
   t.deepEqual(noteOf('batch/v1 Job', { 'helm.sh/hook': 'post-install' }), {
@@ -76,7 +76,7 @@ test('what a sync recreates is a note, and needs approval unless its kind holds 
   t.is(noteOf('v1 Secret', { 'argocd.argoproj.io/hook': 'Skip' }), undefined)
 })
 
-test("a large object gets a server-side apply, beside the author's sync options", t => {
+test("a large object gets server-side apply in addition to the author's sync options", t => {
   const optionsOf = (text: string, given: string) =>
     annotatedForArgo({ ...objectOf('v1 ConfigMap', { [OPTIONS]: given }), data: { text } }).metadata
       .annotations?.[OPTIONS]
@@ -85,7 +85,7 @@ test("a large object gets a server-side apply, beside the author's sync options"
   t.is(optionsOf('<'.repeat(50_000), 'ServerSideApply=false'), 'ServerSideApply=false')
 })
 
-test('files that were delivered without the annotations are no drift, and a retry adds them', async t => {
+test('files delivered without the annotations are not drift, and a retry adds them', async t => {
   const { plan, apply, site, home, url } = startDelivering(t)
   const size = 'x'.repeat(250_000)
   await plan(size)

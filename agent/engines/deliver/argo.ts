@@ -2,7 +2,7 @@ import { isoTime } from '../../../runtime/lib/ports/iso-time.ts'
 import { type Cluster, refusalOf } from '../kubernetes/cluster.ts'
 import { conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, type KubeObject, refOf } from '../kubernetes/objects.ts'
-import { conflictsText } from '../kubernetes/refusals.ts'
+import { conflictsText } from '../kubernetes/api-errors.ts'
 import {
   type Application,
   FINALIZER,
@@ -19,7 +19,7 @@ import type { ArgoWork } from './work.ts'
 
 const WITHDRAWN = 'Konorkestra withdrew the sync, which a sync window had blocked'
 
-/** One Application, steered by the Kubernetes API alone, with the writes that Argo CD's own server makes. */
+/** Controls one Application through the Kubernetes API only, with the same writes as Argo CD's server. */
 export class Argo {
   readonly address: string
   readonly #cluster: Cluster
@@ -36,7 +36,7 @@ export class Argo {
     this.#application = application
   }
 
-  /** Undefined also for one of that name which is not the deployment's. */
+  /** Also returns `undefined` if an Application with this name belongs to another owner. */
   async get(): Promise<Application | undefined> {
     const [live]: Iterable<Application> = (await this.#cluster.get([this.#application])).values()
     return live && owns(this.#owner, live)
@@ -56,23 +56,23 @@ export class Argo {
       `--field-manager=${this.#owner.manager}`,
       `--force-conflicts=${isForced}`,
     ]
-    const ran = await this.#cluster.ask(args, [pinnedTo(this.#application, commit)])
+    const ran = await this.#cluster.exec(args, [pinnedTo(this.#application, commit)])
     const edits = conflictsOf(this.#owner, ran)
     if (edits.length > 0)
       throw failure({ address: this.address, summary: `conflict: ${conflictsText(edits)}`, isConflict: true })
     if (ran.code !== 0) throw refusalOf('kubectl apply', ran, this.address)
   }
 
-  /** The end of the sync before is cleared, so that it cannot pass for the end of this one. */
+  /** Clears the previous sync's result, so that it cannot be mistaken for this one's. */
   sync(seen: Application, commit: string, step: string): Promise<boolean> {
     const operation = syncOf(commit, step, this.#work.isAutomated === true)
     return this.#patch({ operation, status: { operationState: null } }, seen)
   }
 
   /**
-   * A sync that Argo CD has not begun is withdrawn. Argo CD itself ends one that runs, but not in a closed sync window.
-   * So a blocked sync that has applied nothing is withdrawn too. It is marked as ended, or the controller would resume
-   * it in place of the next one.
+   * Withdraws a sync that has not started, and asks Argo CD to terminate a running one. Argo CD cannot do that in a
+   * closed sync window, so a blocked sync that has applied nothing is also withdrawn. It is marked as failed, or the
+   * controller would resume it instead of the next one.
    */
   async terminate(seen: Application): Promise<void> {
     if (seen.operation === undefined) return
@@ -90,26 +90,26 @@ export class Argo {
     await this.#patch({ metadata: { annotations } })
   }
 
-  /** Without its finalizer, which somebody may have taken off, it would leave its objects behind. */
+  /** Restores the finalizer first if it was removed. Without it, deletion would orphan the objects. */
   async delete(seen: Application): Promise<void> {
     const { finalizers = [] } = seen.metadata
     if (finalizers.some(one => one.startsWith(FINALIZER)))
-      await this.#cluster.must(['delete', '--wait=false', '--ignore-not-found'], [refOf(seen)])
+      await this.#cluster.execOrThrow(['delete', '--wait=false', '--ignore-not-found'], [refOf(seen)])
     else await this.#patch({ metadata: { finalizers: [...finalizers, FINALIZER] } }, seen)
   }
 
-  /** No controller would remove the finalizer of an Application that none processes. */
+  /** Removes the finalizer of an Application that no controller processes, which would otherwise block deletion. */
   async releaseUnprocessed(seen: Application): Promise<void> {
     if (seen.operation !== undefined || !isUnprocessed(seen)) return
     const finalizers = (seen.metadata.finalizers ?? []).filter(one => !one.startsWith(FINALIZER))
     await this.#patch({ metadata: { finalizers } }, seen)
   }
 
-  /** With `seen`, false where the Application has changed since. */
+  /** With `seen`, this is a compare-and-swap that returns false if the Application has changed. */
   async #patch(change: { readonly metadata?: object; [field: string]: unknown }, seen?: Application) {
     const { name, namespace } = this.#application.metadata
     const metadata = { ...change.metadata, resourceVersion: seen?.metadata.resourceVersion }
-    const ran = await this.#cluster.ask([
+    const ran = await this.#cluster.exec([
       'patch',
       `applications.argoproj.io/${name}`,
       `--namespace=${namespace}`,

@@ -3,8 +3,8 @@ import { applyProcess } from '../kubernetes/apply-process.ts'
 import { Deliver } from './deliver.ts'
 import type { Work } from './work.ts'
 
-// The program that carries out a saved delivery: `node deliver-main.js FILE`. It is a process of its own, so that it
-// goes on when the agent dies.
+// Executes a saved delivery: `node deliver-main.js FILE`. It runs as a separate process, so that it survives an agent
+// crash.
 
 const { saved, ...around } = applyProcess()
 const author = {

@@ -12,7 +12,7 @@ import { teamRepository } from './repository.test.kit.ts'
 export const NAMES = namesOf('/db')
 export const FILE = `apps/${NAMES.name}/configmap_${NAMES.name}.yaml`
 
-/** Without Argo CD and outputs no cluster is asked, so there is no kubectl. */
+/** Without Argo CD or outputs, no cluster is contacted, so kubectl is not needed. */
 export function startDelivering(t: ExecutionContext) {
   const repository = teamRepository(t)
   const engine = delivering(kubernetesEngine('/nowhere'), '/nowhere', renderFolder)

@@ -5,7 +5,7 @@ import { filesOf } from './render.ts'
 
 const MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'one' } }
 
-test('one commit past a push of somebody else, none for the same again, and one that removes', async t => {
+test('commits once despite a concurrent push, skips an unchanged delivery, and commits a removal', async t => {
   const { plan, apply, editInNextPush, authors, files, head } = startDelivering(t)
   t.like(await plan('small'), {
     result: { changes: [{ action: 'add', address: `ConfigMap/${NAMES.name}` }] },
@@ -21,7 +21,7 @@ test('one commit past a push of somebody else, none for the same again, and one 
   t.deepEqual(files(), ['README.md', 'other.yaml'])
 })
 
-test('Secrets and documents of Konorkestra become no files', t => {
+test('Secrets and Konorkestra manifests are never written to files', t => {
   const secret = { ...MAP, kind: 'Secret', stringData: { password: 'hunter2' } }
   t.throws(() => filesOf([secret], NAMES), {
     message: /^Secret\/one: a Secret with data would be stored in Git(?!.*hunter2)/,
@@ -33,7 +33,7 @@ test('Secrets and documents of Konorkestra become no files', t => {
   })
 })
 
-test('no name leaves the folder or takes the file of another, and texts stay texts', t => {
+test('object names cannot escape the folder or collide, and strings stay strings', t => {
   const data = { a: 'no', b: '0644', c: '1e3', d: 'x\n---\nkind: Secret' }
   const objects = ['../a', '..-a', '../a\n'].map(name => ({ ...MAP, metadata: { name }, data }))
   const files = filesOf(objects, NAMES)

@@ -7,7 +7,7 @@ import { owns } from '../kubernetes/compare.ts'
 import { addressOf, failure } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
 import { Waiting } from '../kubernetes/waiting.ts'
-import { look } from '../kubernetes/work.ts'
+import { inspectCluster } from '../kubernetes/work.ts'
 import {
   type Application,
   deletionText,
@@ -19,56 +19,58 @@ import {
 } from './application.ts'
 import { Argo } from './argo.ts'
 import { pushFiles } from './push.ts'
-import { type ArgoWork, noteSeen, readJson, short, type State, type Work, writeJson } from './work.ts'
+import { type ArgoWork, recordObserved, readJson, short, type State, type Work, writeJson } from './work.ts'
 
-/** How long a failed or stopped delivery waits for its sync to end. The runner kills a stopped one after a minute. */
+/**
+ * How long a failed or stopped delivery waits for its sync to end. The runner kills a stopped delivery after a minute.
+ */
 const STOPPING_MS = 20_000
 
-export interface Surroundings extends Omit<ApplyProcess, 'saved'> {
+export interface DeliverContext extends Omit<ApplyProcess, 'saved'> {
   readonly author: Author
 }
 
-/** Carries out a saved delivery, and nothing else. Killed at any point, it leaves what the next plan can see. */
+/** Executes exactly one saved delivery. It is crash-safe: the next plan can detect any partial progress. */
 export class Deliver {
   readonly #work: Work
-  readonly #around: Surroundings
+  readonly #context: DeliverContext
   readonly #cluster: Cluster
   readonly #waiting: Waiting
   #commit: string | undefined
 
-  constructor(work: Work, around: Surroundings) {
+  constructor(work: Work, context: DeliverContext) {
     this.#work = work
-    this.#around = around
-    this.#cluster = new Cluster(work.kubectl, around.runUntil(around.stop))
-    this.#waiting = new Waiting(work.timeoutMs, around.stop, around.print)
+    this.#context = context
+    this.#cluster = new Cluster(work.kubectl, context.runUntil(context.stop))
+    this.#waiting = new Waiting(work.timeoutMs, context.stop, context.print)
   }
 
-  /** False where it has failed. */
+  /** Returns false on failure. */
   run(): Promise<boolean> {
     return this.#waiting.reported(async () => {
       try {
-        await this.#carryOut()
+        await this.#execute()
       } catch (thrown) {
-        // A sync that outlived its order would change the cluster later, also during a freeze.
+        // A sync that outlived its operation would change the cluster later, even during a freeze.
         const ended = await this.#stopSync()
         throw thrown instanceof EngineFailure ? failure(...thrown.diagnostics, ...ended) : thrown
       }
     })
   }
 
-  async #carryOut(): Promise<void> {
+  async #execute(): Promise<void> {
     const { conflicts, isDestroy, argo, owner, stateFile, home, noted } = this.#work
     if (conflicts.length > 0) throw failure(...conflicts)
     const before = await readJson<State>(stateFile)
     this.#commit = before?.commit
-    const steered = argo && new Argo(this.#cluster, owner, argo)
-    // Argo CD may need the files to take the objects away.
-    if (isDestroy && steered) await this.#remove(steered)
+    const application = argo && new Argo(this.#cluster, owner, argo)
+    // Argo CD may need the files to delete the objects.
+    if (isDestroy && application) await this.#remove(application)
     await this.#push(before)
     const commit = this.#commit
-    if (!isDestroy && steered && commit !== undefined) await this.#follow(steered, argo, commit)
+    if (!isDestroy && application && commit !== undefined) await this.#follow(application, argo, commit)
     await this.#waiting.until(async () => {
-      const { waits, secrets } = await look(this.#cluster, this.#work)
+      const { waits, secrets } = await inspectCluster(this.#cluster, this.#work)
       this.#waiting.secrets.add(secrets)
       return waits
     })
@@ -88,10 +90,11 @@ export class Deliver {
         commit: before?.commit,
         files: Object.fromEntries(both),
       } satisfies State)
-      this.#commit = await pushFiles(this.#work, { ...this.#around, say: text => this.#waiting.say(text) })
+      this.#commit = await pushFiles(this.#work, { ...this.#context, say: text => this.#waiting.say(text) })
     } else this.#commit = commit ?? this.#commit
     await writeJson(stateFile, { home, commit: this.#commit, files: noted } satisfies State)
-    if (this.#commit !== before?.commit || this.#work.isDestroy) await noteSeen(this.#work, this.#commit)
+    if (this.#commit !== before?.commit || this.#work.isDestroy)
+      await recordObserved(this.#work, this.#commit)
   }
 
   async #follow(
@@ -104,9 +107,9 @@ export class Deliver {
       await this.#until(argo, live => (live?.metadata.deletionTimestamp ? unsynced(live, commit) : undefined))
       await argo.removeFields(foreignFields)
       await argo.pointAt(commit, isForced)
-      await this.#until(argo, async live => (live ? this.#begin(argo, live, commit) : gone))
+      await this.#until(argo, async live => (live ? this.#startSync(argo, live, commit) : gone))
       await this.#until(argo, live => (live?.operation ? unsynced(live, commit) : undefined))
-      // The health that it has now may be from before the sync.
+      // The current health status may predate the sync.
       await argo.refresh(Date.now())
     }
     await this.#until(argo, live => {
@@ -118,8 +121,11 @@ export class Deliver {
     this.#waiting.say(`${argo.address} is Synced at ${short(commit)} and ready`)
   }
 
-  /** A sync of this very job is from before a kill, and goes on. Any other is ended: it may be stuck for ever. */
-  async #begin(argo: Argo, live: Application, commit: string) {
+  /**
+   * A sync from this same job predates a kill and may continue. Any other sync is terminated, because it may be stuck
+   * forever.
+   */
+  async #startSync(argo: Argo, live: Application, commit: string) {
     const step = this.#step()
     if (stepOf(live.operation ?? live.status?.operationState?.operation) === step) return undefined
     if (live.operation !== undefined) {
@@ -140,7 +146,7 @@ export class Deliver {
       return { why: deletionText(live) }
     })
     if (home.destination !== '') return
-    // Somebody may have deleted the Application alone. A runner that may not read the objects takes Argo CD's word.
+    // A user may have deleted only the Application. A runner that cannot read the objects trusts Argo CD.
     const objects = Object.values(noted).flatMap(({ object, isKept }) => (isKept === true ? [] : [object]))
     await this.#waiting.until(async () => {
       const live = await this.#cluster.get(await this.#cluster.served(objects)).catch((thrown: Error) => {
@@ -154,13 +160,16 @@ export class Deliver {
     })
   }
 
-  /** Ends the sync of this order, and returns what it did. It has its own signal: the order's may have aborted. */
+  /**
+   * Terminates this operation's sync and returns the outcome. Uses its own signal, because the operation's may have
+   * aborted.
+   */
   async #stopSync(): Promise<readonly Diagnostic[]> {
     const { argo: planned, owner, kubectl, isDestroy } = this.#work
     if (planned === undefined || isDestroy) return []
     const late = AbortSignal.timeout(STOPPING_MS)
-    const argo = new Argo(new Cluster(kubectl, this.#around.runUntil(late)), owner, planned)
-    const waiting = new Waiting(STOPPING_MS, late, this.#around.print)
+    const argo = new Argo(new Cluster(kubectl, this.#context.runUntil(late)), owner, planned)
+    const waiting = new Waiting(STOPPING_MS, late, this.#context.print)
     let summary: string | undefined
     const ended = async (live: Application | undefined): Promise<Found> => {
       if (live === undefined || stepOf(live.operation) !== this.#step()) return undefined
@@ -168,7 +177,7 @@ export class Deliver {
       summary = isBlocked
         ? 'its sync was cancelled and will not run when the sync window opens. Retry the deployment while the window is open'
         : 'its sync was cancelled'
-      // In a closed window the controller keeps this phase, and applies nothing more afterwards.
+      // In a closed window, the controller stays in this phase and applies nothing more afterwards.
       const hasApplied = (live.status?.operationState?.syncResult?.resources ?? []).length > 0
       if (isBlocked && hasApplied && live.status?.operationState?.phase === 'Terminating') return undefined
       await argo.terminate(live)
@@ -188,7 +197,7 @@ export class Deliver {
   ): Promise<void> {
     return waiting.until(async () => {
       const live = await argo.get()
-      await noteSeen(this.#work, this.#commit, live && seenOf(live, this.#commit, Date.now()))
+      await recordObserved(this.#work, this.#commit, live && seenOf(live, this.#commit, Date.now()))
       const wait = await waitOf(live)
       return wait === undefined ? [] : [{ address: argo.address, ...wait }]
     })

@@ -5,7 +5,7 @@ import type { Engine } from '../engine.ts'
 import { runIn } from '../kubernetes/cluster-engine.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { failure } from '../kubernetes/objects.ts'
-import { look } from '../kubernetes/work.ts'
+import { inspectCluster } from '../kubernetes/work.ts'
 import { type ArgoRule, refuseDisallowed } from './argo-allow.ts'
 import { planDelivery } from './plan.ts'
 import type { Render } from './render.ts'
@@ -13,7 +13,7 @@ import { readJson, seenFileOf, type Work, workFileOf } from './work.ts'
 
 const PROGRAM = fileURLToPath(new URL('./deliver-main.js', import.meta.url))
 
-/** An engine for Kubernetes that commits what it renders, where the offer has `deliver`. */
+/** Wraps a Kubernetes engine, so that it commits the rendered manifests to Git if the offer has `deliver`. */
 export function delivering(
   plain: Engine,
   kubectl: string,
@@ -40,7 +40,10 @@ export function delivering(
       if (place.options.deliver === undefined) return plain.outputs(place)
       const work = await readJson<Work>(workFileOf(place))
       if (work === undefined) throw failure({ summary: 'cannot read outputs without a plan' })
-      const { outputs, lacking } = await look(new Cluster(kubectl, runIn(place)), { ...work, awaited: [] })
+      const { outputs, lacking } = await inspectCluster(new Cluster(kubectl, runIn(place)), {
+        ...work,
+        awaited: [],
+      })
       if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
       return outputs
     },

@@ -6,7 +6,7 @@ import { BranchFolder } from '../../../runtime/lib/git/branch-folder.ts'
 import { errorOf, FILE, startDelivering } from './deliver.test.kit.ts'
 import { serveRepository } from './repository.test.kit.ts'
 
-test('an edit is drift for the same order, a conflict for another, and a loss for a retry', async t => {
+test('an edit in Git is drift for the same inputs, a conflict for new ones, and a replacement on retry', async t => {
   const { plan, apply, edit, head } = startDelivering(t)
   await plan('small')
   await apply()
@@ -22,7 +22,7 @@ test('an edit is drift for the same order, a conflict for another, and a loss fo
   t.like(await plan('large'), { result: { counts: { change: 1 } } })
 })
 
-test('neither a link nor the file of another deployment is written through', async t => {
+test("a delivery never writes through a symlink or over another deployment's file", async t => {
   const { plan, edit, clone } = startDelivering(t)
   edit({ [FILE]: '# Written by Konorkestra for /other\r\n' })
   t.regex(errorOf(await plan('small', {}, true)), /belongs to another deployment/)
@@ -32,7 +32,7 @@ test('neither a link nor the file of another deployment is written through', asy
   t.regex(errorOf(await plan('small', { target })), /link of link\/.* is a file, a link or a submodule/)
 })
 
-test('an empty repository gets its branch, and a mistyped branch is not made', async t => {
+test('an empty repository gets its branch, but a mistyped branch is not created', async t => {
   const { plan, apply, git, url, files, authors } = startDelivering(t)
   const target = { url, branch: 'mian', path: 'apps', job: 'j', isRepair: false }
   t.regex(errorOf(await plan('small', { target })), /has no branch mian/)
@@ -42,19 +42,19 @@ test('an empty repository gets its branch, and a mistyped branch is not made', a
   t.deepEqual([files(), authors()], [[FILE], ['Konorkestra']])
 })
 
-test('a push does not bring back a commit that was taken off the branch meanwhile', async t => {
+test('a push does not restore a commit that was removed from the branch meanwhile', async t => {
   const { edit, git, head, home, url } = startDelivering(t)
   const before = head()
   edit({ 'leaked.txt': 'hunter2' })
   const branch = new BranchFolder(join(home, 'copy.git'), { url, branch: 'main' }, 'apps')
-  const at = await branch.look()
+  const at = await branch.fetchHead()
   git('update-ref', 'refs/heads/main', before)
   const by = { name: 'Runner', email: 'runner@example.com' }
   await t.throwsAsync(branch.push(at, new Map([['a.yaml', 'a']]), 'deliver', by))
   t.is(head(), before)
 })
 
-test('a rewound branch is drift, and a retry finds the files in a rewritten one', async t => {
+test('a rewound branch is drift, and a retry finds the files in a rewritten branch', async t => {
   const { plan, apply, git, head } = startDelivering(t)
   const before = head()
   await plan('small')
@@ -68,7 +68,7 @@ test('a rewound branch is drift, and a retry finds the files in a rewritten one'
   t.like(await apply(), { result: { is: 'done' }, delivery: { commit: squashed } })
 })
 
-test("attributes, ignored names and the team's files beside ours change nothing, and stay", async t => {
+test("Git attributes, ignore rules and the team's own files have no effect and are preserved", async t => {
   const { plan, apply, edit, files } = startDelivering(t)
   const notes = join(FILE, '../notes.md')
   edit({ '.gitattributes': '* text eol=crlf ident\n', '.gitignore': '*.yaml\n', [notes]: 'ours\r\n' })
@@ -82,23 +82,20 @@ test("attributes, ignored names and the team's files beside ours change nothing,
   t.deepEqual(files(), theirs)
 })
 
-test.serial(
-  "over HTTP it pushes with the credentials of the runner's user, and tells them nobody",
-  async t => {
-    const { plan, apply, home, authors, reports } = startDelivering(t)
-    const origin = await serveRepository(t, home, 'runner:write-token')
-    const target = { url: `${origin}/team.git`, branch: 'main', path: 'apps', job: 'j', isRepair: false }
-    process.env['GIT_CONFIG_GLOBAL'] = join(home, 'settings')
-    t.teardown(() => void delete process.env['GIT_CONFIG_GLOBAL'])
-    t.regex(errorOf(await plan('small', { target })), /see the Git credentials of the runner's user/)
-    writeFileSync(join(home, 'settings'), `[credential]\nhelper = store --file ${join(home, 'keys')}\n`)
-    writeFileSync(join(home, 'keys'), `${origin.replace('//', '//runner:write-token@')}\n`)
-    await plan('small', { target })
-    t.like(await apply(), { result: { is: 'done' } })
-    t.deepEqual(authors(), ['Ana', 'Konorkestra'])
-    const rewritten = `[url "${origin.replace('//', '//runner:write-token-of-old@')}"]\ninsteadOf = ${origin}\n`
-    writeFileSync(join(home, 'settings'), rewritten)
-    t.regex(errorOf(await plan('large', { target })), /Authentication failed/)
-    t.false(JSON.stringify(reports).includes('write-token'))
-  },
-)
+test.serial("an HTTP push uses the credentials of the runner's user and never reports them", async t => {
+  const { plan, apply, home, authors, reports } = startDelivering(t)
+  const origin = await serveRepository(t, home, 'runner:write-token')
+  const target = { url: `${origin}/team.git`, branch: 'main', path: 'apps', job: 'j', isRepair: false }
+  process.env['GIT_CONFIG_GLOBAL'] = join(home, 'settings')
+  t.teardown(() => void delete process.env['GIT_CONFIG_GLOBAL'])
+  t.regex(errorOf(await plan('small', { target })), /see the Git credentials of the runner's user/)
+  writeFileSync(join(home, 'settings'), `[credential]\nhelper = store --file ${join(home, 'keys')}\n`)
+  writeFileSync(join(home, 'keys'), `${origin.replace('//', '//runner:write-token@')}\n`)
+  await plan('small', { target })
+  t.like(await apply(), { result: { is: 'done' } })
+  t.deepEqual(authors(), ['Ana', 'Konorkestra'])
+  const rewritten = `[url "${origin.replace('//', '//runner:write-token-of-old@')}"]\ninsteadOf = ${origin}\n`
+  writeFileSync(join(home, 'settings'), rewritten)
+  t.regex(errorOf(await plan('large', { target })), /Authentication failed/)
+  t.false(JSON.stringify(reports).includes('write-token'))
+})

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../kubernetes/objects.ts'
 
 const SKIP_ANNOTATION = 'argocd.argoproj.io/skip-reconcile'
-/** They change neither what Argo CD applies nor what it reports. */
+/** These fields affect neither what Argo CD applies nor what it reports. */
 const HARMLESS: ReadonlySet<string> = new Set([
   'spec.info',
   'spec.revisionHistoryLimit',
@@ -11,7 +11,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
 export type FieldPath = readonly string[]
 
 /**
- * The fields that somebody has added to the Application. A server-side apply neither reports nor removes them.
+ * Returns the fields that others have added to the Application. A server-side apply neither reports nor removes them.
  * `applied` is the result of a dry run of `wanted`.
  */
 export function foreignFieldsOf(
@@ -36,7 +36,7 @@ export function patchWithout(fields: readonly FieldPath[]): Readonly<Record<stri
 
 function addedTo(found: unknown, wanted: unknown, at: FieldPath): readonly FieldPath[] {
   if (wanted === undefined) {
-    // An empty `automated` turns automated syncs on. Argo CD itself writes other empty fields.
+    // An empty `automated` enables automated sync. Argo CD itself writes other empty fields.
     const hasEffect = at.at(-1) === 'automated' ? Object(found).enabled !== false : !isEmpty(found)
     return hasEffect && found !== null && !HARMLESS.has(at.join('.')) ? [at] : []
   }

@@ -1,10 +1,13 @@
 import { type Cluster, printed } from '../kubernetes/cluster.ts'
 import type { KubeObject } from '../kubernetes/objects.ts'
-import { unready } from '../kubernetes/readiness.ts'
+import { notReadyReason } from '../kubernetes/readiness.ts'
 import type { Application, Resource } from './application.ts'
 import type { HealthBasis } from './work.ts'
 
-/** The objects that exist and that the runner may read. kubectl prints those even when it is refused others. */
+/**
+ * Returns the objects that exist and that the runner may read. kubectl prints those even if access to others is
+ * denied.
+ */
 export async function readableOf(
   cluster: Cluster,
   objects: readonly KubeObject[],
@@ -12,12 +15,12 @@ export async function readableOf(
   const refs = await cluster.served(objects)
   return refs.length === 0
     ? []
-    : printed(await cluster.ask(['get', '--ignore-not-found', '--output=json'], refs))
+    : printed(await cluster.exec(['get', '--ignore-not-found', '--output=json'], refs))
 }
 
 /**
- * Adds what Argo CD does not record in the Application. Since 3.0 it keeps the health of each object elsewhere, so
- * the objects are read from the cluster. The result explains Argo CD's verdict, and never overrules it.
+ * Adds details that Argo CD does not record in the Application. Since 3.0, it stores per-object health elsewhere, so
+ * this reads the objects from the cluster. The details explain Argo CD's verdict and never override it.
  */
 export async function withHealthDetails(
   cluster: Cluster,
@@ -50,5 +53,5 @@ function problemOf(object: KubeObject): string | undefined {
   const needsAddress = kind === 'Ingress' || (kind === 'Service' && spec?.['type'] === 'LoadBalancer')
   if (needsAddress && Object(status?.['loadBalancer']).ingress === undefined) return 'it has no address yet'
   const types = Array.isArray(status?.conditions) ? status.conditions.map(({ type }) => type) : []
-  return unready(object, types.includes('Ready') ? ['Ready'] : [])?.why
+  return notReadyReason(object, types.includes('Ready') ? ['Ready'] : [])?.why
 }

@@ -1,5 +1,5 @@
-// What Argo CD does at every sync, whether or not a file has changed. Its sources for this are
-// `gitops-engine/pkg/sync/hook` and `sync_context.go`.
+// Hook phases that Argo CD runs at every sync, even if no file changed. See `gitops-engine/pkg/sync/hook` and
+// `sync_context.go`.
 
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { addressOf, groupOf, type KubeObject } from '../kubernetes/objects.ts'
@@ -12,17 +12,17 @@ const HELM_PHASES: Readonly<Record<string, string>> = {
   'post-install': 'PostSync',
   'post-upgrade': 'PostSync',
 }
-/** Each delete policy as Argo CD and Helm spell it, and what it does. The first is the default. */
+/** Each delete policy in Argo CD's and Helm's spelling, with its effect. The first is the default. */
 const DELETE_POLICIES = [
   ['BeforeHookCreation', 'before-hook-creation', 'deletes it and creates it again'],
   ['HookSucceeded', 'hook-succeeded', 'deletes it after a successful sync'],
   ['HookFailed', 'hook-failed', 'deletes it after a failed sync'],
 ] as const
-/** Kinds that lose nothing when they are created again from their manifest. Any other kind may hold data. */
+/** Kinds that lose nothing when recreated from their manifest. Any other kind may hold data. */
 const STATELESS =
   /^(\/(ConfigMap|Pod|Service|ServiceAccount)|apps\/(DaemonSet|Deployment)|argoproj\.io\/Workflow|bitnami\.com\/SealedSecret|external-secrets\.io\/ExternalSecret|(batch|policy|(admissionregistration|networking|rbac\.authorization)\.k8s\.io)\/\w+)$/
 
-/** `exists` tells whether a sync may find the object in the cluster, and so may delete its data. */
+/** `exists` returns whether a sync may find the object in the cluster, and so may delete its data. */
 export function syncNotesOf(
   objects: readonly KubeObject[],
   home: string,
@@ -45,7 +45,7 @@ export function mayLoseData(object: KubeObject): boolean {
 
 function effectOf(object: KubeObject): string | undefined {
   const own = listOf(object, 'argocd.argoproj.io/hook')
-  // Argo CD ignores the hook annotation of Helm on an object that has its own.
+  // Argo CD ignores Helm's hook annotation on an object that has an Argo CD one.
   const helm = own.length > 0 ? [] : listOf(object, 'helm.sh/hook')
   const phases = new Set([
     ...own.filter(one => ARGO_PHASES.has(one)),
@@ -65,7 +65,7 @@ function effectOf(object: KubeObject): string | undefined {
 }
 
 function listOf({ metadata }: KubeObject, annotation: string): readonly string[] {
-  // Nothing has checked that a rendered annotation is a string.
+  // A rendered annotation has not been validated as a string.
   const value: unknown = metadata.annotations?.[annotation]
   return (typeof value === 'string' ? value : '').match(/[^,\s]+/g) ?? []
 }

@@ -1,16 +1,16 @@
 import { Document, Scalar, visit } from 'yaml'
 
 /**
- * Kubernetes takes some of these characters for the end of a line, so that the rest of a text would become fields, and
- * refuses the others. Argo CD passes over a file with its marker anywhere in it, and would prune the object.
+ * Kubernetes treats some of these characters as line breaks, which would turn the rest of a string into fields, and
+ * rejects the others. Argo CD skips a file that contains its marker anywhere, and would prune the object.
  */
 const TO_ESCAPE = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]|\+(?=argocd:skip-file-rendering)/g
-/** Kubernetes misreads a block that begins with white space, and knows more forms of numbers than YAML does. */
+/** Kubernetes misreads a block scalar that starts with whitespace, and accepts more number formats than YAML. */
 const TO_QUOTE = /^\s|^[-+.\d][\w.+-]*$/
 
-/** An object as YAML in which Kubernetes and Argo CD read every text as that text. */
+/** Serializes an object as YAML in which Kubernetes and Argo CD read every string unchanged. */
 export function manifestText(object: object): string {
-  // Kubernetes reads YAML 1.1, in which `no` and `0644` are no texts.
+  // Kubernetes reads YAML 1.1, in which `no` and `0644` are not strings.
   const document = new Document(object, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
   visit(document, {
     Scalar(_, node) {

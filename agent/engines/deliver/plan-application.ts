@@ -3,20 +3,20 @@ import type { ShownChange } from '../kubernetes/cluster-engine.ts'
 import { type Cluster, printed, refusalOf } from '../kubernetes/cluster.ts'
 import { changedFields, conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, groupOf, type KubeObject } from '../kubernetes/objects.ts'
-import { conflictsText } from '../kubernetes/refusals.ts'
+import { conflictsText } from '../kubernetes/api-errors.ts'
 import { type Application, pinnedTo, unsynced } from './application.ts'
 import { foreignFieldsOf } from './foreign-fields.ts'
 import type { ArgoWork } from './work.ts'
 
-/** Stands in a dry run for the commit that is not made yet. */
-const COMING_COMMIT = '0'.repeat(40)
+/** A placeholder in dry runs for the commit that does not exist yet. */
+const PLACEHOLDER_COMMIT = '0'.repeat(40)
 
 export interface ArgoPlanning {
   readonly cluster: Cluster
   readonly owner: Owner
   readonly application: KubeObject
   readonly live: Application | undefined
-  /** Left out where the apply will make one. */
+  /** Undefined if the apply will create a commit. */
   readonly commit: string | undefined
   readonly isRepair: boolean
 }
@@ -24,7 +24,7 @@ export interface ArgoPlanning {
 export interface ArgoPlan extends ArgoWork {
   readonly changes: readonly ShownChange[]
   readonly conflicts: readonly Diagnostic[]
-  /** What goes on by itself, and is no drift. */
+  /** Transient conditions that resolve on their own and are not drift. */
   readonly waits: readonly string[]
 }
 
@@ -36,7 +36,7 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
       summary: "Argo CD is not installed in the runner's cluster: kind Application of argoproj.io not found",
     })
   refuseForeign(owner, live ? [live] : [])
-  const wanted = [pinnedTo(application, commit ?? COMING_COMMIT)]
+  const wanted = [pinnedTo(application, commit ?? PLACEHOLDER_COMMIT)]
   const first = await cluster.dryRun(wanted, owner.manager)
   const edits = conflictsOf(owner, first)
   const ran = edits.length > 0 ? await cluster.dryRun(wanted, owner.manager, true) : first
@@ -50,7 +50,7 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
   const [applied] = printed(ran)
   const foreignFields = foreignFieldsOf(applied, wanted[0])
   const fields = changedFields(live.spec, applied?.spec, true, '.spec').filter(
-    field => !field.includes(COMING_COMMIT),
+    field => !field.includes(PLACEHOLDER_COMMIT),
   )
   if (edits.length + foreignFields.length > 0) {
     const added = `another field manager set ${foreignFields.map(path => `.${path.join('.')}`).join(', ')}`
@@ -73,8 +73,8 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
   }
   if (fields.length > 0) return { ...plan, changes: [{ address, action: 'change', fields }] }
   if (commit === undefined) return plan
-  const { why, isPassing } = unsynced(live, commit) ?? {}
-  if (why !== undefined && (isRepair || isPassing !== true))
+  const { why, isTransient } = unsynced(live, commit) ?? {}
+  if (why !== undefined && (isRepair || isTransient !== true))
     return { ...plan, changes: [{ address, action: 'change', why }] }
   return { ...plan, isSyncNeeded: false, waits: why === undefined ? [] : [`wait for ${address}: ${why}`] }
 }

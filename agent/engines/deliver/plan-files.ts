@@ -1,15 +1,22 @@
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
-import { type BranchFolder, type FolderAt, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
+import { type BranchFolder, type FolderSnapshot, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
 import { writtenFor } from '../../../runtime/lib/git/delivered-file.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
 import { changedFields } from '../kubernetes/compare.ts'
 import { addressOf, documentsIn, failure, type Names, refOf } from '../kubernetes/objects.ts'
 import { isKeptByArgo } from './application.ts'
 import type { ManifestFile } from './render.ts'
-import { conflictAt, editText, type FileWork, type Ground, type NotedFile, type State } from './work.ts'
+import {
+  conflictAt,
+  editText,
+  type FileWork,
+  type DeliveryLocation,
+  type RecordedFile,
+  type State,
+} from './work.ts'
 
 export interface FilePlanning {
-  readonly ground: Ground
+  readonly ground: DeliveryLocation
   readonly branch: BranchFolder
   readonly names: Names
   readonly state: State | undefined
@@ -23,25 +30,25 @@ export interface FilePlanning {
 export interface FilePlan extends FileWork {
   readonly changes: readonly ShownChange[]
   readonly conflicts: readonly Diagnostic[]
-  /** The state has these very files, and their commit. */
+  /** Whether the state records exactly these files and their commit. */
   readonly isNoted: boolean
 }
 
-/** One name of the folder: the ids of what is there, of what is wanted, and of what the deployment has written. */
+/** One file name with three blob IDs: current, wanted, and last written by the deployment. */
 interface Compared {
   readonly name: string
   readonly now: string | null
   readonly want: string | null
-  readonly own: NotedFile['ids']
-  /** Of what is there, where that is not what is wanted. */
+  readonly own: RecordedFile['ids']
+  /** The current content, if it differs from the wanted content. */
   readonly text: string
 }
 
-/** Compares three ways, so that an edit by somebody else is told from a change of the order. */
+/** Uses a three-way comparison to distinguish edits in Git from changes to the deployment. */
 export async function planFiles(given: FilePlanning): Promise<FilePlan> {
-  const at = await given.branch.look()
+  const at = await given.branch.fetchHead()
   const planning = lacksOnlyAnnotations(given, at) ? { ...given, wanted: given.unannotated } : given
-  const { ground, branch, state, wanted, isDestroy, isRepair } = planning
+  const { ground: location, branch, state, wanted, isDestroy, isRepair } = planning
   const all = await compared(planning, at)
   const isSame = all.every(({ now, want }) => now === want)
   const isNoted = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
@@ -49,9 +56,10 @@ export async function planFiles(given: FilePlanning): Promise<FilePlan> {
   if (edited.length > 0 || (isSame && (!isNoted || isRepair))) await branch.deepen(at)
   const edits = new Map<string, string>()
   for (const { name } of edited) edits.set(name, await editText(branch, at, name))
-  // A deletion waits at the gate anyway, and a retry brings each overwritten edit there.
-  const conflicts = isRepair || isDestroy ? [] : [...edits].map(([name, by]) => conflictAt(ground, name, by))
-  // With the order that was delivered, the edits are drift, and the plan shows them.
+  // A deletion needs approval anyway, and a retry needs it for each overwritten edit.
+  const conflicts =
+    isRepair || isDestroy ? [] : [...edits].map(([name, by]) => conflictAt(location, name, by))
+  // If the wanted files are unchanged since the last delivery, the edits are drift and the plan shows them.
   if (conflicts.length > 0 && !isNoted) throw failure(...conflicts)
   const commitOf = async (): Promise<string | undefined> => {
     const known = isNoted ? state.commit : undefined
@@ -70,8 +78,8 @@ export async function planFiles(given: FilePlanning): Promise<FilePlan> {
   }
 }
 
-/** Missing annotations alone are no drift. The next change or retry adds them. */
-function lacksOnlyAnnotations({ unannotated, state, isRepair }: FilePlanning, at: FolderAt): boolean {
+/** Missing annotations are not drift if nothing else differs. The next change or retry adds them. */
+function lacksOnlyAnnotations({ unannotated, state, isRepair }: FilePlanning, at: FolderSnapshot): boolean {
   const noted = state?.files ?? {}
   return (
     !isRepair &&
@@ -81,8 +89,8 @@ function lacksOnlyAnnotations({ unannotated, state, isRepair }: FilePlanning, at
   )
 }
 
-async function compared(planning: FilePlanning, at: FolderAt): Promise<readonly Compared[]> {
-  const { ground, branch, names, state, wanted, isDestroy } = planning
+async function compared(planning: FilePlanning, at: FolderSnapshot): Promise<readonly Compared[]> {
+  const { ground: location, branch, names, state, wanted, isDestroy } = planning
   const all: Compared[] = []
   for (const name of new Set([...wanted.keys(), ...Object.keys(state?.files ?? {}), ...at.files.keys()])) {
     const [file, noted] = [wanted.get(name), state?.files[name]]
@@ -90,20 +98,20 @@ async function compared(planning: FilePlanning, at: FolderAt): Promise<readonly 
     const text = now === want ? '' : await branch.text(at, name)
     const writer = writtenFor(text)
     const isOthers = writer !== undefined && writer !== names.path
-    // It does not say whose the file is: the reader may be of a team that must not know.
+    // Do not name the file's owner. The reader may be on a team that must not know it.
     if (isOthers && !isDestroy)
       throw failure({
-        file: `${ground.delivery.folder}/${name}`,
+        file: `${location.delivery.folder}/${name}`,
         summary:
           'it belongs to another deployment and is never overwritten: remove it, or deploy at a different path',
       })
-    const isLeftAlone = isDestroy && (isOthers || (noted === undefined && writer === undefined))
-    if (!isLeftAlone) all.push({ name, now, want, own: noted?.ids ?? [null], text })
+    const isSkipped = isDestroy && (isOthers || (noted === undefined && writer === undefined))
+    if (!isSkipped) all.push({ name, now, want, own: noted?.ids ?? [null], text })
   }
   return all
 }
 
-function notedOf({ wanted, state }: FilePlanning, { name, want }: Compared): [string, NotedFile][] {
+function notedOf({ wanted, state }: FilePlanning, { name, want }: Compared): [string, RecordedFile][] {
   const [object, before] = [wanted.get(name)?.object, state?.files[name]]
   if (object !== undefined)
     return [[name, { ids: [want], object: refOf(object), isKept: isKeptByArgo(object) }]]
@@ -111,13 +119,13 @@ function notedOf({ wanted, state }: FilePlanning, { name, want }: Compared): [st
 }
 
 function changeOf(planning: FilePlanning, one: Compared, edit: string | undefined): ShownChange | undefined {
-  const { ground, names, state, wanted, isDestroy, isRepair } = planning
+  const { ground: location, names, state, wanted, isDestroy, isRepair } = planning
   const { name, now, want, text } = one
   const object = wanted.get(name)?.object ?? state?.files[name]?.object
-  const file = `${ground.delivery.folder}/${name}`
+  const file = `${location.delivery.folder}/${name}`
   const address = object === undefined ? file : addressOf(object, names.namespace)
   const edited = edit === undefined ? {} : { why: object === undefined ? edit : `${file}: ${edit}` }
-  // A file that has left Git is still an object, until Argo CD has pruned it.
+  // The object of a file that was removed from Git exists until Argo CD prunes it.
   if (want === null && (now !== null || state?.home.argoNamespace !== undefined)) {
     const why = isDestroy ? 'the deployment is deleted' : 'removed from the offer'
     return { address, action: 'destroy', why, ...edited }
@@ -132,7 +140,7 @@ function objectIn(text: string): unknown {
   try {
     return documentsIn(text, '')[0]
   } catch {
-    // Somebody has left no YAML there: all fields are shown as new.
+    // The file is not valid YAML, so all fields show as new.
     return undefined
   }
 }

@@ -12,7 +12,7 @@ import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { failure, groupOf, idOf, type KubeObject, type Names, namesOf, refOf } from '../kubernetes/objects.ts'
 import { sourcesOf } from '../kubernetes/outputs.ts'
 import { awaitedOf } from '../kubernetes/readiness.ts'
-import { look } from '../kubernetes/work.ts'
+import { inspectCluster } from '../kubernetes/work.ts'
 import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, seenOf } from './application.ts'
 import { isSuspended, readableOf, withHealthDetails } from './health.ts'
 import { mayLoseData, syncNotesOf } from './hooks.ts'
@@ -21,9 +21,9 @@ import { planFiles } from './plan-files.ts'
 import { filesOf, type ManifestFile, type Render } from './render.ts'
 import {
   branchOf,
-  type Ground,
+  type DeliveryLocation,
   type HealthBasis,
-  noteSeen,
+  recordObserved,
   readJson,
   seenFileOf,
   type State,
@@ -40,7 +40,7 @@ export interface Tools {
   readonly render: Render
 }
 
-/** Plans a delivery, and saves it for the program that carries it out. */
+/** Plans a delivery and saves it for the apply process. */
 export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy: boolean, tools: Tools) {
   const { path, target, options, stateFile } = place
   if (target === undefined)
@@ -50,7 +50,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   const state = await readJson<State>(stateFile)
   const home = homeOf(place, deliver, target, isDestroy, state)
   const names = namesOf(path, home.namespace)
-  const ground: Ground = {
+  const location: DeliveryLocation = {
     delivery: { source: deliver.git, url: target.url, branch: target.branch, folder: home.folder },
     copyFolder: join(place.cache, 'copy.git'),
     seenFile: seenFileOf(place),
@@ -65,17 +65,30 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   const objects = [...wanted.values()].map(({ object }) => object)
   const { job } = target
   const isRepair = target.isRepair || place.flags.forceConflicts === true
-  const branch = branchOf(ground, place.stop)
+  const branch = branchOf(location, place.stop)
   const unannotated = filesFor(false)
-  const inGit = await planFiles({ ground, branch, names, state, wanted, unannotated, isDestroy, isRepair })
+  const inGit = await planFiles({
+    ground: location,
+    branch,
+    names,
+    state,
+    wanted,
+    unannotated,
+    isDestroy,
+    isRepair,
+  })
   const commit = inGit.commit ?? state?.commit
-  const context = { cluster, owner, ground, names, home, state, objects, isDestroy, isRepair }
+  const context = { cluster, owner, ground: location, names, home, state, objects, isDestroy, isRepair }
   const { argo, live, notes } = await planInArgo(context, deliver, inGit.commit)
-  await noteSeen(ground, commit, live && owns(owner, live) ? seenOf(live, commit, Date.now()) : undefined)
+  await recordObserved(
+    location,
+    commit,
+    live && owns(owner, live) ? seenOf(live, commit, Date.now()) : undefined,
+  )
   const work: Work = {
-    ...ground,
+    ...location,
     ...inGit,
-    ...(isDestroy ? { awaited: [], sources: [] } : await awaitedBeside(cluster, place, objects, names)),
+    ...(isDestroy ? { awaited: [], sources: [] } : await resolveAwaited(cluster, place, objects, names)),
     kubectl: tools.kubectl,
     timeoutMs: durationMs(options.timeout ?? TIMEOUT_DEFAULT),
     message: messageOf(`${isDestroy ? 'Remove' : 'Deliver'} ${path}`, inGit.changes, job),
@@ -90,7 +103,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   await writeJson(workFileOf(place), work)
   const changes = [...inGit.changes, ...(argo?.changes ?? [])]
   const shown = await shownPlan(cluster, work, changes, argo?.waits ?? [])
-  // A kill may have come between the push and the note of it.
+  // A kill may have occurred between the push and its record in the state.
   const isEmpty = shown.isEmpty && inGit.isNoted && commit === state?.commit && !isDestroy
   return { ...shown, isEmpty, notes, ...(!isDestroy && { outputNames: Object.keys(options.outputs ?? {}) }) }
 }
@@ -98,7 +111,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
 interface ArgoContext {
   readonly cluster: Cluster
   readonly owner: Owner
-  readonly ground: Ground
+  readonly ground: DeliveryLocation
   readonly names: Names
   readonly home: State['home']
   readonly state: State | undefined
@@ -118,11 +131,11 @@ async function planInArgo(
   deliver: Deliver,
   commit: string | undefined,
 ): Promise<PlannedInArgo> {
-  const { cluster, owner, ground, names, home, state, objects, isDestroy, isRepair } = context
+  const { cluster, owner, ground: location, names, home, state, objects, isDestroy, isRepair } = context
   const options = argoOf(deliver)
   if (options === undefined) return { notes: [] }
   const namespace = home.argoNamespace ?? ARGO_NAMESPACE_DEFAULT
-  const application = applicationOf({ ...options, namespace }, ground, names)
+  const application = applicationOf({ ...options, namespace }, location, names)
   const local = home.destination === '' ? objects : []
   const health: HealthBasis = {
     objects: local.filter(one => one.spec !== undefined).map(refOf),
@@ -141,7 +154,10 @@ async function planInArgo(
   return { argo, live, notes: syncNotesOf(objects, names.namespace, one => existing.has(idOf(one))) }
 }
 
-/** A deletion takes away what the state says, wherever the offer or the source would put it by now. */
+/**
+ * Resolves where a deployment is delivered. A deletion uses the location in the state, even if the offer or source has
+ * changed since.
+ */
 function homeOf(
   { path, options }: Workplace,
   deliver: Deliver,
@@ -162,24 +178,24 @@ function homeOf(
   }
   if (state === undefined) return home
   if (isDestroy) return { ...home, ...state.home }
-  const words = {
+  const labels = {
     folder: 'folder',
     namespace: 'namespace',
     argoNamespace: 'Argo CD namespace',
     destination: 'destination',
   }
-  for (const [field, word] of Object.entries(words) as [keyof typeof words, string][]) {
+  for (const [field, label] of Object.entries(labels) as [keyof typeof labels, string][]) {
     const [before, now] = [state.home[field], home[field]].map(one => one && JSON.stringify(one))
     if (before !== undefined && before !== now)
       throw failure({
-        summary: `cannot change the ${word} from ${before || 'the default'} to ${now || 'the default'}: delete the deployment first`,
+        summary: `cannot change the ${label} from ${before || 'the default'} to ${now || 'the default'}: delete the deployment first`,
       })
   }
   return home
 }
 
-/** `ready` and `outputs` of the offer. Without them no cluster is asked. */
-async function awaitedBeside(
+/** Resolves the offer's `ready` and `outputs`. Without them, no cluster is contacted. */
+async function resolveAwaited(
   cluster: Cluster,
   { options }: Workplace,
   all: readonly KubeObject[],
@@ -191,7 +207,7 @@ async function awaitedBeside(
     const isNamespaced = (await cluster.kindOf(one.kind, groupOf(one)))?.isNamespaced ?? true
     objects.push(isNamespaced ? one : { ...one, metadata: { name: one.metadata.name } })
   }
-  // Of all other objects Argo CD judges the health.
+  // Argo CD assesses the health of all other objects.
   const named = awaitedOf(objects, ready, names.name).filter(({ conditions }) => conditions.length > 0)
   return {
     awaited: named.map(one => ({ ...one, object: refOf(one.object) })),
@@ -203,12 +219,12 @@ async function shownPlan(
   cluster: Cluster,
   work: Work,
   changes: readonly ShownChange[],
-  passing: readonly string[],
+  transientWaits: readonly string[],
 ) {
   const { source, branch, folder } = work.delivery
-  const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
+  const now = await inspectCluster(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
   const waits = changes.length === 0 ? now.waits.map(({ address, why }) => `wait for ${address}: ${why}`) : []
-  const lines = [...changes.flatMap(changeLines), ...passing, ...waits]
+  const lines = [...changes.flatMap(changeLines), ...transientWaits, ...waits]
   const title = `in ${folder} on ${branch} of ${source}${work.argo ? '' : ' (files only)'}:`
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
@@ -222,7 +238,7 @@ async function shownPlan(
 function messageOf(subject: string, changes: readonly ShownChange[], job: string): string {
   const lines = changes.slice(0, COMMIT_CHANGES_MAX).map(({ action, address }) => `${action} ${address}`)
   const more = changes.length > lines.length ? [`and ${changes.length - lines.length} more`] : []
-  // The name of an object may be what somebody has chosen, and must not become a line of its own.
+  // An object name may be user input, and must not inject a line into the commit message.
   const body = [...lines, ...more].map(line => line.replaceAll(/\p{Cc}/gu, ' '))
   return [subject, '', ...body, '', `Konor-Job: ${job}`, ''].join('\n')
 }

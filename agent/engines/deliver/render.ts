@@ -12,11 +12,14 @@ import { annotatedForArgo } from './argo-annotations.ts'
 import { manifestText } from './manifest-text.ts'
 
 const FILE_NAME_LENGTH_MAX = 180
-/** No cluster is asked, so the kinds of Kubernetes itself are listed. It ignores a namespace on any other such kind. */
+/**
+ * Built-in cluster-scoped kinds, listed because rendering contacts no cluster. Kubernetes ignores a namespace on any
+ * other cluster-scoped kind.
+ */
 const WITHOUT_NAMESPACE =
   /^(Namespace|PersistentVolume|ClusterRole(Binding)?|CustomResourceDefinition|APIService|(Storage|Priority|Ingress|Runtime)Class|(Mutating|Validating)WebhookConfiguration)$/
 
-/** The objects of an order, made without a cluster. */
+/** Renders a deployment's objects without a cluster. */
 export type Render = (place: Workplace, names: Names) => Promise<readonly KubeObject[]>
 
 export interface ManifestFile {
@@ -37,17 +40,17 @@ export function renderChart(helm: string): Render {
     }
     const [first, second] = [await render(), await render()]
     for (const one of first) refuseUnfit(one, namespace)
-    const unsteady = first.find((one, at) => JSON.stringify(one) !== JSON.stringify(second[at]))
-    if (unsteady === undefined) return first
+    const nondeterministic = first.find((one, at) => JSON.stringify(one) !== JSON.stringify(second[at]))
+    if (nondeterministic === undefined) return first
     throw failure({
-      address: addressOf(unsteady, namespace),
+      address: addressOf(nondeterministic, namespace),
       summary: 'the chart renders it differently each time, so every plan would create a commit',
       detail: 'Remove random values and timestamps from the chart',
     })
   }
 }
 
-/** One file for each object, by its name in the folder. */
+/** Returns one file per object, keyed by file name. */
 export function filesOf(
   objects: readonly KubeObject[],
   names: Names,
@@ -82,10 +85,10 @@ function refuseUnfit(object: KubeObject, home: string): void {
       summary: 'a Secret with data would be stored in Git in plain text, so nothing was committed',
       detail: 'Have a controller create it, for example from an ExternalSecret or a SealedSecret',
     })
-  // Argo CD would take its items for objects that no plan has shown.
+  // Argo CD would apply the items as objects that no plan has shown.
   if (Array.isArray(Reflect.get(object, 'items')))
     throw failure({ address, summary: 'lists are not supported: put each item in its own document' })
-  // Whatever applies that branch with `konor apply` would declare it, past the rights of the offer's author.
+  // Running `konor apply` on that branch would declare it, bypassing the permissions of the offer's author.
   if (object.apiVersion.startsWith('konorkestra/'))
     throw failure({ address, summary: 'Konorkestra manifests cannot be delivered' })
 }

@@ -11,7 +11,7 @@ import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 
 const ANA = ['-c', 'user.name=Ana', '-c', 'user.email=ana@example.com', '-c', 'commit.gpgsign=false']
 
-/** A team's repository with one commit on `main`, and the clone in which Ana works. */
+/** Creates a team repository with one commit on `main`, and Ana's clone of it. */
 export function teamRepository(t: TeardownContext) {
   const home = tempDir(t)
   const [url, clone] = [join(home, 'team.git'), join(home, 'ana')]
@@ -48,9 +48,9 @@ export function teamRepository(t: TeardownContext) {
     edit,
     head: (): string => git('rev-parse', 'main'),
     files: (): readonly string[] => git('ls-tree', '-r', '--name-only', 'main').split('\n'),
-    /** Who made each commit, the oldest first. */
+    /** Returns the author of each commit, oldest first. */
     authors: (): readonly string[] => git('log', '--reverse', '--format=%an', 'main').split('\n'),
-    /** Ana's commit lands in the middle of the next push. */
+    /** Makes a commit by Ana land during the next push. */
     editInNextPush(files: Readonly<Record<string, string>>): string {
       const made = edit(files, 'coming')
       hook('pre-receive', `rm hooks/pre-receive; env -i PATH="$PATH" git update-ref refs/heads/main ${made}`)
@@ -59,7 +59,7 @@ export function teamRepository(t: TeardownContext) {
   }
 }
 
-/** Serves the repositories of a folder on loopback by Git's own backend, to one `USER:TOKEN`. Answers the origin. */
+/** Serves a folder's repositories on loopback with `git http-backend`, for one `USER:TOKEN`. Returns the origin. */
 export async function serveRepository(t: TeardownContext, folder: string, login: string): Promise<string> {
   const server = createServer((request, response) => {
     if (request.headers.authorization !== `Basic ${Buffer.from(login).toString('base64')}`)
@@ -76,10 +76,10 @@ export async function serveRepository(t: TeardownContext, folder: string, login:
       QUERY_STRING,
     }
     void buffer(request).then(input => {
-      const said = execFileSync('git', ['http-backend'], { env, input })
-      const end = said.indexOf('\r\n\r\n')
-      const type = /^Content-Type: (.*)/im.exec(said.subarray(0, end).toString())?.[1] ?? ''
-      response.writeHead(200, { 'content-type': type }).end(said.subarray(end + 4))
+      const output = execFileSync('git', ['http-backend'], { env, input })
+      const end = output.indexOf('\r\n\r\n')
+      const type = /^Content-Type: (.*)/im.exec(output.subarray(0, end).toString())?.[1] ?? ''
+      response.writeHead(200, { 'content-type': type }).end(output.subarray(end + 4))
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

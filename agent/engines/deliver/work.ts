@@ -1,7 +1,7 @@
 import { join } from 'node:path'
-import type { ArgoSeen, Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { ArgoStatus, Delivery } from '../../../actors/vocabulary/delivery.ts'
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
-import { BranchFolder, type FolderAt } from '../../../runtime/lib/git/branch-folder.ts'
+import { BranchFolder, type FolderSnapshot } from '../../../runtime/lib/git/branch-folder.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
 import { readIfThere } from '../engine-process.ts'
 import type { Workplace } from '../engine.ts'
@@ -9,9 +9,9 @@ import type { KubeObject } from '../kubernetes/objects.ts'
 import type { Work as ClusterWork } from '../kubernetes/work.ts'
 import type { FieldPath } from './foreign-fields.ts'
 
-/** All that outlives a runner. Git and the cluster know the rest, and so a kill leaves nothing unknown. */
+/** The state that outlives a runner. Git and the cluster hold the rest, so a kill leaves nothing unknown. */
 export interface State {
-  /** What was made would be left behind if one of these changed. */
+  /** These must not change, or existing resources would be orphaned. */
   readonly home: {
     readonly folder: string
     readonly namespace: string
@@ -19,68 +19,68 @@ export interface State {
     readonly destination?: string
   }
   readonly commit?: string | undefined
-  readonly files: Readonly<Record<string, NotedFile>>
+  readonly files: Readonly<Record<string, RecordedFile>>
 }
 
-/** A file is noted before it is pushed, and until its object is gone. */
-export interface NotedFile {
-  /** The contents that are the deployment's own; null: no file. There are several while a push is in doubt. */
+/** A file is recorded before it is pushed (write-ahead), and until its object is deleted. */
+export interface RecordedFile {
+  /** Blob IDs that the deployment has written, where null means no file. There are several while a push is in doubt. */
   readonly ids: readonly (string | null)[]
   readonly object: KubeObject
-  /** Argo CD leaves the object when its Application is deleted. */
+  /** Whether Argo CD retains the object when its Application is deleted. */
   readonly isKept?: boolean
 }
 
-/** Where a plan and its apply work. */
-export interface Ground {
+/** The locations that a plan and its apply use. */
+export interface DeliveryLocation {
   readonly delivery: Omit<Delivery, 'commit' | 'argocd'>
   readonly copyFolder: string
   readonly seenFile: string
 }
 
-/** What a plan has for Git. */
+/** The Git part of a plan. */
 export interface FileWork {
-  /** Name → what the plan found there, and what is to be there; null: no file. */
+  /** Per file name: the blob that the plan saw and the wanted text. Null means no file. */
   readonly files: Readonly<Record<string, { readonly seen: string | null; readonly text: string | null }>>
-  /** The commit that has the wanted files already. Then nothing is pushed. */
+  /** A commit that already has the wanted files. If set, nothing is pushed. */
   readonly commit?: string | undefined
-  /** The files as they are noted once the push is through. */
+  /** The files to record in the state after the push. */
   readonly noted: State['files']
 }
 
-/** What the manifests of an order say about its health. */
+/** Information from the manifests that is used to assess health. */
 export interface HealthBasis {
   /** The objects that can be read to explain the health. Empty for another destination. */
   readonly objects: readonly KubeObject[]
-  /** A manifest asks for a suspended or paused object. */
+  /** Whether a manifest declares a suspended or paused object. */
   readonly hasSuspended: boolean
 }
 
-/** What a plan has for Argo CD. */
+/** The Argo CD part of a plan. */
 export interface ArgoWork {
   /** Without its `targetRevision`. */
   readonly application: KubeObject
   readonly isSyncNeeded: boolean
-  /** A publisher has agreed to take fields back that somebody else has set. */
+  /** Whether a publisher has approved overwriting fields that others have set. */
   readonly isForced: boolean
-  /** Fields that somebody else has added, and whose removal is approved. */
+  /** Fields that others have added, and whose removal is approved. */
   readonly foreignFields?: readonly FieldPath[]
-  /** No person has placed the order. */
+  /** Whether the operation was started automatically instead of by a user. */
   readonly isAutomated?: boolean
   readonly health?: HealthBasis
 }
 
-/** A plan as it is saved for the program that carries it out. */
+/** A plan as saved for the apply process. */
 export interface Work
   extends
-    Ground,
+    DeliveryLocation,
     FileWork,
     Pick<ClusterWork, 'kubectl' | 'stateFile' | 'timeoutMs' | 'owner' | 'awaited' | 'sources'> {
   readonly job: string
   readonly isDestroy: boolean
   readonly home: State['home']
   readonly message: string
-  /** They fail the apply before it changes anything. */
+  /** Conflicts that fail the apply before it changes anything. */
   readonly conflicts: readonly Diagnostic[]
   readonly argo?: ArgoWork | undefined
 }
@@ -102,12 +102,16 @@ export function writeJson(file: string, value: object): Promise<void> {
   return nodeDisk.writeFileAtomic(file, Buffer.from(JSON.stringify(value)), 0o600)
 }
 
-/** Leaves what was seen for the runner, which tells central. */
-export function noteSeen({ seenFile, delivery }: Ground, commit?: string, argocd?: ArgoSeen): Promise<void> {
+/** Writes the observed status to a file, from which the runner reports it to central. */
+export function recordObserved(
+  { seenFile, delivery }: DeliveryLocation,
+  commit?: string,
+  argocd?: ArgoStatus,
+): Promise<void> {
   return writeJson(seenFile, { ...delivery, commit, argocd })
 }
 
-export function branchOf({ copyFolder, delivery }: Ground, stop: AbortSignal): BranchFolder {
+export function branchOf({ copyFolder, delivery }: DeliveryLocation, stop: AbortSignal): BranchFolder {
   const { url, branch, folder } = delivery
   const stalled = new Promise<string>(resolve => {
     if (stop.aborted) resolve('it was stopped')
@@ -117,8 +121,8 @@ export function branchOf({ copyFolder, delivery }: Ground, stop: AbortSignal): B
   return new BranchFolder(copyFolder, { url, branch, stalled, tokenSetting }, folder)
 }
 
-/** Who has changed a file, in words. The history must be fetched. */
-export async function editText(branch: BranchFolder, at: FolderAt, name: string): Promise<string> {
+/** Describes who changed a file. The history must already be fetched. */
+export async function editText(branch: BranchFolder, at: FolderSnapshot, name: string): Promise<string> {
   const last = await branch.lastChange(at, name)
   const did = at.files.has(name) ? 'changed' : 'removed'
   if (at.head === undefined) return 'the repository is empty'
@@ -128,7 +132,7 @@ export async function editText(branch: BranchFolder, at: FolderAt, name: string)
     : `${last.author} ${did} it in commit ${short(last.commit)}`
 }
 
-export function conflictAt({ delivery }: Ground, name: string, edit: string): Diagnostic {
+export function conflictAt({ delivery }: DeliveryLocation, name: string, edit: string): Diagnostic {
   return { file: `${delivery.folder}/${name}`, summary: `conflict: ${edit}`, isConflict: true }
 }
 

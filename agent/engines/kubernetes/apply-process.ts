@@ -7,12 +7,12 @@ import type { Run } from './cluster.ts'
 
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024
 
-/** What a program that applies a saved plan has of its process. */
+/** The process environment of a program that applies a saved plan. */
 export interface ApplyProcess {
-  /** The plan, from the file that is its one argument. */
+  /** The plan, read from the file in the only argument. */
   readonly saved: unknown
   readonly stop: AbortSignal
-  /** Runs programs, which are ended when that signal aborts. */
+  /** Returns a `Run` whose commands are killed when the signal aborts. */
   readonly runUntil: (stop: AbortSignal) => Run
   readonly print: (line: ApplyLine) => void
 }
@@ -34,12 +34,12 @@ function runUntil(stop: AbortSignal): Run {
       stop.throwIfAborted()
       const child = execFile(file, args, { maxBuffer: OUTPUT_BYTES_MAX }, (error, stdout, stderr) => {
         stop.removeEventListener('abort', end)
-        // A killed helm has not failed, it was cut off. The runner has to hear that, so that it is planned anew.
+        // A killed helm was interrupted, not failed. Exit with a signal code, so that the runner plans again.
         if (error?.signal && !stop.aborted) process.exit(128 + constants.signals[error.signal])
         if (typeof error?.code === 'string') return resolve({ code: 1, stdout: '', stderr: error.message })
         resolve({ code: child.exitCode ?? 1, stdout, stderr })
       })
-      // Helm notes its revision as failed on SIGTERM, and is waited for.
+      // On SIGTERM, Helm marks its revision as failed. Wait for it to exit.
       const end = (): void => void child.kill('SIGTERM')
       stop.addEventListener('abort', end)
       child.stdin?.on('error', () => undefined).end(input)

@@ -4,11 +4,11 @@ import { conflictsOf, refuseForeign, type Step } from './compare.ts'
 import { blockingConflicts, claimSharedFields, type Contested, releaseFields } from './field-managers.ts'
 import { HelmApply } from './helm-apply.ts'
 import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
-import { type Awaited, unready, type Wait } from './readiness.ts'
-import { type Conflict, conflictsIn, conflictsText } from './refusals.ts'
+import { type Awaited, notReadyReason, type Wait } from './readiness.ts'
+import { type Conflict, conflictsIn, conflictsText } from './api-errors.ts'
 import { expansionPatch } from './volume-claims.ts'
 import { Waiting } from './waiting.ts'
-import { type HelmWork, look, readState, STALE, stepsOf, type Work, writeState } from './work.ts'
+import { type HelmWork, inspectCluster, readState, STALE, stepsOf, type Work, writeState } from './work.ts'
 
 /** Fields of an object that the apply takes from other field managers. */
 interface Takeover {
@@ -16,13 +16,13 @@ interface Takeover {
   readonly fields: readonly string[]
 }
 
-/** Carries out a saved plan, and nothing else. Killed at any point, it leaves what the next plan can see. */
+/** Executes exactly one saved plan. It is crash-safe: the next plan can detect any partial progress. */
 export class Apply {
   readonly #work: Work
   readonly #run: Run
   readonly #cluster: Cluster
   readonly #waiting: Waiting
-  /** As in the plan, but with the names that Helm has given to objects whose names vary. */
+  /** As in the plan, but with the actual names of objects whose names Helm generates. */
   #awaited: readonly Awaited[]
 
   constructor(work: Work, run: Run, stop: AbortSignal, print: (line: ApplyLine) => void) {
@@ -33,31 +33,31 @@ export class Apply {
     this.#waiting = new Waiting(work.timeoutMs, stop, print)
   }
 
-  /** False where it has failed. */
+  /** Returns false on failure. */
   run(): Promise<boolean> {
-    return this.#waiting.reported(() => this.#carryOut())
+    return this.#waiting.reported(() => this.#execute())
   }
 
-  async #carryOut(): Promise<void> {
+  async #execute(): Promise<void> {
     const work = this.#work
     const { steps, helm, record } = work
     const release = helm && this.#helmApply(helm)
-    // The flag of an adoption lasts for one order. Without this entry a retry would install a second release.
+    // The adoption flag applies to one operation only. Without this entry, a retry would install a second release.
     if (helm?.adoption !== undefined && (await readState(work.stateFile)).objects.length === 0)
       await writeState(work, { ...record, objects: [], isAdopting: true })
     const newest = await release?.refuseStale()
     await this.#refuseStale()
     const takeovers = await this.#refuseConflicts()
     await release?.adopt(newest)
-    await this.#noteObjects()
+    await this.#recordObjects()
     if (work.isNamespaceNew) await this.#makeNamespace()
     await this.#takeFields(takeovers)
     await this.#expandClaims()
     if (helm === undefined || (helm.first === 'nothing' && helm.upgrade === null))
-      for (const step of steps.filter(one => one.action !== 'destroy')) await this.#make(step)
+      for (const step of steps.filter(one => one.action !== 'destroy')) await this.#applyStep(step)
     else await release?.run()
     await this.#claimFields()
-    // What takes the place of an object is ready before that goes.
+    // Wait until replacements are ready before deleting the old objects.
     await this.#waiting.until(() => this.#waits())
     await this.#remove(stepsOf(work, 'destroy'))
     await writeState(work, { ...record, objects: this.#objects() })
@@ -74,13 +74,13 @@ export class Apply {
       waits: () => this.#waits(),
       expect: awaited => {
         this.#awaited = awaited
-        return this.#noteObjects()
+        return this.#recordObjects()
       },
     })
   }
 
-  /** Records what the apply may create, before it does. */
-  async #noteObjects(): Promise<void> {
+  /** Records the objects that the apply may create, before it creates them (write-ahead). */
+  async #recordObjects(): Promise<void> {
     const { isAdopting: _isAdopting, ...state } = await readState(this.#work.stateFile)
     const { record, steps, awaited } = this.#work
     const started = new Set(
@@ -100,7 +100,7 @@ export class Apply {
     })
   }
 
-  /** A plan may have waited at the gate for days. */
+  /** A plan may have awaited approval for days. */
   async #refuseStale(): Promise<void> {
     const { steps, owner } = this.#work
     const live = await this.#cluster.get(steps.map(({ object }) => object))
@@ -165,15 +165,15 @@ export class Apply {
     }
   }
 
-  /** Deployments side by side share it, so another one may just have made it, and none deletes it. */
+  /** Deployments share the namespace, so another one may have just created it, and none deletes it. */
   async #makeNamespace(): Promise<void> {
     const { home } = this.#work.owner
     this.#waiting.say(`add Namespace/${home}`)
-    const ran = await this.#cluster.ask(['create', 'namespace', home])
+    const ran = await this.#cluster.exec(['create', 'namespace', home])
     if (ran.code !== 0 && !ran.stderr.includes('(AlreadyExists)')) throw refusalOf('kubectl create', ran)
   }
 
-  async #make(step: Step): Promise<void> {
+  async #applyStep(step: Step): Promise<void> {
     const { action, object } = step
     const address = this.#address(object)
     if (action === 'replace') await this.#remove([step])
@@ -181,7 +181,7 @@ export class Apply {
     await this.#apply(object)
     if (object.kind !== 'CustomResourceDefinition') return
     await this.#waiting.until(async () => {
-      const wait = unready((await this.#cluster.get([object])).get(idOf(object)) ?? refOf(object), [])
+      const wait = notReadyReason((await this.#cluster.get([object])).get(idOf(object)) ?? refOf(object), [])
       return wait === undefined ? [] : [{ address, ...wait }]
     })
     this.#cluster.forgetKinds()
@@ -191,12 +191,12 @@ export class Apply {
     const { owner } = this.#work
     let ran = await this.#cluster.apply([object], owner.manager)
     this.#failOn(object, conflictsOf(owner, ran))
-    // The server counts the client-side updates of Helm as another manager, although the name is the same.
+    // The server treats Helm's client-side updates as a different manager, although the name is the same.
     if (conflictsIn(ran.stderr).length > 0) ran = await this.#cluster.apply([object], owner.manager, true)
     if (ran.code !== 0) throw refusalOf('kubectl apply', ran, this.#address(object))
   }
 
-  /** In the foreground: an object is gone only after all that it has made. */
+  /** Uses foreground deletion, so an object disappears only after its dependents. */
   async #remove(steps: readonly Step[]): Promise<void> {
     const left = async (): Promise<readonly KubeObject[]> => {
       const live = await this.#cluster.get(steps.map(({ object }) => object))
@@ -209,7 +209,7 @@ export class Apply {
     for (const cascade of ['orphan', 'foreground']) {
       const some = there.filter(one => orphaning.has(one.metadata.uid) === (cascade === 'orphan'))
       const args = ['delete', `--cascade=${cascade}`, '--wait=false', '--ignore-not-found']
-      if (some.length > 0) await this.#cluster.must(args, some.map(refOf))
+      if (some.length > 0) await this.#cluster.execOrThrow(args, some.map(refOf))
     }
     await this.#waiting.until(async () =>
       (await left()).map(one => ({
@@ -220,7 +220,7 @@ export class Apply {
   }
 
   async #waits(): Promise<readonly Wait[]> {
-    const { waits, secrets } = await look(this.#cluster, { ...this.#work, awaited: this.#awaited })
+    const { waits, secrets } = await inspectCluster(this.#cluster, { ...this.#work, awaited: this.#awaited })
     this.#waiting.secrets.add(secrets)
     return waits
   }

@@ -1,11 +1,11 @@
 import test from 'ava'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
-import { clusterTests, finishJob, job, LONG, map, NAME, said, secret } from './engines.test.kit.ts'
+import { clusterTests, finishJob, job, LONG, map, NAME, summarize, secret } from './engines.test.kit.ts'
 import type { KubeObject } from './objects.ts'
 
 const { withCluster, api, start } = clusterTests(test)
 
-/** No controller runs, so this StatefulSet has no replicas and a test writes its status. */
+/** No controller runs, so this StatefulSet has no replicas and the test writes its status. */
 function workload(image: string, fields = ''): string {
   const [labels, containers] = ['{ app: web }', `[{ name: web, image: ${image} }]`]
   const template = `{ metadata: { labels: ${labels} }, spec: { containers: ${containers} } }`
@@ -19,7 +19,7 @@ function statefulSet(storage: string, storageClass: string): string {
   return workload('db', `volumeClaimTemplates: [{ metadata: { name: data }, spec: ${spec} }]`)
 }
 
-/** Plays the controller of the workload at `path` until `result` is there. */
+/** Simulates the controller of the workload at `path` until `result` resolves. */
 async function observing(path: string, result: Promise<string>): Promise<string> {
   let text: string | undefined
   void result.then(one => (text = one))
@@ -40,10 +40,10 @@ for (const name of ['helm', 'kubernetes'] as const) {
     await apply()
     await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
     await api.call('PATCH', database, { spec: { note: 'theirs' } })
-    t.regex(await said(plan({ note: 'ours' })), /change ConfigMap\/a/)
+    t.regex(await summarize(plan({ note: 'ours' })), /change ConfigMap\/a/)
     t.deepEqual(notes().toSorted(), ['warning ConfigMap/a', `warning Database/${NAME}`])
-    t.is(await said(apply()), 'done')
-    t.is(await said(plan({ note: 'ours' })), '')
+    t.is(await summarize(apply()), 'done')
+    t.is(await summarize(plan({ note: 'ours' })), '')
   })
 
   withCluster(`${name}: --force-conflicts overwrites a field that the order does not change`, async t => {
@@ -52,7 +52,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     await apply()
     await api.call('PATCH', `${world.own}/databases/${NAME}`, { spec: { note: 'theirs' } })
     await plan({ note: 'ours' }, { ...having([map('a')]), flags: { forceConflicts: true } })
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(apply()), 'done')
     t.like(await api.call('GET', `${world.own}/databases/${NAME}`), { spec: { note: 'ours' } })
   })
 
@@ -61,7 +61,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const path = `/apis/apps/v1/namespaces/${world.namespace}/statefulsets/web`
     const order = async (image: string, data: string): Promise<string> => {
       await plan({}, only([workload(image), map('a', data)]))
-      return observing(path, said(apply()))
+      return observing(path, summarize(apply()))
     }
     const setImage = (image: string) =>
       api.call('PATCH', path, { spec: { template: { spec: { containers: [{ name: 'web', image }] } } } })
@@ -78,7 +78,11 @@ for (const name of ['helm', 'kubernetes'] as const) {
     await setImage('v4')
     await plan({}, only([workload('v5'), map('a')]))
     await setImage('hotfix')
-    t.regex(await said(apply()), /conflict: by-hand has set/, 'a change after the plan is not overwritten')
+    t.regex(
+      await summarize(apply()),
+      /conflict: by-hand has set/,
+      'a change after the plan is not overwritten',
+    )
   })
 
   withCluster(`${name}: a Job that its time to live has removed is drift only if it failed`, async t => {
@@ -86,8 +90,8 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const path = `/apis/batch/v1/namespaces/${world.namespace}/jobs/migrate`
     const order = only([job('migrate', 'ttlSecondsAfterFinished: 60'), map('a')])
     const run = async (end: 'Complete' | 'Failed'): Promise<string> => {
-      t.regex(await said(plan({}, order)), /add Job\/migrate/)
-      const applying = said(apply())
+      t.regex(await summarize(plan({}, order)), /add Job\/migrate/)
+      const applying = summarize(apply())
       await logged(/waiting for Job\/migrate/)
       await finishJob(api, path, end)
       await applying
@@ -96,10 +100,10 @@ for (const name of ['helm', 'kubernetes'] as const) {
     }
     t.regex(await run('Failed'), /Job\/migrate: Failed is True/)
     t.is(await run('Complete'), 'done')
-    t.is(await said(plan({}, order)), '')
+    t.is(await summarize(plan({}, order)), '')
     await api.call('DELETE', `${world.core}/configmaps/a`)
-    t.is(await said(plan({}, order)), 'add ConfigMap/a')
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(plan({}, order)), 'add ConfigMap/a')
+    t.is(await summarize(apply()), 'done')
     t.is(await api.call('GET', path), undefined, 'a repair does not run it again')
   })
 
@@ -111,7 +115,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const classes = '/apis/storage.k8s.io/v1/storageclasses'
     await api.call('POST', classes, { metadata: { name: storageClass }, provisioner: 'test.example/disk' })
     await plan({}, sized('8Gi'))
-    t.is(await observing(path, said(apply())), 'done')
+    t.is(await observing(path, summarize(apply())), 'done')
     await api.call('POST', `${world.core}/persistentvolumeclaims`, {
       metadata: { name: 'data-web-0' },
       spec: {
@@ -121,8 +125,11 @@ for (const name of ['helm', 'kubernetes'] as const) {
       },
     })
     await api.call('PATCH', `${claim}/status`, { status: { phase: 'Bound', capacity: { storage: '8Gi' } } })
-    t.regex(await said(plan({}, sized('20Gi'))), /data-web-0: this volume claim cannot grow from 8Gi to 20Gi/)
-    t.regex(await said(plan({}, only([statefulSet('8Gi', 'fast')]))), /data-web-0: the storageClassName/)
+    t.regex(
+      await summarize(plan({}, sized('20Gi'))),
+      /data-web-0: this volume claim cannot grow from 8Gi to 20Gi/,
+    )
+    t.regex(await summarize(plan({}, only([statefulSet('8Gi', 'fast')]))), /data-web-0: the storageClassName/)
     await plan({}, sized('4Gi'))
     t.deepEqual(notes(), ['warning PersistentVolumeClaim/data-web-0'])
     await api.call('PATCH', `${classes}/${storageClass}`, { allowVolumeExpansion: true })
@@ -130,10 +137,10 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid }]
     await api.call('POST', `${world.core}/configmaps`, { metadata: { name: 'dependent', ownerReferences } })
     t.is(
-      await said(plan({}, sized('20Gi'))),
+      await summarize(plan({}, sized('20Gi'))),
       'replace StatefulSet/web, change PersistentVolumeClaim/data-web-0',
     )
-    const applying = observing(path, said(apply()))
+    const applying = observing(path, summarize(apply()))
     await logged(/waiting for PersistentVolumeClaim\/data-web-0: its volume has 8Gi of the requested 20Gi/)
     await api.call('PATCH', `${claim}/status`, { status: { capacity: { storage: '20Gi' } } })
     t.is(await applying, 'done')
@@ -152,13 +159,16 @@ for (const name of ['helm', 'kubernetes'] as const) {
       await apply()
       const before = await uid()
       t.regex(
-        await said(plan({}, { ...order, flags: { replace: ['a'] } })),
+        await summarize(plan({}, { ...order, flags: { replace: ['a'] } })),
         /no such object.*ConfigMap\/a, ConfigMap\/b/,
       )
-      t.is(await said(plan({}, { ...order, flags: { replace: ['ConfigMap/a'] } })), 'replace ConfigMap/a')
-      t.is(await said(apply()), 'done')
+      t.is(
+        await summarize(plan({}, { ...order, flags: { replace: ['ConfigMap/a'] } })),
+        'replace ConfigMap/a',
+      )
+      t.is(await summarize(apply()), 'done')
       t.not((await uid()) ?? before, before)
-      t.is(await said(plan({}, order)), '')
+      t.is(await summarize(plan({}, order)), '')
     },
   )
 
@@ -171,7 +181,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
         'spec: { nodeSelector: { beta.kubernetes.io/os: linux }, containers',
       )
       const reading = (output: string) =>
-        said(plan({}, only([secret('s'), deprecated], { outputs: { password: output } })))
+        summarize(plan({}, only([secret('s'), deprecated], { outputs: { password: output } })))
       t.regex(await reading('Secret/other#key'), /does not create Secret\/other: .* Secret\/s$/)
       t.regex(await reading('Secret/s#password'), /Secret\/s has no key password: Its keys are: key$/)
       await reading('Secret/s#key')

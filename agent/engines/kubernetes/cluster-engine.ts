@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import type { Diagnostic, PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import { readIfThere } from '../engine-process.ts'
-import { type Engine, EngineFailure, type EnginePlan, lastWords, type Workplace } from '../engine.ts'
+import { type Engine, EngineFailure, type EnginePlan, tailDiagnostic, type Workplace } from '../engine.ts'
 import { Secrets } from '../secrets.ts'
 import { Cluster, type Run } from './cluster.ts'
 import {
@@ -20,20 +20,20 @@ import {
   secretsIn,
 } from './objects.ts'
 import { checkSources, sourcesOf } from './outputs.ts'
-import { look, readState, type State, type Work } from './work.ts'
+import { inspectCluster, readState, type State, type Work } from './work.ts'
 
 const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
 
-/** An apply is a script that Node runs by itself, which the single file cannot do. */
+/** The apply is a script that runs in its own Node process, which the single-file binary cannot provide. */
 export function hasApplyProgram(): boolean {
   return existsSync(APPLY_PROGRAM)
 }
-/** The releases are read as Secrets, whatever the shell of the agent says. */
-const STEADY = { HELM_DRIVER: 'secret', HELM_DEBUG: undefined, HELM_NAMESPACE: undefined }
-/** Lines of a plan's text for the fields of one object. */
+/** Releases are always read as Secrets, regardless of the agent's environment. */
+const FIXED_ENV = { HELM_DRIVER: 'secret', HELM_DEBUG: undefined, HELM_NAMESPACE: undefined }
+/** Maximum number of changed fields that a plan shows per object. */
 const FIELDS_SHOWN_MAX = 40
 
-/** What an engine plans with. */
+/** The inputs of an engine's plan. */
 export interface Planning {
   readonly place: Workplace
   readonly isDestroy: boolean
@@ -41,7 +41,7 @@ export interface Planning {
   readonly run: Run
   readonly names: Names
   readonly state: State
-  /** To be called with objects as soon as they are known: an error about them may quote their secrets. */
+  /** Call this with objects as soon as they are known, because an error may quote their secrets. */
   readonly seen: (objects: Iterable<KubeObject>) => void
 }
 
@@ -49,22 +49,24 @@ export interface Planned extends Pick<
   Work,
   'owner' | 'steps' | 'contested' | 'expansions' | 'reapplied' | 'record' | 'awaited' | 'helm'
 > {
-  /** Changes of what is no object. */
+  /** Changes to anything other than Kubernetes objects. */
   readonly others?: readonly ResourceChange[]
   readonly notes: readonly PlanNote[]
-  /** Replaces `outputs` of the offer, where the engine has resolved the names. */
+  /** Replaces the offer's `outputs` if the engine has resolved the names. */
   readonly outputs?: Readonly<Record<string, string>>
   /** The objects of Helm hooks. An output may be read from one. */
   readonly hooks?: readonly KubeObject[]
 }
 
-/** A line of the program that applies. */
+/** An output line of the apply process. */
 export interface ApplyLine {
   readonly say?: string
   readonly diagnostics?: readonly Diagnostic[]
 }
 
-/** What helm, kubernetes and crossplane have in common. `timeout` holds where the offer names none. */
+/**
+ * The shared implementation of the helm, kubernetes and crossplane engines. `timeout` applies if the offer sets none.
+ */
 export function clusterEngine(
   kubectl: string,
   timeout: string,
@@ -102,42 +104,44 @@ export function clusterEngine(
         const made = await shown(cluster, work, planned, secretsIn(known))
         return { ...made, isEmpty: made.isEmpty && (isDestroy || isRecorded(work, state)) }
       } catch (thrown) {
-        throw thrown instanceof EngineFailure ? covered(thrown, secretsIn(known)) : thrown
+        throw thrown instanceof EngineFailure ? redactFailure(thrown, secretsIn(known)) : thrown
       }
     },
     applying: place => ({
       file: process.execPath,
       args: [APPLY_PROGRAM, workFile(place)],
       cwd: place.module,
-      env: STEADY,
+      env: FIXED_ENV,
     }),
     readLine(line) {
-      const { say } = applyLine(line)
-      return say === undefined ? undefined : { text: say, isFree: false }
+      const { say: message } = applyLine(line)
+      return message === undefined ? undefined : { text: message, isFree: false }
     },
-    isOrderlyEnd: code => code === 0 || code === 1,
+    isCleanExit: code => code === 0 || code === 1,
     diagnostics(_, lines, code) {
       const found = lines.flatMap(line => applyLine(line).diagnostics ?? [])
-      return found.length > 0 ? found : [lastWords(`the apply exited with code ${code}`, lines.join('\n'))]
+      return found.length > 0
+        ? found
+        : [tailDiagnostic(`the apply exited with code ${code}`, lines.join('\n'))]
     },
     unknownAfter: async () => [],
     async outputs(place) {
       const saved = await readIfThere(workFile(place))
       if (saved === undefined) throw failure({ summary: 'cannot read outputs without a plan' })
       const work = JSON.parse(saved.toString()) as Work
-      const { outputs, lacking } = await look(clusterOf(place), { ...work, awaited: [] })
+      const { outputs, lacking } = await inspectCluster(clusterOf(place), { ...work, awaited: [] })
       if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
       return outputs
     },
-    // The plan has them, and the program that applies covers those that are made later.
+    // The plan holds the known secrets, and the apply process redacts those that are created later.
     secrets: async () => [],
-    isWhole: () => true,
+    isCompleteState: () => true,
   }
 }
 
-/** The runner skips the apply of an empty plan, so a plan is not empty while the state lacks something. */
+/** The runner skips the apply of an empty plan, so a plan counts as non-empty while the state is incomplete. */
 function isRecorded({ awaited, record, helm }: Work, state: State): boolean {
-  // After a restore the objects may be there and the state not; a deletion would find nothing then.
+  // After a restore, the objects may exist without the state. A deletion would then find nothing.
   const noted = new Set(state.objects.map(idOf))
   return (
     awaited.every(({ object }) => noted.has(idOf(object))) &&
@@ -159,7 +163,7 @@ export function changeLines({ action, address, why, fields = [] }: ShownChange):
   ]
 }
 
-/** A plan without changes is not empty while something is not ready: its apply waits for that. */
+/** A plan without changes is still non-empty while an object is not ready, so that its apply waits for it. */
 async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: readonly string[]) {
   const { home } = work.owner
   const changes: ShownChange[] = [
@@ -177,7 +181,7 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
       fields,
     })),
   ]
-  const now = await look(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
+  const now = await inspectCluster(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
   const waits = changes.length === 0 ? now.waits : []
   const lines = changes.flatMap(changeLines)
   const hooks = (planned.hooks ?? []).map(one => ({ ...one, metadata: { namespace: home, ...one.metadata } }))
@@ -204,7 +208,7 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
 
 export function runIn(place: Workplace): Run {
   return async (file, args, text) => {
-    const program = { file, args, cwd: place.module, env: STEADY }
+    const program = { file, args, cwd: place.module, env: FIXED_ENV }
     if (text === undefined) return place.run(program)
     const input = join(place.scratch, 'input.json')
     await writeFile(input, text, { mode: 0o600 })
@@ -212,11 +216,11 @@ export function runIn(place: Workplace): Run {
   }
 }
 
-function covered({ diagnostics }: EngineFailure, known: readonly string[]): EngineFailure {
+function redactFailure({ diagnostics }: EngineFailure, known: readonly string[]): EngineFailure {
   const secrets = new Secrets()
   secrets.add(known)
   return failure(
-    ...diagnostics.map(one => ({ ...one, ...(one.detail && { detail: secrets.cover(one.detail) }) })),
+    ...diagnostics.map(one => ({ ...one, ...(one.detail && { detail: secrets.redact(one.detail) }) })),
   )
 }
 

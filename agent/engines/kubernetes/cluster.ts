@@ -1,21 +1,21 @@
-import { type EngineFailure, lastWords } from '../engine.ts'
+import { type EngineFailure, tailDiagnostic } from '../engine.ts'
 import { failure, groupOf, idOf, type KubeObject, refOf } from './objects.ts'
-import { withoutSecretData } from './refusals.ts'
+import { withoutSecretData } from './api-errors.ts'
 
 const REQUEST_TIMEOUT = '--request-timeout=60s'
-/** Without this flag kubectl leaves `metadata.managedFields` out. */
+/** Without this flag, kubectl omits `metadata.managedFields`. */
 export const MANAGED_FIELDS = '--show-managed-fields'
 
-export interface Ran {
+export interface CommandOutput {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Runs a program to its end. Objects go to its standard input: everybody can read a command line. */
-export type Run = (file: string, args: readonly string[], input?: string) => Promise<Ran>
+/** Runs a command to completion. Objects are passed on stdin, because command lines are visible to all users. */
+export type Run = (file: string, args: readonly string[], input?: string) => Promise<CommandOutput>
 
-/** Objects as the cluster has them, by `idOf`. */
+/** Live objects in the cluster, keyed by `idOf`. */
 export type Live = ReadonlyMap<string, KubeObject>
 
 export interface ApiKind {
@@ -24,41 +24,46 @@ export interface ApiKind {
   readonly isNamespaced: boolean
 }
 
-/** The cluster that the runner's kubeconfig names. kubectl speaks to it, since it knows every way to sign in. */
+/**
+ * The cluster in the runner's kubeconfig. Access is through kubectl, because it supports every authentication method.
+ */
 export class Cluster {
-  /** The warnings of the API server in dry runs, such as those about deprecated fields. */
+  /** API server warnings from dry runs, such as those about deprecated fields. */
   readonly warnings = new Set<string>()
   readonly #kubectl: string
   readonly #run: Run
-  #discovered: Ran | undefined
+  #discovered: CommandOutput | undefined
 
   constructor(kubectl: string, run: Run) {
     this.#kubectl = kubectl
     this.#run = run
   }
 
-  ask(args: readonly string[], objects?: readonly KubeObject[]): Promise<Ran> {
+  exec(args: readonly string[], objects?: readonly KubeObject[]): Promise<CommandOutput> {
     if (objects === undefined) return this.#run(this.#kubectl, [...args, REQUEST_TIMEOUT])
     const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
     return this.#run(this.#kubectl, [...args, REQUEST_TIMEOUT, '--filename=-'], list)
   }
 
-  /** The objects that kubectl prints. Throws where it fails. */
-  async must(args: readonly string[], objects?: readonly KubeObject[]): Promise<readonly KubeObject[]> {
-    const ran = await this.ask(args, objects)
+  /** Returns the objects that kubectl prints. Throws if it fails. */
+  async execOrThrow(
+    args: readonly string[],
+    objects?: readonly KubeObject[],
+  ): Promise<readonly KubeObject[]> {
+    const ran = await this.exec(args, objects)
     if (ran.code !== 0) throw refusalOf(`kubectl ${args[0]}`, ran)
     return args.includes('--output=json') ? printed(ran) : []
   }
 
-  /** Without a group, the first that has such a kind, which is the core group where that has it. */
+  /** Without a group, returns the first match, which is the core group if it has the kind. */
   async kindOf(kind: string, group?: string): Promise<ApiKind | undefined> {
-    const ran = (this.#discovered ??= await this.ask(['api-resources', '--no-headers']))
+    const ran = (this.#discovered ??= await this.exec(['api-resources', '--no-headers']))
     for (const line of ran.stdout.split('\n')) {
       const [apiVersion = '', isNamespaced, named] = line.trim().split(/\s+/).slice(-3)
       if (named === kind && (group ?? groupOf({ apiVersion })) === groupOf({ apiVersion }))
         return { apiVersion, kind, isNamespaced: isNamespaced === 'true' }
     }
-    // One broken extension fails the whole list. Only a kind of that extension is in doubt then.
+    // One broken API extension fails the whole listing, but only its own kinds are then uncertain.
     if (ran.code === 0 || (ran.stdout !== '' && !ran.stderr.includes(group ?? ''))) return undefined
     this.forgetKinds()
     throw refusalOf('kubectl api-resources', ran)
@@ -68,7 +73,7 @@ export class Cluster {
     this.#discovered = undefined
   }
 
-  /** An object of long ago in the version that is served today; none where its kind is no more. */
+  /** Maps objects to the API version that is currently served. Omits those whose kind no longer exists. */
   async served(objects: readonly KubeObject[]): Promise<readonly KubeObject[]> {
     const found = []
     for (const one of objects) {
@@ -78,52 +83,65 @@ export class Cluster {
     return found
   }
 
-  /** Those of them that exist. */
+  /** Returns the objects that exist. */
   async get(objects: readonly KubeObject[], flags: readonly string[] = []): Promise<Live> {
     const known = new Set((await this.served(objects)).map(idOf))
     const refs = objects.filter(one => known.has(idOf(one))).map(refOf)
     const found =
-      refs.length > 0 ? await this.must(['get', '--ignore-not-found', '--output=json', ...flags], refs) : []
+      refs.length > 0
+        ? await this.execOrThrow(['get', '--ignore-not-found', '--output=json', ...flags], refs)
+        : []
     return new Map(found.map(one => [idOf(one), one]))
   }
 
-  /** A runner whose rights end at its namespace may not look at that; it is there then. */
+  /** A namespace-scoped runner may not be allowed to read its namespace, which is then assumed to exist. */
   async hasNamespace(name: string): Promise<boolean> {
-    const ran = await this.ask(['get', 'namespace', name, '--ignore-not-found', '--output=name'])
+    const ran = await this.exec(['get', 'namespace', name, '--ignore-not-found', '--output=name'])
     if (ran.code === 0 || ran.stderr.includes('(Forbidden)')) return ran.code !== 0 || ran.stdout !== ''
     throw refusalOf('kubectl get', ran)
   }
 
-  apply(objects: readonly KubeObject[], manager: string, isForced = false): Promise<Ran> {
+  apply(objects: readonly KubeObject[], manager: string, isForced = false): Promise<CommandOutput> {
     const args = ['apply', '--server-side', `--field-manager=${manager}`, '--output=name']
-    return this.ask([...args, `--force-conflicts=${isForced}`], objects)
+    return this.exec([...args, `--force-conflicts=${isForced}`], objects)
   }
 
-  /** What the server would make of them. `pastConflicts` shows that as if no other manager were in the way. */
-  async dryRun(objects: readonly KubeObject[], manager: string, pastConflicts = false): Promise<Ran> {
+  /** Runs a server-side dry run. `pastConflicts` shows the result as if no other field manager conflicted. */
+  async dryRun(
+    objects: readonly KubeObject[],
+    manager: string,
+    pastConflicts = false,
+  ): Promise<CommandOutput> {
     const args = ['apply', '--server-side', `--field-manager=${manager}`, '--dry-run=server', '--output=json']
-    const ran = await this.ask([...args, MANAGED_FIELDS, `--force-conflicts=${pastConflicts}`], objects)
+    const ran = await this.exec([...args, MANAGED_FIELDS, `--force-conflicts=${pastConflicts}`], objects)
     for (const [, text = ''] of ran.stderr.matchAll(/^Warning: (.*)/gm))
       this.warnings.add(withoutSecretData(text))
     return ran
   }
 
   /** Sends a JSON patch. The patch is on the command line, so it must not hold a secret. */
-  patch(object: KubeObject, operations: readonly object[], flags: readonly string[] = []): Promise<Ran> {
-    return this.ask(
+  patch(
+    object: KubeObject,
+    operations: readonly object[],
+    flags: readonly string[] = [],
+  ): Promise<CommandOutput> {
+    return this.exec(
       ['patch', '--type=json', `--patch=${JSON.stringify(operations)}`, ...flags],
       [refOf(object)],
     )
   }
 }
 
-export function printed({ stdout }: Ran): readonly KubeObject[] {
+export function printed({ stdout }: CommandOutput): readonly KubeObject[] {
   if (stdout.trim() === '') return []
-  const said = JSON.parse(stdout) as KubeObject & { readonly items?: readonly KubeObject[] }
-  return said.kind === 'List' ? (said.items ?? []) : [said]
+  const parsed = JSON.parse(stdout) as KubeObject & { readonly items?: readonly KubeObject[] }
+  return parsed.kind === 'List' ? (parsed.items ?? []) : [parsed]
 }
 
-export function refusalOf(program: string, { code, stderr }: Ran, address?: string): EngineFailure {
-  const words = withoutSecretData(stderr).replaceAll(/^(Warning: |[EWI]\d{4} |level=(WARN|INFO) ).*\n/gm, '')
-  return failure({ ...lastWords(`${program} exited with code ${code}`, words), ...(address && { address }) })
+export function refusalOf(program: string, { code, stderr }: CommandOutput, address?: string): EngineFailure {
+  const output = withoutSecretData(stderr).replaceAll(/^(Warning: |[EWI]\d{4} |level=(WARN|INFO) ).*\n/gm, '')
+  return failure({
+    ...tailDiagnostic(`${program} exited with code ${code}`, output),
+    ...(address && { address }),
+  })
 }

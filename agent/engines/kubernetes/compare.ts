@@ -1,22 +1,22 @@
 import type { ChangeAction } from '../../../actors/vocabulary/engine-plan.ts'
-import { type Cluster, type Live, printed, type Ran, refusalOf } from './cluster.ts'
+import { type Cluster, type Live, printed, type CommandOutput, refusalOf } from './cluster.ts'
 import { addressOf, distinct, failure, groupOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
-import { type Conflict, conflictsIn, immutableFieldsIn } from './refusals.ts'
+import { type Conflict, conflictsIn, immutableFieldsIn } from './api-errors.ts'
 import { deletesClaims } from './volume-claims.ts'
 
-/** A longer value is not shown in a plan. It is not clipped either, since half a secret could not be covered. */
+/** A plan omits longer values instead of truncating them, because a partial secret could not be redacted. */
 const SHOWN_LENGTH_MAX = 120
 const NOT_COMPARED = /^\.(status|metadata\.(generation|resourceVersion|managedFields))$/
-const TAKES_ALONG: Readonly<Record<string, string>> = {
+const CASCADE_WARNINGS: Readonly<Record<string, string>> = {
   Namespace: ', which also deletes everything in it',
   CustomResourceDefinition: ', which also deletes all objects of its kind',
 }
 
-/** What is done to one object. */
+/** The planned action for one object. */
 export interface Step {
   readonly action: ChangeAction
   readonly object: KubeObject
-  /** Of the object that the plan saw. */
+  /** The UID of the object that the plan saw. */
   readonly uid?: string | undefined
   readonly why?: string
   readonly fields?: readonly string[]
@@ -31,11 +31,11 @@ export interface Differences {
   readonly conflicts: ReadonlyMap<string, readonly Conflict[]>
 }
 
-/** How the objects of one deployment are told from all others. */
+/** Identifies the objects that belong to one deployment. */
 export interface Owner {
   /** The deployment's namespace. */
   readonly home: string
-  /** Its field manager. */
+  /** The deployment's field manager. */
   readonly manager: string
   readonly annotations: Readonly<Record<string, string>>
   readonly labels: Readonly<Record<string, string>>
@@ -45,7 +45,7 @@ export function owns({ annotations }: Owner, { metadata }: KubeObject): boolean 
   return Object.entries(annotations).every(([name, value]) => metadata.annotations?.[name] === value)
 }
 
-/** It does not say whose the object is: the reader may be of a team that must not know. */
+/** The error does not name the object's owner. The reader may be on a team that must not know it. */
 export function refuseForeign(owner: Owner, live: Iterable<KubeObject>): void {
   const foreign = [...live].filter(one => !owns(owner, one))
   const summary = 'it already exists and does not belong to this deployment'
@@ -54,24 +54,24 @@ export function refuseForeign(owner: Owner, live: Iterable<KubeObject>): void {
     const target = `${[one.kind, groupOf(one)].filter(Boolean).join('.')}/${name}`
     const flags = `${namespace === undefined ? '' : ` --namespace=${namespace}`} --overwrite`
     const commands = Object.entries({ annotate: owner.annotations, label: owner.labels })
-      .map(([verb, marks]) => [
-        verb,
+      .map(([command, marks]) => [
+        command,
         Object.entries(marks)
           .map(pair => pair.join('='))
           .join(' '),
       ])
-      .flatMap(([verb, marks]) => (marks ? [`kubectl ${verb} ${target}${flags} ${marks}`] : []))
+      .flatMap(([command, marks]) => (marks ? [`kubectl ${command} ${target}${flags} ${marks}`] : []))
     const detail = `Delete it, or transfer it to this deployment: ${commands.join(' && ')}`
     return { address: addressOf(one, owner.home), summary, detail }
   })
   if (diagnostics.length > 0) throw failure(...diagnostics)
 }
 
-export function conflictsOf({ manager }: Owner, { stderr }: Ran): readonly Conflict[] {
+export function conflictsOf({ manager }: Owner, { stderr }: CommandOutput): readonly Conflict[] {
   return conflictsIn(stderr).filter(one => one.manager !== manager)
 }
 
-/** The objects as they are sent: in their namespace, and marked as the owner's. */
+/** Returns the objects as they will be sent, with their namespace and ownership metadata. */
 export async function placed(cluster: Cluster, owner: Owner, objects: readonly KubeObject[]) {
   const all = new Map<string, KubeObject>()
   for (const one of objects) {
@@ -96,7 +96,7 @@ export async function placed(cluster: Cluster, owner: Owner, objects: readonly K
   return [...all.values()]
 }
 
-/** What it takes to get from `live` to `wanted`, as the API server itself tells in a dry run. */
+/** Computes the steps from `live` to `wanted`, using a server-side dry run. */
 export async function stepsTo(
   cluster: Cluster,
   owner: Owner,
@@ -108,13 +108,16 @@ export async function stepsTo(
   for (const name of new Set(absent.flatMap(({ metadata }) => metadata.namespace ?? [])))
     if (!(await cluster.hasNamespace(name))) lacking.add(name)
   const served = new Set((await cluster.served(wanted)).map(idOf))
-  const askable = wanted.filter(one => served.has(idOf(one)) && !lacking.has(one.metadata.namespace))
-  // Mostly all pass, and one call does for all.
-  const together = askable.length > 0 ? await cluster.dryRun(askable, owner.manager) : undefined
+  const dryRunnable = wanted.filter(one => served.has(idOf(one)) && !lacking.has(one.metadata.namespace))
+  // Usually all objects pass, so try a single call first.
+  const together = dryRunnable.length > 0 ? await cluster.dryRun(dryRunnable, owner.manager) : undefined
   const results = new Map((together?.code === 0 ? printed(together) : []).map(one => [idOf(one), one]))
   const steps: Step[] = []
   const conflicts = new Map<string, readonly Conflict[]>()
-  const alone = async (object: KubeObject, before: KubeObject | undefined): Promise<Step | undefined> => {
+  const planIndividually = async (
+    object: KubeObject,
+    before: KubeObject | undefined,
+  ): Promise<Step | undefined> => {
     const first = await cluster.dryRun([object], owner.manager)
     const isContested = conflictsIn(first.stderr).length > 0
     if (conflictsOf(owner, first).length > 0) conflicts.set(idOf(object), conflictsOf(owner, first))
@@ -128,22 +131,22 @@ export async function stepsTo(
   for (const object of wanted) {
     const [before, after] = [live.get(idOf(object)), results.get(idOf(object))]
     const step =
-      after === undefined && askable.includes(object)
-        ? await alone(object, before)
+      after === undefined && dryRunnable.includes(object)
+        ? await planIndividually(object, before)
         : stepOf(object, before, after)
-    // What a controller wrote between the look and the dry run is no change of ours.
+    // A controller's write between the read and the dry run must not count as a planned change.
     const hasMoved =
       after !== undefined && after.metadata.resourceVersion !== before?.metadata.resourceVersion
     const sure =
       step?.action === 'change' && hasMoved
-        ? await alone(object, (await cluster.get([object])).get(idOf(object)))
+        ? await planIndividually(object, (await cluster.get([object])).get(idOf(object)))
         : step
     if (sure !== undefined) steps.push(sure)
   }
   return { steps, conflicts }
 }
 
-/** What the deployment once had, does not want any more, and is still there; the last made goes first. */
+/** Returns live objects that the deployment created and no longer wants, in reverse creation order. */
 export async function leftOver(cluster: Cluster, had: readonly KubeObject[], wanted: readonly KubeObject[]) {
   const staying = new Set(wanted.map(idOf))
   const leaving = distinct(had).filter(one => !staying.has(idOf(one)))
@@ -154,14 +157,14 @@ export function destroying(live: KubeObject, why: string): Step {
   return { action: 'destroy', object: refOf(live), uid: live.metadata.uid, why: why + dependentsText(live) }
 }
 
-/** What is lost together with a deleted object, as the end of a sentence. */
+/** Describes what is deleted together with an object, as a sentence suffix. */
 export function dependentsText(live: KubeObject): string {
-  return deletesClaims(live) ? ', which also deletes its volume claims' : (TAKES_ALONG[live.kind] ?? '')
+  return deletesClaims(live) ? ', which also deletes its volume claims' : (CASCADE_WARNINGS[live.kind] ?? '')
 }
 
-/** The step that the dry run of one object calls for. */
+/** Derives a step from the dry run of one object. */
 function stepAfter(
-  ran: Ran,
+  ran: CommandOutput,
   owner: Owner,
   object: KubeObject,
   before: KubeObject | undefined,
@@ -182,7 +185,7 @@ function stepOf(object: KubeObject, before?: KubeObject, after?: KubeObject): St
   return fields.length === 0 ? undefined : { action: 'change', object, uid, fields }
 }
 
-/** A line for each field that differs. Old values are never shown: they may be secrets that nobody knows any more. */
+/** Returns one line per changed field. Never shows old values, which may be secrets that the runner no longer knows. */
 export function changedFields(before: unknown, after: unknown, isShown: boolean, at = ''): readonly string[] {
   if (before === after || NOT_COMPARED.test(at)) return []
   if (after === undefined) return [`${at} is removed`]

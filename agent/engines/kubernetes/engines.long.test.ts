@@ -3,7 +3,7 @@ import process from 'node:process'
 import test from 'ava'
 import { startPlatform } from '../../../simulations/end-to-end/platform.test.kit.ts'
 import { engineConformance } from '../conformance.test.kit.ts'
-import { clusterTests, ENGINES, helm, job, map, NAME, said } from './engines.test.kit.ts'
+import { clusterTests, ENGINES, helm, job, map, NAME, summarize } from './engines.test.kit.ts'
 import type { KubeObject } from './objects.ts'
 import { definitionOf, startOperator } from './operator.test.kit.ts'
 
@@ -12,7 +12,7 @@ const { withCluster, api, start } = clusterTests(test)
 for (const name of ['helm', 'kubernetes', 'crossplane'] as const)
   engineConformance(withCluster, name, ENGINES[name], (t, log) => startOperator(t, api, log))
 
-/** The helm that upgrades in this namespace, which only this test uses. */
+/** Kills the helm upgrade in this namespace, which only this test uses. */
 function killHelm(namespace: string): void {
   const commandOf = (pid: string): string => {
     try {
@@ -36,20 +36,23 @@ for (const name of ['helm', 'kubernetes'] as const) {
       map('c'),
     ])
     await plan()
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(apply()), 'done')
     const fewer = having([map('a'), map('b', '{ x: "1" }')])
-    t.is(await said(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
+    t.is(await summarize(apply()), 'done')
     t.is(await api.call('GET', `${world.core}/configmaps/c`), undefined)
     await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
     await api.call('DELETE', `${world.core}/configmaps/b`)
-    t.regex(await said(plan({ note: 'x' }, fewer)), /change ConfigMap\/a, add ConfigMap\/b/)
-    t.regex(await said(apply()), /^ConfigMap\/a: conflict: by-hand has set \.data\.color.*--force-conflicts/)
+    t.regex(await summarize(plan({ note: 'x' }, fewer)), /change ConfigMap\/a, add ConfigMap\/b/)
+    t.regex(
+      await summarize(apply()),
+      /^ConfigMap\/a: conflict: by-hand has set \.data\.color.*--force-conflicts/,
+    )
     t.like(await api.call('GET', `${world.core}/configmaps/a`), { data: { color: 'red' } })
     t.is(await api.call('GET', `${world.core}/configmaps/b`), undefined, 'nothing else was done')
     await plan({ note: 'x' }, { ...fewer, flags: { forceConflicts: true } })
-    t.is(await said(apply()), 'done')
-    t.is(await said(plan({ note: 'x' }, fewer)), '')
+    t.is(await summarize(apply()), 'done')
+    t.is(await summarize(plan({ note: 'x' }, fewer)), '')
   })
 
   withCluster(
@@ -58,8 +61,11 @@ for (const name of ['helm', 'kubernetes'] as const) {
       const { world, plan, apply } = await start(t, name, [map('a')])
       await plan()
       await api.call('POST', `${world.core}/configmaps`, { metadata: { name: 'a' } })
-      t.regex(await said(apply()), /^ConfigMap\/a: it already exists and does not belong to this deployment/)
-      t.regex(await said(plan()), /does not belong to this deployment|cannot be imported/)
+      t.regex(
+        await summarize(apply()),
+        /^ConfigMap\/a: it already exists and does not belong to this deployment/,
+      )
+      t.regex(await summarize(plan()), /does not belong to this deployment|cannot be imported/)
       t.deepEqual(world.effects(), [])
     },
   )
@@ -70,8 +76,11 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const { plan, apply, having, reports } = await start(t, name, [secret('first-hush')])
     await plan()
     await apply()
-    t.is(await said(plan({}, having([secret('second-hush')]))), 'change Secret/s')
-    t.regex(await said(plan({}, having([secret('[third-hush]').replace('stringData', 'data')]))), /Secret\/s/)
+    t.is(await summarize(plan({}, having([secret('second-hush')]))), 'change Secret/s')
+    t.regex(
+      await summarize(plan({}, having([secret('[third-hush]').replace('stringData', 'data')]))),
+      /Secret\/s/,
+    )
     t.notRegex(JSON.stringify(reports), new RegExp(`hush|${btoa('second-hush').slice(0, 12)}`))
   })
 
@@ -79,15 +88,15 @@ for (const name of ['helm', 'kubernetes'] as const) {
     const { world, plan, apply, logged, having } = await start(t, name)
     world.set('hold')
     await plan({}, having([], { timeout: '1s' }))
-    t.regex(await said(apply()), /Database\/.*timed out after 1 s/)
+    t.regex(await summarize(apply()), /Database\/.*timed out after 1 s/)
     await plan()
-    const again = said(apply())
+    const again = summarize(apply())
     await logged(/waiting for Database.*Ready is False/)
     world.unset('hold')
     t.is(await again, 'done')
     world.set('hold')
     await plan({}, { isDestroy: true })
-    const deleting = said(apply())
+    const deleting = summarize(apply())
     await logged(/still exists, blocked by the finalizers .*test\.example\/data/)
     world.unset('hold')
     t.is(await deleting, 'done')
@@ -100,11 +109,11 @@ withCluster('kubernetes: makes its namespace, and a kind before the objects of i
   const objects = ['{ apiVersion: test.example/v1, kind: Cache }', JSON.stringify(definitionOf('Cache'))]
   const order = { ...having(objects), options: {} }
   t.regex(
-    await said(plan({}, order)),
+    await summarize(plan({}, order)),
     /^add Namespace\/konor-\w+, add CustomResourceDefinition.*add Cache\/NAME$/,
   )
-  t.is(await said(apply()), 'done')
-  t.is(await said(plan({}, order)), '')
+  t.is(await summarize(apply()), 'done')
+  t.is(await summarize(plan({}, order)), '')
 })
 
 withCluster('kubernetes: a runner without the state knows its objects again, and deletes them', async t => {
@@ -112,9 +121,9 @@ withCluster('kubernetes: a runner without the state knows its objects again, and
   await plan()
   await apply()
   move()
-  t.is(await said(plan()), '')
+  t.is(await summarize(plan()), '')
   await apply()
-  t.is(await said(plan({}, { isDestroy: true })), 'destroy Database/NAME')
+  t.is(await summarize(plan({}, { isDestroy: true })), 'destroy Database/NAME')
 })
 
 withCluster('an order gets the options of its own choice, and its upgrade outlives the agent', async t => {
@@ -149,7 +158,7 @@ withCluster('helm: a chart with a random value is planned as empty the second ti
   const { plan, apply } = await start(t, 'helm', [map('a', '{ salt: {{ randAlpha 9 | quote }} }')])
   await plan()
   await apply()
-  t.is(await said(plan()), '')
+  t.is(await summarize(plan()), '')
 })
 
 withCluster(
@@ -164,12 +173,12 @@ withCluster(
       t.deepEqual((await applying).result, { is: 'cut-off', unknown: [] })
     }
     await kill()
-    t.is(await said(plan()), 'replace release/NAME, replace Database/NAME, destroy Job/stuck')
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(plan()), 'replace release/NAME, replace Database/NAME, destroy Job/stuck')
+    t.is(await summarize(apply()), 'done')
     await kill()
-    t.is(await said(plan({ note: 'x' })), 'destroy Job/stuck, change release/NAME, change Database/NAME')
-    t.is(await said(apply()), 'done')
-    t.is(await said(plan({ note: 'x' })), '')
+    t.is(await summarize(plan({ note: 'x' })), 'destroy Job/stuck, change release/NAME, change Database/NAME')
+    t.is(await summarize(apply()), 'done')
+    t.is(await summarize(plan({ note: 'x' })), '')
     t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
   },
 )
@@ -183,10 +192,10 @@ withCluster('helm: a pending revision of somebody else is not touched, though it
   const labels = { ...first?.metadata.labels, version: '2', status: 'pending-upgrade' }
   await plan({ note: 'x' })
   await api.call('POST', `${world.core}/secrets`, { ...first, metadata: { name: name(2), labels } })
-  t.regex(await said(apply()), /has changed since the plan was created/)
+  t.regex(await summarize(apply()), /has changed since the plan was created/)
   for (const isDestroy of [false, true])
     t.regex(
-      await said(plan({}, { isDestroy })),
+      await summarize(plan({}, { isDestroy })),
       /revision 2 is pending-upgrade and was started outside Konorkestra/,
     )
 })
@@ -218,13 +227,13 @@ withCluster(
       await api.call('PATCH', `${world.own}/parts/${name}/status`, { status: { conditions } })
     }
     await api.call('PATCH', `${world.own}/databases/${NAME}`, { spec: refs('network', 'inner', 'user') })
-    t.is(await said(plan({}, having([], { timeout: '1s' }))), '')
+    t.is(await summarize(plan({}, having([], { timeout: '1s' }))), '')
     t.regex(
-      await said(apply()),
+      await summarize(apply()),
       /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: timed out after/,
     )
     await logged(/waiting for Part\/disk/)
-    t.regex(await said(plan({}, having([map('a')]))), /expected one composite resource/)
+    t.regex(await summarize(plan({}, having([map('a')]))), /expected one composite resource/)
   },
 )
 
@@ -244,8 +253,8 @@ withCluster('crossplane: the status of a part counts only for its newest generat
     spec: { resourceRefs: [{ ...ref, name: 'disk' }] },
   })
   await plan({}, having([], { timeout: '1s' }))
-  t.regex(await said(apply()), /^Part\/disk: its controller has not observed generation 2 yet/)
+  t.regex(await summarize(apply()), /^Part\/disk: its controller has not observed generation 2 yet/)
   await synced(2)
   await plan()
-  t.is(await said(apply()), 'done')
+  t.is(await summarize(apply()), 'done')
 })

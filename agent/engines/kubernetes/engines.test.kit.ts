@@ -47,7 +47,7 @@ export function clusterTests(test: TestFn) {
   }
 }
 
-/** A runner and its operator. `more` are objects beside the Database of the module. */
+/** Starts a runner and its Kubernetes operator. `more` holds objects in addition to the module's Database. */
 async function startRunner(
   t: ExecutionContext,
   api: KubernetesApi,
@@ -85,8 +85,8 @@ async function startRunner(
   return { ...runner, world, logged, having, only, notes, lastPlan: () => lastPlan }
 }
 
-/** A report in one line: the changes of a plan, or the diagnostics, or how it has ended. */
-export async function said(report: Promise<Report>): Promise<string> {
+/** Summarizes a report in one line: the planned changes, the diagnostics, or the result. */
+export async function summarize(report: Promise<Report>): Promise<string> {
   const { result } = await report
   if (result?.is === 'failed') return result.diagnostics.map(diagnosticText).join('; ')
   if (result?.is !== 'planned') return result?.is ?? ''
@@ -102,13 +102,13 @@ export function secret(name: string, annotations = '{}'): string {
   return `{ apiVersion: v1, kind: Secret, metadata: ${metadata}, stringData: { key: hush-hush } }`
 }
 
-/** No controller runs it: a test writes its status. */
+/** No controller runs the Job, so the test writes its status. */
 export function job(name: string, fields = ''): string {
   const template = '{ spec: { restartPolicy: Never, containers: [{ name: c, image: none }] } }'
   return `{ apiVersion: batch/v1, kind: Job, metadata: { name: ${name} }, spec: { template: ${template}, ${fields} } }`
 }
 
-/** Gives a Job the status that its controller writes at the end. */
+/** Writes the final status of a Job, as its controller would. */
 export async function finishJob(api: KubernetesApi, path: string, end: 'Complete' | 'Failed'): Promise<void> {
   const time = '2026-01-01T00:00:00Z'
   const types = [end === 'Complete' ? 'SuccessCriteriaMet' : 'FailureTarget', end]

@@ -1,20 +1,20 @@
 import { type Cluster, printed, refusalOf } from './cluster.ts'
 import { conflictsOf, type Owner } from './compare.ts'
 import { addressOf, type FieldSet, type KubeObject, type ManagedFields } from './objects.ts'
-import type { Conflict } from './refusals.ts'
+import type { Conflict } from './api-errors.ts'
 
-/** An object with fields that both the order and another field manager set. */
+/** An object with fields that both the deployment and another field manager set. */
 export interface Contested {
   readonly object: KubeObject
-  /** The object as the previous order applied it. */
+  /** The object as the previous operation applied it. */
   readonly previous?: KubeObject | undefined
-  /** The fields that the plan overwrites, whatever value they have. */
+  /** The fields that the plan overwrites regardless of their value. */
   readonly forced: readonly string[]
 }
 
 /**
- * The conflicts that would overwrite somebody's change. A field that still has the value of the previous order is not
- * among them, even if another manager wrote that value.
+ * Returns the conflicts that would overwrite another manager's change. Excludes fields that still have the previous
+ * operation's value, even if another manager wrote it.
  */
 export async function blockingConflicts(
   cluster: Cluster,
@@ -29,7 +29,7 @@ export async function blockingConflicts(
     .filter(({ fields }) => fields.length > 0)
 }
 
-/** The server compares the values, because only the server knows their defaults and their canonical form. */
+/** Lets the server compare the values, because only it knows their defaults and canonical form. */
 async function unchangedFields(cluster: Cluster, owner: Owner, previous: KubeObject): Promise<string[]> {
   const plain = await cluster.dryRun([previous], owner.manager)
   const changed = new Set(conflictsOf(owner, plain).flatMap(({ fields }) => fields))
@@ -66,8 +66,8 @@ export async function releaseFields(
 }
 
 /**
- * Makes the owner the only manager of the fields that it shares with a manual edit. Otherwise such a field would stay
- * when it leaves the offer, and would conflict with a later `helm upgrade` by hand.
+ * Makes the owner the only manager of the fields that it shares with a manual edit. Otherwise, such a field would
+ * remain after it is removed from the offer, and would conflict with a later manual `helm upgrade`.
  */
 export function claimSharedFields(cluster: Cluster, owner: Owner, live: KubeObject): Promise<void> {
   // Autoscalers and other server-side appliers share fields on purpose.
@@ -82,7 +82,7 @@ function appliedFields({ metadata }: KubeObject, owner: Owner): readonly string[
     .flatMap(({ fieldsV1 = {} }) => fieldPaths(fieldsV1))
 }
 
-/** The members of a field set, spelled as the API server spells them in a conflict. */
+/** Lists the members of a field set in the notation that the API server uses in conflicts. */
 export function fieldPaths(set: FieldSet, parent = ''): readonly string[] {
   return Object.entries(set).flatMap(([key, children]) => {
     const path = parent + pathElement(key)

@@ -6,14 +6,14 @@ import { DEPLOYMENT_LABEL, objectsOf, type Release, type Revision } from './helm
 import { failure } from './objects.ts'
 import { noteOn } from './plan-steps.ts'
 
-/** Helm's own rule. It also keeps the name from being read as a flag or a label selector. */
+/** Helm's own naming rule. It also prevents the name from being parsed as a flag or a label selector. */
 const RELEASE_NAME = /^(?=.{1,53}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 
-/** Which release a plan is about. */
+/** The release that a plan targets. */
 export interface ReleaseChoice {
   readonly release: string
   readonly home: string
-  /** The order takes over an existing release, or an earlier attempt to do so failed before it changed anything. */
+  /** The operation adopts an existing release, or an earlier adoption failed before it changed anything. */
   readonly isAdopting: boolean
 }
 
@@ -32,12 +32,12 @@ export function chooseRelease({ place, names, state, isDestroy }: Planning): Rel
   return { release: adopt ?? known, home, isAdopting: adopt !== undefined || state.isAdopting === true }
 }
 
-/** The deployment that manages a release. A rollback to a revision from before the adoption does not end that. */
+/** Returns the deployment that manages a release. The adoption survives a rollback to an earlier revision. */
 export function managerOf(revisions: readonly Revision[]): string | undefined {
   return revisions.map(({ record }) => record.metadata.labels?.[DEPLOYMENT_LABEL]).find(Boolean)
 }
 
-/** Throws unless the deployment may work on the release. No error names another team's deployment. */
+/** Throws unless the deployment may modify the release. Errors never name another team's deployment. */
 export function refuseUnavailable(
   { release, home, isAdopting }: ReleaseChoice,
   deployment: string,
@@ -69,13 +69,13 @@ export function refuseUnavailable(
 }
 
 /**
- * Whether an upgrade from `stored` to `next` has no purpose. Equal manifests show that. A chart with random values
- * never renders equal manifests, so equal charts and values count too.
+ * Whether an upgrade from `stored` to `next` is a no-op: the manifests are equal, or the charts and values are. The
+ * second test covers charts that generate random values, which never render equal manifests.
  */
 export function isSameRelease(stored: Release, next: Release, hasSubcharts: boolean): boolean {
   const agree = (read: (release: Release) => unknown): boolean => isDeepStrictEqual(read(stored), read(next))
   if (agree(objectsOf) && agree(hooksOf)) return true
-  // Helm does not store subcharts. Only the lock file tells their versions.
+  // Helm does not store subcharts. Only the lock file records their versions.
   if (hasSubcharts && !next.chart?.lock) return false
   const filesOf = ({ chart }: Release): unknown =>
     Object.fromEntries(
@@ -99,7 +99,7 @@ export function adoptionNote({ release, home }: ReleaseChoice, stored: Release, 
   }
 }
 
-/** Values over defaults, as Helm merges them: maps key by key, and everything else as a whole. */
+/** Merges values over defaults as Helm does: maps merge by key, and any other value replaces the default. */
 function merged(defaults: unknown, values: unknown): unknown {
   if (!isMap(defaults) || !isMap(values)) return values
   const entries = Object.entries(values).map(([key, value]) => [key, merged(defaults[key], value)])

@@ -1,29 +1,29 @@
 import { setTimeout } from 'node:timers/promises'
-import { type Cluster, type Ran, refusalOf, type Run } from './cluster.ts'
+import { type Cluster, type CommandOutput, refusalOf, type Run } from './cluster.ts'
 import { placed, type Step } from './compare.ts'
 import { managerOf } from './helm-adoption.ts'
-import { renamed } from './helm-names.ts'
+import { matchRenamed } from './helm-names.ts'
 import {
   flagsOf,
   isKept,
   objectsOf,
   releaseIn,
-  rendered,
+  renderUpgrade,
   type Revision,
   revisionsOf,
   revisionText,
   rewrite,
-  spareOthers,
+  keepOtherObjects,
   storedObjects,
   unlock,
 } from './helm-release.ts'
 import { addressOf, failure, idOf, type KubeObject, listText, refOf, secretsIn } from './objects.ts'
 import type { Awaited, Wait } from './readiness.ts'
-import { LOOK_MS_MAX, LOOK_MS_MIN, type Waiting } from './waiting.ts'
+import { POLL_MS_MAX, POLL_MS_MIN, type Waiting } from './waiting.ts'
 import { type HelmWork, STALE, stepsOf, type Work } from './work.ts'
 
-/** What the Helm part of an apply needs from the rest. */
-export interface ApplyHost {
+/** The parts of the generic apply that `HelmApply` depends on. */
+export interface ApplyContext {
   readonly work: Work
   readonly run: Run
   readonly cluster: Cluster
@@ -35,16 +35,16 @@ export interface ApplyHost {
   expect(awaited: readonly Awaited[]): Promise<void>
 }
 
-/** The part of an apply that works on a Helm release. */
+/** The Helm-specific part of an apply. */
 export class HelmApply {
   readonly #helm: HelmWork
-  readonly #host: ApplyHost
+  readonly #host: ApplyContext
   readonly #work: Work
   readonly #run: Run
   readonly #cluster: Cluster
   readonly #waiting: Waiting
 
-  constructor(helm: HelmWork, host: ApplyHost) {
+  constructor(helm: HelmWork, host: ApplyContext) {
     this.#helm = helm
     this.#host = host
     this.#work = host.work
@@ -53,7 +53,7 @@ export class HelmApply {
     this.#waiting = host.waiting
   }
 
-  /** The release and the resource policies must be as the plan saw them. Returns the newest revision. */
+  /** Throws if the release or the resource policies changed since the plan. Returns the newest revision. */
   async refuseStale(): Promise<Revision | undefined> {
     const { release, seen, adoption, first, kept = [], unprotected = [] } = this.#helm
     const { home } = this.#work.owner
@@ -71,7 +71,7 @@ export class HelmApply {
     return revisions[0]
   }
 
-  /** Labels the release as this deployment's, if the plan adopts it. That makes no new revision. */
+  /** Labels the release as owned by this deployment if the plan adopts it. This creates no new revision. */
   async adopt(newest: Revision | undefined): Promise<void> {
     const { release, adoption } = this.#helm
     if (adoption === undefined || newest === undefined) return
@@ -90,9 +90,9 @@ export class HelmApply {
     if (first === 'uninstall' && newest !== undefined) await this.#uninstall(newest)
     if (upgrade === null) return
     if (first === 'uninstall') await this.#host.remove(stepsOf(this.#work, 'replace'))
-    // Helm renders the chart once more, and a chart that looks into the cluster may have other objects by now.
+    // Helm renders the chart again, and a chart that queries the cluster may now produce different objects.
     await this.#matchPlan(
-      await placed(this.#cluster, owner, objectsOf(await rendered(this.#run, file, upgrade))),
+      await placed(this.#cluster, owner, objectsOf(await renderUpgrade(this.#run, file, upgrade))),
     )
     if (first !== 'uninstall') await this.#host.remove(stepsOf(this.#work, 'replace'))
     const { wait } = await flagsOf(this.#run, file)
@@ -109,18 +109,21 @@ export class HelmApply {
     const doomed = [...stepsOf(this.#work, 'destroy'), ...stepsOf(this.#work, 'replace')].map(({ object }) =>
       idOf(object),
     )
-    await spareOthers(this.#cluster, owner, newest, new Set(doomed))
+    await keepOtherObjects(this.#cluster, owner, newest, new Set(doomed))
     this.#waiting.say(`helm uninstall ${release}`)
     const flags = [`--namespace=${owner.home}`, '--cascade=foreground', this.#timeLeft()]
     const ran = await this.#run(file, ['uninstall', release, ...flags])
     if (ran.code !== 0) throw refusalOf('helm uninstall', ran, `release/${release}`)
   }
 
-  /** The awaited objects under the names of this rendering. Throws if the rendering has other objects than the plan. */
+  /**
+   * Returns the awaited objects under their names in this rendering. Throws if the rendered objects differ from the
+   * plan.
+   */
   async #matchPlan(objects: readonly KubeObject[]): Promise<readonly Awaited[]> {
     const { awaited } = this.#work
     const planned = awaited.map(({ object }) => object)
-    const { names, unmatched } = renamed(
+    const { names, unmatched } = matchRenamed(
       planned,
       stepsOf(this.#work, 'add').map(({ object }) => object),
       objects,
@@ -132,8 +135,11 @@ export class HelmApply {
     return awaited.map(one => ({ ...one, object: refOf(names.get(idOf(one.object)) ?? one.object) }))
   }
 
-  /** Helm does not say what it waits for, so the cluster is asked. Its notes may hold passwords, and are not shown. */
-  async #watch(running: Promise<Ran>, number: number): Promise<void> {
+  /**
+   * Polls the cluster for progress, because Helm does not report what it waits for. Helm's notes may contain passwords
+   * and are not printed.
+   */
+  async #watch(running: Promise<CommandOutput>, number: number): Promise<void> {
     let made: Revision | undefined
     const followRevision = async (): Promise<void> => {
       if (made !== undefined) return
@@ -145,7 +151,7 @@ export class HelmApply {
       await this.#host.expect(await this.#matchPlan(objects))
       made = revision
     }
-    // A failed Job may be deleted before Helm ends.
+    // A failed Job may be deleted before Helm exits.
     const failedJobs = new Map<string, string>()
     const waits = async (): Promise<readonly Wait[]> => {
       const all = await followRevision()
@@ -155,10 +161,10 @@ export class HelmApply {
         if (isFinal && address.startsWith('Job/')) failedJobs.set(address, why)
       return all
     }
-    let ran: Ran | undefined
-    for (let pauseMs = 5 * LOOK_MS_MIN; ran === undefined; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
+    let ran: CommandOutput | undefined
+    for (let pauseMs = 5 * POLL_MS_MIN; ran === undefined; pauseMs = Math.min(2 * pauseMs, POLL_MS_MAX)) {
       ran = await Promise.race([running, setTimeout(pauseMs, undefined, { ref: false })])
-      if (ran === undefined) this.#waiting.tell(await waits())
+      if (ran === undefined) this.#waiting.reportWaits(await waits())
     }
     if (ran.code !== 0) {
       const reasons = (await waits()).filter(({ isAbsent }) => isAbsent !== true)

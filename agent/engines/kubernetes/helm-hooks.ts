@@ -22,7 +22,7 @@ const STATELESS_KINDS = new Set([
 
 export type Operation = 'install' | 'upgrade' | 'delete'
 
-/** The objects of a release's hooks. One that has only a `generateName` is named `PREFIX*`. */
+/** Returns the objects of a release's hooks. An object with only a `generateName` is named `PREFIX*`. */
 export function hooksOf({ hooks }: Release): readonly KubeObject[] {
   return (hooks ?? [])
     .flatMap(({ manifest = '' }) => documentsIn(manifest, 'a hook of the chart'))
@@ -33,13 +33,13 @@ export function hooksOf({ hooks }: Release): readonly KubeObject[] {
     })
 }
 
-/** The events of that operation at which the hook runs. */
+/** Returns the events of `operation` that trigger the hook. */
 export function eventsOf({ metadata }: KubeObject, operation: Operation): readonly string[] {
   const events = (metadata.annotations?.[HOOK_ANNOTATION] ?? '').split(',')
   return events.map(event => event.trim().toLowerCase()).filter(event => event.endsWith(`-${operation}`))
 }
 
-/** A note for each hook that the operation runs, and for each hook object that an uninstall leaves behind. */
+/** Returns a note for each hook that the operation runs, and for each hook object that an uninstall leaves behind. */
 export async function hookNotes(
   { cluster, seen, isDestroy }: Planning,
   { home }: Owner,

@@ -23,8 +23,9 @@ export function chartNamesIn(
 }
 
 /**
- * `outputs` and `ready` with the release name in place of `{name}`. The usual `fullname` helper gives `RELEASE-CHART`,
- * but only `RELEASE` if that contains the chart's name. `{name}-CHART` follows the helper where the chart does.
+ * Substitutes the release name for `{name}` in `outputs` and `ready`. The usual `fullname` helper returns
+ * `RELEASE-CHART`, or only `RELEASE` if that contains the chart's name. `{name}-CHART` follows the same rule if the
+ * chart does.
  */
 export function withReleaseName(
   { outputs = {}, ready = [] }: EngineOptions,
@@ -48,7 +49,7 @@ export function withReleaseName(
         : long.slice(0, FULLNAME_LENGTH_MAX).replace(/-$/, '')
       const shortened = pattern.replace(`{name}-${chart}`, fullname).replaceAll('{name}', release)
       const usesLongName = objects.some(({ metadata }) => metadata.name.startsWith(long))
-      // An operator may derive the object from one of the chart, so the object itself need not be rendered.
+      // A Kubernetes operator may derive the object from one in the chart, so it need not be rendered.
       if (isRendered(shortened) || !usesLongName) return shortened
     }
     return literal
@@ -59,19 +60,19 @@ export function withReleaseName(
   }
 }
 
-/** How a new rendering of a chart relates to the planned one. */
+/** How a new rendering of a chart differs from the planned one. */
 export interface Renaming {
-  /** The rendered objects that stand for planned ones of another name, by the `idOf` of those. */
+  /** Rendered objects whose name differs from the plan, keyed by the `idOf` of the planned object. */
   readonly names: ReadonlyMap<string, KubeObject>
-  /** The objects that only one of the two has. */
+  /** Objects that appear in only one of the two renderings. */
   readonly unmatched: readonly KubeObject[]
 }
 
 /**
- * A name with the time or a random value differs in each rendering. So an object that the plan adds may appear under
- * another name, as long as its kind and its namespace are the same.
+ * Matches rendered objects to planned ones. A name that contains a timestamp or a random value differs in each
+ * rendering, so an added object may match under another name if its kind and namespace are the same.
  */
-export function renamed(
+export function matchRenamed(
   planned: readonly KubeObject[],
   added: readonly KubeObject[],
   rendered: readonly KubeObject[],

@@ -3,22 +3,25 @@ import { type Cluster, type Run, refusalOf } from './cluster.ts'
 import { type Owner, placed } from './compare.ts'
 import { documentsIn, idOf, type KubeObject, objectsIn } from './objects.ts'
 
-/** The label that says which deployment a release belongs to. */
+/** Identifies the deployment that owns a release. */
 export const DEPLOYMENT_LABEL = 'konor-deployment'
-/** `REVISION.INPUTS`. Helm hands labels on to later revisions, so the label names the one that it was given to. */
+/**
+ * The value is `REVISION.INPUTS`. Helm copies labels to later revisions, so the value names the revision that it was
+ * set on.
+ */
 export const STEP_LABEL = 'konor-step'
 export const HOOK_ANNOTATION = 'helm.sh/hook'
 const POLICY_ANNOTATION = 'helm.sh/resource-policy'
 
-/** A release as Helm 3 and 4 store it, and print it with `--output=json`. */
+/** A release as Helm 3 and 4 store it and print it with `--output=json`. */
 export interface Release {
   readonly manifest?: string
   readonly hooks?: readonly { readonly manifest?: string }[] | null
   readonly info?: object
   readonly chart?: Chart
-  /** The values that were given over the chart's defaults. */
+  /** The values that override the chart's defaults. */
   readonly config?: object | null
-  /** `ssa` if Helm 4 applies this release on the server. */
+  /** `ssa` if Helm 4 uses server-side apply for this release. */
   readonly apply_method?: string
 }
 
@@ -35,19 +38,19 @@ interface ChartFile {
   readonly data: string
 }
 
-/** One revision of a release. `helm status` does not show labels, so it is read from its Secret. */
+/** One revision of a release. It is read from its Secret because `helm status` does not show labels. */
 export interface Revision {
   readonly number: number
   readonly status: string
-  /** The digest of chart and values, where a runner has made this revision. */
+  /** The digest of the chart and values, if a runner created this revision. */
   readonly inputs: string | undefined
   readonly record: KubeObject
 }
 
-/** The newest first. */
+/** Returns the revisions of a release, newest first. */
 export async function revisionsOf(cluster: Cluster, name: string, namespace: string): Promise<Revision[]> {
   const selector = `--selector=owner=helm,name=${name}`
-  const records = await cluster.must([
+  const records = await cluster.execOrThrow([
     'get',
     'secrets',
     `--namespace=${namespace}`,
@@ -75,7 +78,7 @@ export function objectsOf({ manifest = '' }: Release): readonly KubeObject[] {
   return documentsIn(manifest, 'the rendered chart').flatMap(one => objectsIn(one, 'the rendered chart'))
 }
 
-/** The objects of a revision as Helm sends them, without those of kinds that the cluster no longer has. */
+/** Returns the objects of a revision as Helm sends them, except for kinds that the cluster no longer serves. */
 export async function storedObjects(
   cluster: Cluster,
   owner: Owner,
@@ -90,7 +93,7 @@ export async function storedObjects(
   )
 }
 
-/** Whether the resource policy of a live object protects it. Helm accepts other spellings only in an uninstall. */
+/** Whether a live object's resource policy protects it. Helm ignores case and whitespace only in an uninstall. */
 export function isKept({ metadata }: KubeObject, isUninstall: boolean): boolean {
   const policy = metadata.annotations?.[POLICY_ANNOTATION] ?? ''
   return (isUninstall ? policy.trim().toLowerCase() : policy) === 'keep'
@@ -103,22 +106,22 @@ export async function flagsOf(
 ): Promise<Record<'wait' | 'template', readonly string[]>> {
   const ran = await run(helm, ['version', '--template={{.Version}}'])
   if (ran.code !== 0) throw refusalOf('helm version', ran)
-  // Without `--validate` Helm 3 renders for a cluster that it makes up. The new wait of Helm 4 races with the first
-  // status of a custom resource; `ready` waits for those.
+  // Without `--validate`, Helm 3 renders against a fake cluster. Helm 4's new wait races with the first status of a
+  // custom resource. The offer's `ready` option waits for those instead.
   return ran.stdout.startsWith('v3.')
     ? { wait: ['--wait'], template: ['--validate'] }
     : { wait: ['--wait=legacy'], template: [] }
 }
 
-/** What the upgrade with these arguments would make. */
-export async function rendered(run: Run, helm: string, upgrade: readonly string[]): Promise<Release> {
+/** Returns the release that this upgrade would create, using a server-side dry run. */
+export async function renderUpgrade(run: Run, helm: string, upgrade: readonly string[]): Promise<Release> {
   const ran = await run(helm, [...upgrade, '--dry-run=server', '--output=json'])
   if (ran.code !== 0) throw refusalOf('helm', ran)
   return JSON.parse(ran.stdout.slice(ran.stdout.indexOf('{"'))) as Release
 }
 
-/** Renders with `helm template`. Helm refuses even the dry run of an upgrade while a revision is pending. */
-export async function templated(
+/** Renders with `helm template`. Helm rejects even a dry-run upgrade while a revision is pending. */
+export async function renderTemplate(
   run: Run,
   helm: string,
   chart: readonly string[],
@@ -140,10 +143,10 @@ function manifestOf(documents: readonly unknown[]): string {
 }
 
 /**
- * Makes `helm uninstall` spare every existing object of the revision that is not in `doomed`, a set of `idOf`. An
- * uninstall ignores the resource policy of a live object and reads only the stored manifest, so the policy goes there.
+ * Makes `helm uninstall` keep every existing object of the revision whose `idOf` is not in `doomed`. An uninstall
+ * ignores the resource policy of live objects, so this writes the policy into the stored manifest.
  */
-export async function spareOthers(
+export async function keepOtherObjects(
   cluster: Cluster,
   owner: Owner,
   revision: Revision,
@@ -163,8 +166,8 @@ export async function spareOthers(
 }
 
 /**
- * Notes a pending revision as failed, as Helm does itself on SIGTERM; it takes upgrades again then. A rollback would do
- * too, but it starts the old pods once more and deletes what the killed upgrade has made.
+ * Marks a pending revision as failed, as Helm does on SIGTERM, so that Helm accepts upgrades again. A rollback would
+ * also work, but it restarts the old pods and deletes what the killed upgrade created.
  */
 export async function unlock(cluster: Cluster, revision: Revision): Promise<void> {
   const release = releaseIn(revision)
@@ -172,7 +175,7 @@ export async function unlock(cluster: Cluster, revision: Revision): Promise<void
   await rewrite(cluster, revision, { status: 'failed' }, { ...release, info })
 }
 
-/** Adds labels to the record of a revision, and replaces its content if `release` is given. */
+/** Adds labels to the record of a revision, and replaces its content if `release` is set. */
 export async function rewrite(
   cluster: Cluster,
   { record }: Revision,
@@ -183,5 +186,5 @@ export async function rewrite(
   const data = packed === undefined ? {} : { data: { release: Buffer.from(packed).toString('base64') } }
   const metadata = { ...record.metadata, labels: { ...record.metadata.labels, ...labels } }
   // The record has its resourceVersion, so this fails if Helm has written it meanwhile.
-  await cluster.must(['replace'], [{ ...record, metadata, ...data }])
+  await cluster.execOrThrow(['replace'], [{ ...record, metadata, ...data }])
 }

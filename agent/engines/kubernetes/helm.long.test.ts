@@ -14,7 +14,7 @@ import {
   LONG,
   map,
   NAME,
-  said,
+  summarize,
   secret,
 } from './engines.test.kit.ts'
 import type { KubeObject } from './objects.ts'
@@ -24,7 +24,7 @@ const KEEP = { metadata: { annotations: { 'helm.sh/resource-policy': 'keep' } } 
 const run = async (file: string, args: readonly string[]): Promise<string> =>
   (await promisify(execFile)(file, args)).stdout
 
-/** A release `legacy` that was installed by hand, and the order that has the same chart. */
+/** Installs the release `legacy` manually, and returns an order for the same chart. */
 async function installByHand(t: ExecutionContext, objects: readonly string[], flags: readonly string[] = []) {
   const runner = await start(t, 'helm')
   const order = runner.only(objects, { outputs: { note: 'ConfigMap/{name}#note' } })
@@ -37,7 +37,7 @@ async function installByHand(t: ExecutionContext, objects: readonly string[], fl
   const byHand = (...args: string[]) => run(helm, [...args, `--namespace=${runner.world.namespace}`])
   await byHand('install', 'legacy', chart, '--set=note=old', ...flags)
   const plan = (note: string, more: Parameters<typeof runner.plan>[1] = {}) =>
-    said(runner.plan({}, { ...order, values: { note, size: 'small' }, ...more }))
+    summarize(runner.plan({}, { ...order, values: { note, size: 'small' }, ...more }))
   const revisions = async () =>
     (JSON.parse(await byHand('history', 'legacy', '--output=json')) as unknown[]).length
   return { ...runner, plan, byHand, chart, revisions, path: `${runner.world.core}/configmaps/legacy` }
@@ -59,7 +59,7 @@ withCluster('an adopted release keeps its name, and plain Helm works on it after
   t.deepEqual(notes(), [])
   await api.call('PATCH', path, { data: { note: 'hotfix' } })
   t.is(await plan('hotfix', { lease: 2 }), 'change ConfigMap/salt')
-  t.is(await said(apply()), 'done')
+  t.is(await summarize(apply()), 'done')
   await byHand('upgrade', 'legacy', chart, '--set=note=back')
   t.like(await api.call('GET', path), { data: { note: 'back' } })
   await byHand('uninstall', 'legacy')
@@ -76,14 +76,14 @@ withCluster(
       isHelm3 ? [] : ['--server-side=false'],
     )
     t.is(await plan('new', ADOPT), 'change ConfigMap/legacy')
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(apply()), 'done')
     await api.call('PATCH', path, { data: { note: 'drift' } })
     t.is(await plan('new'), 'change ConfigMap/legacy')
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(apply()), 'done')
     await byHand('rollback', 'legacy', '1')
     t.is(await plan('new'), 'change ConfigMap/legacy')
     t.is(await plan('new', { isDestroy: true }), 'destroy ConfigMap/legacy')
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(apply()), 'done')
     t.is((await byHand('list', '--short')).trim(), '')
   },
 )
@@ -97,11 +97,11 @@ withCluster('an adoption that fails leaves the release alone, and a later order 
   t.regex(await plan('old', { flags: { adopt: 'a,b' } }), /not a valid Helm release name/)
   await api.call('PATCH', path, { data: { note: 'hotfix' } })
   t.is(await plan('old', ADOPT), 'change ConfigMap/legacy')
-  t.regex(await said(apply()), /conflict: by-hand has set \.data\.note/)
+  t.regex(await summarize(apply()), /conflict: by-hand has set \.data\.note/)
   t.is(await plan('old', { isDestroy: true }), '')
   t.deepEqual(notes(), ['forget release/legacy'])
   await plan('old', { flags: { forceConflicts: true } })
-  t.is(await said(apply()), 'done')
+  t.is(await summarize(apply()), 'done')
   t.like(await api.call('GET', path), { data: { note: 'old' } })
 })
 
@@ -123,15 +123,18 @@ withCluster('an uninstall spares what the live resource policy protects, as the 
   await apply()
   await api.call('PATCH', `${world.core}/secrets/kept`, KEEP)
   const before = await uid()
-  t.notRegex(await said(plan({}, { ...order, flags: { replace: [`release/${NAME}`] } })), /kept/)
-  t.is(await said(apply()), 'done')
+  t.notRegex(await summarize(plan({}, { ...order, flags: { replace: [`release/${NAME}`] } })), /kept/)
+  t.is(await summarize(apply()), 'done')
   t.is(await uid(), before, 'a reinstall spares it too')
-  t.is(await said(plan({}, { ...order, isDestroy: true })), 'destroy ConfigMap/gone, destroy Secret/late')
+  t.is(
+    await summarize(plan({}, { ...order, isDestroy: true })),
+    'destroy ConfigMap/gone, destroy Secret/late',
+  )
   t.deepEqual(notes(), ['forget Secret/kept'])
   await api.call('PATCH', `${world.core}/secrets/late`, KEEP)
-  t.regex(await said(apply()), /^Secret\/late: it has changed since the plan was created/)
+  t.regex(await summarize(apply()), /^Secret\/late: it has changed since the plan was created/)
   await plan({}, { ...order, isDestroy: true })
-  t.is(await said(apply()), 'done')
+  t.is(await summarize(apply()), 'done')
   t.is(await uid(), before)
   t.is(await api.call('GET', `${world.core}/configmaps/gone`), undefined)
 })
@@ -143,13 +146,13 @@ withCluster('a Job with a random name is installed, awaited and deleted under it
   const names = async () =>
     (await api.call<{ items: KubeObject[] }>('GET', jobs))?.items.map(one => one.metadata.name)
   await plan({}, order)
-  const applying = said(apply())
+  const applying = summarize(apply())
   await pollUntil('the Job exists', async () => (await names())?.length === 1, LONG)
   const [name] = (await names()) ?? []
   await finishJob(api, `${jobs}/${name}`, 'Complete')
   t.is(await applying, 'done')
-  t.is(await said(plan({}, order)), '')
-  t.is(await said(plan({}, { ...order, isDestroy: true })), `destroy Job/${name}`)
+  t.is(await summarize(plan({}, order)), '')
+  t.is(await summarize(plan({}, { ...order, isDestroy: true })), `destroy Job/${name}`)
 })
 
 withCluster('hooks are notes, and one that recreates existing data needs approval', async t => {
@@ -179,6 +182,6 @@ withCluster('an output finds an object that the fullname helper has named', asyn
   const order = only([secret(fullname)], { outputs: { password: 'Secret/{name}-db#key' } })
   for (const path of ['/orders-db', '/cache']) {
     await plan({}, { ...order, path })
-    t.is(await said(apply()), 'done')
+    t.is(await summarize(apply()), 'done')
   }
 })

@@ -29,19 +29,19 @@ import {
   objectsOf,
   type Release,
   releaseIn,
-  rendered,
+  renderUpgrade,
   type Revision,
   revisionsOf,
   revisionText,
   STEP_LABEL,
   storedObjects,
-  templated,
+  renderTemplate,
 } from './helm-release.ts'
 import { filesIn } from './manifests.ts'
 import { addressOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
 import {
   isInNamespaceOf,
-  joined,
+  mergePlans,
   noteOn,
   planDeletions,
   type PlannedSteps,
@@ -51,15 +51,15 @@ import {
 import { awaitedOf } from './readiness.ts'
 import type { HelmWork } from './work.ts'
 
-/** A label holds 63 characters. */
+/** Must fit in a label value of 63 characters. */
 const INPUTS_LENGTH = 40
 const CUT_OFF = 'its first install did not finish'
 
-/** The release of a deployment as a plan finds it. */
+/** A deployment's release at plan time. */
 interface Found extends Planning, ReleaseChoice {
   readonly helm: string
   readonly owner: Owner
-  /** The newest first. */
+  /** Newest first. */
   readonly revisions: readonly Revision[]
   readonly newest: Revision | undefined
   /** The revision that Helm compares an upgrade with. */
@@ -68,15 +68,15 @@ interface Found extends Planning, ReleaseChoice {
   readonly before: readonly KubeObject[]
 }
 
-/** That release, with the chart and the values that are ordered. */
+/** The release, with the requested chart and values. */
 interface Order extends Found {
-  /** The digest of chart and values. */
+  /** The digest of the chart and values. */
   readonly inputs: string
   readonly chartNames: readonly string[]
   readonly isRepair: boolean
 }
 
-/** A chart as one release. The order is its values. */
+/** Deploys a chart as one release. The deployment's inputs are the chart's values. */
 export function helmEngine(helm: string, kubectl: string): Engine {
   return clusterEngine(kubectl, '10m', async planning => {
     const { cluster, names, isDestroy } = planning
@@ -145,8 +145,8 @@ async function planOrder(found: Found): Promise<Planned> {
 }
 
 /**
- * A chart may render differently each time, so an unchanged order is compared with the manifest that Helm stored.
- * Drift is repaired from that manifest too: an upgrade would run hooks and finished Jobs again.
+ * A chart may render differently each time, so with unchanged inputs the plan compares against Helm's stored manifest.
+ * Drift is also repaired from that manifest, because an upgrade would rerun hooks and finished Jobs.
  */
 async function planStored(order: Order): Promise<Planned & { readonly helm: HelmWork }> {
   const { owner, before, isRepair } = order
@@ -161,7 +161,7 @@ async function planStored(order: Order): Promise<Planned & { readonly helm: Helm
   })
   const left = await leaving(order, before, 'removed from the chart', false)
   return {
-    ...joined(drift, left),
+    ...mergePlans(drift, left),
     ...expectations(order, before),
     owner,
     helm: { ...helmWork(order), kept: left.kept, unprotected: left.unprotected },
@@ -179,7 +179,7 @@ async function nextRevision(order: Order): Promise<NextRevision> {
   const { place, run, helm, home, names, newest, inputs } = order
   const first = firstOf(order)
   const number = first === 'uninstall' ? 1 : (newest?.number ?? 0) + 1
-  // The definitions in `crds/` serve the whole cluster, and no plan would show them.
+  // CRDs in `crds/` affect the whole cluster, and no plan would show them.
   const chart = [
     order.release,
     place.module,
@@ -190,8 +190,8 @@ async function nextRevision(order: Order): Promise<NextRevision> {
   const labels = `--labels=${DEPLOYMENT_LABEL}=${names.name},${STEP_LABEL}=${number}.${inputs}`
   const upgrade = ['upgrade', '--install', ...chart, '--reset-values', labels]
   const release = await (first === 'nothing'
-    ? rendered(run, helm, upgrade)
-    : templated(run, helm, chart, first === 'unlock'))
+    ? renderUpgrade(run, helm, upgrade)
+    : renderTemplate(run, helm, chart, first === 'unlock'))
   return { release, first, upgrade, isInstall: number === 1 }
 }
 
@@ -223,7 +223,7 @@ async function planUpgrade(order: Order, next: NextRevision): Promise<Planned & 
     ...(await hookNotes(order, owner, release, isInstall ? 'install' : 'upgrade')),
   ]
   return {
-    ...joined(made, left, { steps: [], notes: hooks }),
+    ...mergePlans(made, left, { steps: [], notes: hooks }),
     ...expectations(order, wanted),
     owner,
     steps,
@@ -252,7 +252,7 @@ function expectations(order: Order, objects: readonly KubeObject[]): Pick<Planne
   return { outputs, awaited: awaitedOf(objects, ready, order.release) }
 }
 
-/** An upgrade does not run the hooks of an install, so a first install that was left half done begins anew. */
+/** An upgrade does not run install hooks, so an incomplete first install is uninstalled and repeated. */
 function firstOf(found: Found): HelmWork['first'] {
   const { newest, current } = found
   if (newest === undefined) return 'nothing'
@@ -287,12 +287,12 @@ function stepFor(
     return { action: 'replace', object, uid, why: reinstallReason(found) + dependentsText(there) }
   const old = found.before.find(one => idOf(one) === idOf(object))
   if (step !== undefined || old === undefined) return step
-  // Helm 3 does not apply on the server, and so a dry run there keeps the fields that have left the chart.
+  // Helm 3 does not use server-side apply, so a server-side dry run retains fields that were removed from the chart.
   const fields = changedFields(old, object, !isSecret(object)).filter(field => field.endsWith(' is removed'))
   return fields.length === 0 ? undefined : { action: 'change', object, uid, fields }
 }
 
-/** The objects that leave the release. Helm forgets what a failed upgrade has added, so the plan looks for that too. */
+/** Plans the objects that leave the release. Also finds those added by a failed upgrade, which Helm forgets. */
 async function leaving(
   found: Found,
   wanted: readonly KubeObject[],
@@ -306,14 +306,14 @@ async function leaving(
   const left = all.filter(one => known.has(idOf(one)) || owns(owner, one))
   const unprotected = left.filter(one => !isKept(one, isUninstall))
   const going = left.filter(one => unprotected.includes(one) || isInNamespaceOf(one, unprotected))
-  // Helm deletes by name, without a look at whose the object is now.
+  // Helm deletes by name, without checking the object's current owner.
   refuseForeign(owner, going)
   const kept = left.filter(one => !going.includes(one)).map(refOf)
   const notes = kept.map(one =>
     noteOn('forget', addressOf(one, owner.home), 'is kept because of its resource policy'),
   )
   return {
-    ...joined(await planDeletions(found, owner, going, why), { steps: [], notes }),
+    ...mergePlans(await planDeletions(found, owner, going, why), { steps: [], notes }),
     kept,
     unprotected: unprotected.map(refOf),
   }
@@ -342,7 +342,7 @@ function releaseChanges(found: Found, first: HelmWork['first'], steps: readonly 
   return steps.length > 0 ? [] : [{ address, action: 'change', why }]
 }
 
-/** The work of a plan in which Helm itself does not run. */
+/** The work for a plan that does not run Helm. */
 function helmWork({ helm, release, newest }: Found): HelmWork {
   return { file: helm, release, seen: revisionText(newest), first: 'nothing', upgrade: null }
 }

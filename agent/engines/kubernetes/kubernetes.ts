@@ -4,18 +4,18 @@ import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
 import { leftOver, type Owner, owns, placed, refuseForeign } from './compare.ts'
 import { filesIn, manifestsOf } from './manifests.ts'
 import { addressOf, failure, idOf, isSecret } from './objects.ts'
-import { joined, noteOn, planDeletions, planSteps } from './plan-steps.ts'
+import { mergePlans, noteOn, planDeletions, planSteps } from './plan-steps.ts'
 import { awaitedOf } from './readiness.ts'
 
-/** The annotation that says which deployment an object belongs to. */
+/** Identifies the deployment that owns an object. */
 export const PATH_ANNOTATION = 'konorkestra/path'
 
-/** A folder of manifests, applied on the server. */
+/** Applies a folder of manifests with server-side apply. */
 export function kubernetesEngine(kubectl: string): Engine {
   return clusterEngine(kubectl, '10m', planFolder)
 }
 
-/** A folder with one composite resource. A cloud takes its time to make a database. */
+/** Applies a folder with one composite resource. The timeout is long because clouds provision databases slowly. */
 export function crossplaneEngine(kubectl: string): Engine {
   return clusterEngine(kubectl, '1h', async planning => {
     const planned = await planFolder(planning)
@@ -35,7 +35,8 @@ async function planFolder(planning: Planning): Promise<Planned> {
   const { place, isDestroy, cluster, names, state, seen } = planning
   const owner: Owner = {
     home: names.namespace,
-    // With a manager each, two deployments that make one object at the same moment conflict at the annotation.
+    // Each deployment has its own field manager, so two that create the same object concurrently conflict on the
+    // annotation.
     manager: `konor-${names.name}`,
     annotations: { [PATH_ANNOTATION]: names.path },
     labels: {},
@@ -71,7 +72,7 @@ async function planFolder(planning: Planning): Promise<Planned> {
     .filter(one => !made.steps.some(({ object }) => object === one))
   const applied = wanted.filter(one => !isSecret(one) && one.kind !== 'CustomResourceDefinition')
   return {
-    ...joined(made, deletions, { steps: [], notes }),
+    ...mergePlans(made, deletions, { steps: [], notes }),
     owner,
     reapplied,
     record: isDestroy ? {} : { inputs, applied },

@@ -4,10 +4,10 @@ import { documentsIn, failure, isSecret, type KubeObject, type Names, objectsIn 
 
 type Values = Readonly<Record<string, unknown>>
 
-/** Others need these to exist. */
+/** Applied first, because other objects depend on them. */
 const FIRST_KINDS = ['Namespace', 'CustomResourceDefinition']
 
-/** The files below a folder, by their paths from it, in the order of those. */
+/** Reads all files under a folder and returns them sorted by relative path. */
 export async function filesIn(folder: string): Promise<readonly (readonly [string, Buffer])[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
   const files = entries.filter(one => one.isFile()).map(one => join(one.parentPath, one.name))
@@ -17,8 +17,8 @@ export async function filesIn(folder: string): Promise<readonly (readonly [strin
 }
 
 /**
- * The objects that the files of an offer mean for one order. Values are put in after the text was parsed, so no value
- * can become YAML, and what is put in is not looked at again.
+ * Renders an offer's files into the objects for one operation. Substitution runs after parsing and is not recursive,
+ * so a value cannot inject YAML.
  */
 export function manifestsOf(
   files: readonly (readonly [name: string, text: string | Buffer])[],
@@ -29,7 +29,7 @@ export function manifestsOf(
     .filter(([file]) => /\.(ya?ml|json)$/.test(file))
     .flatMap(([file, text]) =>
       documentsIn(text.toString(), file).flatMap(document => {
-        const whole = Object(filled(document, { file, names, values })) as { metadata?: object }
+        const whole = Object(substitute(document, { file, names, values })) as { metadata?: object }
         return objectsIn({ ...whole, metadata: { name: names.name, ...whole.metadata } }, file)
       }),
     )
@@ -37,30 +37,31 @@ export function manifestsOf(
   return objects.map(withoutStringData).sort((one, other) => rank(one) - rank(other))
 }
 
-interface Filling {
+interface Substitution {
   readonly file: string
   readonly names: Names
   readonly values: Values
 }
 
-/** Undefined for a `$with` that was not chosen: its field or item is left out. */
-function filled(node: unknown, filling: Filling): unknown {
-  if (Array.isArray(node)) return node.map(item => filled(item, filling)).filter(item => item !== undefined)
+/** Returns undefined for a `$with` whose input is unset. The caller then omits the field or item. */
+function substitute(node: unknown, substitution: Substitution): unknown {
+  if (Array.isArray(node))
+    return node.map(item => substitute(item, substitution)).filter(item => item !== undefined)
   if (typeof node !== 'object' || node === null) return node
   const fields = Object.entries(node)
   const [word, given] = fields.find(([name]) => name === '$with' || name === '$text') ?? []
   if (word === undefined) {
-    const all = fields.map(([name, inner]) => [name, filled(inner, filling)])
+    const all = fields.map(([name, inner]) => [name, substitute(inner, substitution)])
     return Object.fromEntries(all.filter(([, inner]) => inner !== undefined))
   }
   if (typeof given !== 'string' || fields.length > 1)
-    throw failure({ file: filling.file, summary: `expected { ${word}: "TEXT" } with no other field` })
-  return word === '$with' ? chosen(filling.values, given) : textOf(given, filling)
+    throw failure({ file: substitution.file, summary: `expected { ${word}: "TEXT" } with no other field` })
+  return word === '$with' ? valueAt(substitution.values, given) : textOf(given, substitution)
 }
 
-function textOf(pattern: string, { file, names, values }: Filling): string {
+function textOf(pattern: string, { file, names, values }: Substitution): string {
   return pattern.replaceAll(/\{(name|namespace|path|with\.[^{}]+)\}/g, (whole, word: string) => {
-    const value = word.startsWith('with.') ? chosen(values, word.slice(5)) : names[word as keyof Names]
+    const value = word.startsWith('with.') ? valueAt(values, word.slice(5)) : names[word as keyof Names]
     if (value !== undefined && typeof value !== 'object') return String(value)
     throw failure({
       file,
@@ -69,13 +70,16 @@ function textOf(pattern: string, { file, names, values }: Filling): string {
   })
 }
 
-function chosen(values: Values, dotted: string): unknown {
+function valueAt(values: Values, dotted: string): unknown {
   const step = (at: unknown, name: string): unknown =>
     typeof at === 'object' && at !== null && Object.hasOwn(at, name) ? Reflect.get(at, name) : undefined
   return dotted.split('.').reduce(step, values)
 }
 
-/** The server does not note who set a key of `stringData`, and would never remove one that leaves the folder. */
+/**
+ * Converts `stringData` to `data`. The server does not track the owner of a `stringData` key, so it would never prune
+ * one that is removed from the folder.
+ */
 function withoutStringData(object: KubeObject): KubeObject {
   const { stringData, ...rest } = object
   if (!isSecret(object) || !stringData) return object

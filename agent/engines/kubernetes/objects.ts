@@ -4,10 +4,10 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
 import { EngineFailure } from '../engine.ts'
 
-/** Of the path's own words in a name. Helm takes 53 characters, and charts add words of their own. */
-const NAME_WORDS_LENGTH_MAX = 24
-const NAMESPACE_WORDS_LENGTH_MAX = 48
-const MARK_LENGTH = 10
+/** Maximum length of the path-derived part of a name. Helm allows 53 characters, and charts add their own suffixes. */
+const NAME_PREFIX_LENGTH_MAX = 24
+const NAMESPACE_PREFIX_LENGTH_MAX = 48
+const HASH_LENGTH = 10
 const LISTED_MAX = 10
 
 export interface Condition {
@@ -18,7 +18,7 @@ export interface Condition {
   readonly observedGeneration?: number
 }
 
-/** A tree of fields in the format `FieldsV1`. */
+/** A tree of fields in the `FieldsV1` format. */
 export interface FieldSet {
   readonly [key: string]: FieldSet
 }
@@ -30,7 +30,7 @@ export interface ManagedFields {
   readonly fieldsV1?: FieldSet
 }
 
-/** An object of the Kubernetes API, as far as it is read here. */
+/** The subset of a Kubernetes API object that this engine reads. */
 export interface KubeObject {
   readonly apiVersion: string
   readonly kind: string
@@ -52,29 +52,29 @@ export interface KubeObject {
   readonly stringData?: Readonly<Record<string, string>>
 }
 
-/** What a deployment is called in a cluster. */
+/** The names of a deployment in a cluster. */
 export interface Names {
   readonly path: string
   readonly name: string
   readonly namespace: string
 }
 
-/** Words alone would give `/a/b-c` and `/a-b/c` one name, so each ends with a mark of the whole path. */
+/** Each name ends with a hash of the full path. Otherwise `/a/b-c` and `/a-b/c` would collide. */
 export function namesOf(path: string, namespace?: string): Names {
-  const marked = (words: string, lengthMax: number, of: string): string => {
+  const withHash = (words: string, lengthMax: number, of: string): string => {
     const plain = words
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, '-')
       .replace(/^[^a-z]+/, '')
-      // Kubernetes keeps the namespaces that begin with `kube-` for itself.
+      // Kubernetes reserves namespaces that start with `kube-`.
       .replace(/^kube\b/, 'k')
-    return `${plain.slice(0, lengthMax).replace(/-$/, '') || 'konor'}-${digestOf(of).slice(0, MARK_LENGTH)}`
+    return `${plain.slice(0, lengthMax).replace(/-$/, '') || 'konor'}-${digestOf(of).slice(0, HASH_LENGTH)}`
   }
   const parent = dirname(path)
   return {
     path,
-    name: marked(basename(path), NAME_WORDS_LENGTH_MAX, path),
-    namespace: namespace ?? marked(parent, NAMESPACE_WORDS_LENGTH_MAX, parent),
+    name: withHash(basename(path), NAME_PREFIX_LENGTH_MAX, path),
+    namespace: namespace ?? withHash(parent, NAMESPACE_PREFIX_LENGTH_MAX, parent),
   }
 }
 
@@ -82,12 +82,12 @@ export function groupOf({ apiVersion }: Pick<KubeObject, 'apiVersion'>): string 
   return apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
 }
 
-/** The same for all versions of an object's API. */
+/** Returns an ID that is the same for all API versions of an object. */
 export function idOf(object: KubeObject): string {
   return [groupOf(object), object.kind, object.metadata.namespace, object.metadata.name].join('/')
 }
 
-/** Enough to find the object, and nothing of its content. */
+/** Returns a reference that identifies the object and has none of its content. */
 export function refOf({ apiVersion, kind, metadata: { name, namespace } }: KubeObject): KubeObject {
   return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) } }
 }
@@ -96,7 +96,7 @@ export function distinct(objects: readonly KubeObject[]): readonly KubeObject[] 
   return [...new Map(objects.map(one => [idOf(one), one])).values()]
 }
 
-/** `Service/db`, and `Service/other/db` outside of the deployment's namespace. */
+/** Returns `Service/db`, or `Service/other/db` outside the deployment's namespace. */
 export function addressOf({ kind, metadata: { name, namespace } }: KubeObject, home: string): string {
   return [kind, ...(namespace === undefined || namespace === home ? [] : [namespace]), name].join('/')
 }
@@ -105,20 +105,26 @@ export function isSecret({ apiVersion, kind }: KubeObject): boolean {
   return apiVersion === 'v1' && kind === 'Secret'
 }
 
-/** The seconds after which Kubernetes deletes this Job once it has finished. Undefined for an object that stays. */
+/**
+ * Returns the seconds after which Kubernetes deletes this Job once it finishes. Undefined if the object does not
+ * expire.
+ */
 export function ttlOf(object: KubeObject): number | undefined {
   const ttl = object.spec?.['ttlSecondsAfterFinished']
   const runs = object.kind === 'Job' && groupOf(object) === 'batch' && object.spec?.['suspend'] !== true
   return runs && typeof ttl === 'number' ? ttl : undefined
 }
 
-/** The first few of a list, for a message. */
+/** Formats the first few items of a list for a message. */
 export function listText(items: readonly string[]): string {
   const more = items.length > LISTED_MAX ? ` and ${items.length - LISTED_MAX} more` : ''
   return (items.slice(0, LISTED_MAX).join(', ') || 'none') + more
 }
 
-/** The data of the Secrets, in clear and in base64. A part of a name is left out: covered, no address could be read. */
+/**
+ * Returns the data of the Secrets in plaintext and in base64. Skips values that occur in an object's address, because
+ * redacting them would make addresses unreadable.
+ */
 export function secretsIn(objects: readonly KubeObject[]): readonly string[] {
   const names = objects.map(one => addressOf(one, '')).join('\n')
   const clear = objects
@@ -132,7 +138,7 @@ export function secretsIn(objects: readonly KubeObject[]): readonly string[] {
     .flatMap(value => [value, Buffer.from(value).toString('base64')])
 }
 
-/** The documents of a YAML text, read as Kubernetes reads them: `0644` is octal. Errors quote none of the text. */
+/** Parses YAML documents as Kubernetes does, for example `0644` is octal. Errors do not quote the input. */
 export function documentsIn(text: string, file: string): readonly unknown[] {
   const options = { version: '1.1', uniqueKeys: false, logLevel: 'error' } as const
   const customTags = <Tag>(tags: Tag[]): Tag[] =>
@@ -145,7 +151,7 @@ export function documentsIn(text: string, file: string): readonly unknown[] {
   })
 }
 
-/** The objects of a document: itself, or the items of a `List`. */
+/** Returns the document as a single object, or the items of a `List`. */
 export function objectsIn(document: unknown, file: string): readonly KubeObject[] {
   const { apiVersion, kind, metadata, items } = Object(document) as Record<string, unknown>
   if (kind === 'List' && Array.isArray(items)) return items.flatMap(item => objectsIn(item, file))

@@ -25,15 +25,16 @@ export function definitionOf(kind: string, spec: object = FREE) {
   }
 }
 
-/** A Database, whose size cannot be changed in place, and a Part, which plays a managed resource of Crossplane. */
+/** CRDs for a Database, whose size is immutable, and a Part, which simulates a Crossplane managed resource. */
 export const DEFINITIONS = [
   definitionOf('Database', { ...FREE, properties: { size: SIZE } }),
   definitionOf('Part'),
 ]
 
 /**
- * A namespace of its own, and an operator for the Databases in it: the world of `modules.test.kit.ts` on a cluster.
- * It says the password in a condition, and makes a Database ready only once `log` shows that it is waited for.
+ * Creates a namespace and starts an operator for its Databases. This is the cluster version of the fixture in
+ * `modules.test.kit.ts`. The operator leaks the password in a condition, and marks a Database ready only after `log`
+ * shows that the apply waits for it.
  */
 export async function startOperator(t: TeardownContext, api: KubernetesApi, log: () => string) {
   const namespace = `test-${randomUUID()}`

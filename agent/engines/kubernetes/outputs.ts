@@ -17,14 +17,14 @@ import type { Wait } from './readiness.ts'
 /** Kubernetes itself derives objects of these kinds from workloads and Services. */
 const DERIVED_KINDS = ['Endpoints', 'EndpointSlice', 'Pod', 'PersistentVolumeClaim', 'PersistentVolume']
 
-/** Where an output is read. The object may be one that a controller makes. */
+/** The location of an output. A controller may create the object. */
 export interface OutputSource {
   readonly name: string
   readonly object: KubeObject
   readonly steps: readonly string[]
 }
 
-/** `outputs` is that of an offer: `KIND/NAME#/JSON/POINTER`, or `KIND/NAME#KEY` for a key of `data`. */
+/** Resolves an offer's `outputs`. Each is `KIND/NAME#/JSON/POINTER`, or `KIND/NAME#KEY` for a key of `data`. */
 export async function sourcesOf(
   cluster: Cluster,
   outputs: Readonly<Record<string, string>>,
@@ -55,8 +55,8 @@ export async function sourcesOf(
 }
 
 /**
- * Checks outputs that cannot be read yet against the objects of the order, so that a wrong name fails the plan and not
- * the apply after its timeout. An output that a controller or a pod may still provide gets a warning at most.
+ * Validates outputs that cannot be read yet against the planned objects, so that a wrong name fails the plan instead
+ * of timing out the apply. An output that a controller or a pod may still provide causes at most a warning.
  */
 export function checkSources(
   missing: readonly OutputSource[],
@@ -69,7 +69,7 @@ export function checkSources(
     const address = addressOf(object, home)
     if (own !== undefined) {
       const keys = Object.keys({ ...own.data, ...own.stringData })
-      // An annotation can ask a controller to add the key.
+      // An annotation can instruct a controller to add the key.
       const mayGetKey = mayWriteObjects || JSON.stringify(own.metadata).includes(key) || isTokenSecret(own)
       if (field !== 'data' || key === '' || keys.length === 0 || keys.includes(key) || mayGetKey) return []
       throw failure({
@@ -99,7 +99,7 @@ function isTokenSecret({ metadata }: KubeObject): boolean {
   return metadata.annotations?.['kubernetes.io/service-account.name'] !== undefined
 }
 
-/** Everything that is read from a Secret is sensitive. */
+/** Reads the outputs from live objects. Every value from a Secret is sensitive. */
 export function outputsOf(sources: readonly OutputSource[], live: Live, home: string) {
   const outputs: Record<string, Output> = {}
   const waits: Wait[] = []

@@ -4,7 +4,7 @@ import type { Live } from './cluster.ts'
 import { dependentsText, destroying, type Owner, type Step, stepsTo } from './compare.ts'
 import { blockingConflicts, type Contested } from './field-managers.ts'
 import { addressOf, failure, idOf, type KubeObject, listText, ttlOf } from './objects.ts'
-import { type Conflict, conflictsText } from './refusals.ts'
+import { type Conflict, conflictsText } from './api-errors.ts'
 import {
   bytesOf,
   claimsOf,
@@ -14,22 +14,22 @@ import {
   requestOf,
   templatesOf,
 } from './volume-claims.ts'
-import { LOOK_MS_MAX } from './waiting.ts'
+import { POLL_MS_MAX } from './waiting.ts'
 
 export const REQUESTED = 'requested with --replace'
 /** Deleting one of these also deletes objects that the plan would not create again. */
 const CONTAINER_KINDS = ['Namespace', 'CustomResourceDefinition']
 
-/** The objects of an order, and what they are compared with. */
+/** The desired objects of an operation and the state to compare them with. */
 export interface Comparison {
   readonly owner: Owner
   readonly wanted: readonly KubeObject[]
   readonly live: Live
-  /** The objects as the previous order applied them. */
+  /** The objects as the previous operation applied them. */
   readonly previous: readonly KubeObject[]
-  /** The order is the one that was applied last, so every difference is drift. */
+  /** The inputs are the same as in the last apply, so every difference is drift. */
   readonly isRepair: boolean
-  /** The apply creates every missing object, including a Job that has already run. `helm upgrade` does that. */
+  /** The apply creates every missing object, including a Job that already ran, as `helm upgrade` does. */
   readonly rerunsJobs?: boolean
   /** Addresses of objects to delete and create again. */
   readonly replace: readonly string[]
@@ -42,7 +42,7 @@ export interface PlannedSteps {
   readonly expansions?: readonly Expansion[]
 }
 
-/** The steps that bring the wanted objects into the cluster. */
+/** Plans the steps that create or update the desired objects. */
 export async function planSteps(planning: Planning, comparison: Comparison): Promise<PlannedSteps> {
   const { owner, wanted, live, replace } = comparison
   refuseReplacements(comparison)
@@ -68,7 +68,7 @@ export async function planSteps(planning: Planning, comparison: Comparison): Pro
       parts.push({ steps: [], notes: [noteOn('warning', addressOf(object, owner.home), warning)] })
     }
   }
-  return joined(...parts)
+  return mergePlans(...parts)
 }
 
 /** The steps that delete these live objects, with a note for each volume claim that stays. */
@@ -90,7 +90,7 @@ export function isInNamespaceOf({ metadata }: KubeObject, others: readonly KubeO
   return others.some(one => one.kind === 'Namespace' && one.metadata.name === metadata.namespace)
 }
 
-export function joined(...parts: readonly PlannedSteps[]): Required<PlannedSteps> {
+export function mergePlans(...parts: readonly PlannedSteps[]): Required<PlannedSteps> {
   return {
     steps: parts.flatMap(({ steps }) => steps),
     notes: parts.flatMap(({ notes }) => notes),
@@ -129,7 +129,7 @@ function planExpiringJob(
     previous.some(one => JSON.stringify(one) === JSON.stringify(object)) &&
     !(state.unfinishedJobs ?? []).includes(idOf(object))
   if (hasFinished && !isRequested && rerunsJobs !== true) return { steps: [], notes: [] }
-  const mayBeMissed = (ttlOf(object) ?? 0) * 1_000 < 2 * LOOK_MS_MAX
+  const mayBeMissed = (ttlOf(object) ?? 0) * 1_000 < 2 * POLL_MS_MAX
   const warning = 'has a very short ttlSecondsAfterFinished: a failure of this Job may go unnoticed'
   return {
     steps: [hasFinished ? { ...step, why: 'this finished Job runs again' } : step],
@@ -145,7 +145,7 @@ async function planConflicts(
   conflicts: readonly Conflict[],
 ): Promise<PlannedSteps> {
   const fieldsOf = (some: readonly Conflict[]): readonly string[] => some.flatMap(({ fields }) => fields)
-  // Without a step the values differ only in spelling, as 0.5 and 500m do.
+  // With no step, the values differ only in notation, such as 0.5 and 500m.
   if (step === undefined)
     return { steps: [], notes: [], contested: [{ object, forced: fieldsOf(conflicts) }] }
   const contested = { object, previous: previous.find(one => idOf(one) === idOf(object)), forced: [] }
@@ -163,7 +163,7 @@ async function planConflicts(
   }
 }
 
-/** A step that creates an object. If that is a StatefulSet, its existing claims must match the new templates. */
+/** Plans a step that creates an object. For a StatefulSet, the existing claims must match the new templates. */
 async function planClaims(
   planning: Planning,
   { owner, live }: Comparison,
@@ -193,7 +193,7 @@ async function planClaims(
   return { steps, notes, expansions }
 }
 
-/** Whether the StatefulSet could be changed in place if its claim templates, which keep their names, stayed. */
+/** Whether the claim templates, with unchanged names, are all that prevents an in-place update of the StatefulSet. */
 async function changesOnlyClaims(
   { cluster }: Planning,
   { manager }: Owner,

@@ -11,29 +11,29 @@ import {
 } from './objects.ts'
 import { claimsOf, pendingExpansion } from './volume-claims.ts'
 
-/** How far composite resources of Crossplane are followed into each other. */
+/** Maximum nesting depth of Crossplane composite resources to follow. */
 const COMPOSITE_DEPTH_MAX = 5
 
-/** An object that has to be ready, with the conditions that must be true for that. */
+/** An object that must become ready, with the conditions that must be true. */
 export interface Awaited {
   readonly object: KubeObject
   readonly conditions: readonly string[]
-  /** The resources that it is composed of count too. */
+  /** Its composed resources must also be ready. */
   readonly isComposite?: boolean
-  /** A Job that Kubernetes deletes after it has finished. */
+  /** A Job that Kubernetes deletes after it finishes. */
   readonly expires?: boolean
 }
 
-/** Why something is not as it should be yet. */
+/** The reason why an object is not ready yet. */
 export interface Wait {
   readonly address: string
   readonly why: string
-  /** Its controller has given up. */
+  /** The controller has given up. */
   readonly isFinal?: boolean
   readonly isAbsent?: boolean
 }
 
-/** `ready` is that of an offer: `CONDITION`, `KIND#CONDITION` or `KIND/NAME#CONDITION`. */
+/** Resolves an offer's `ready` list. Each item is `CONDITION`, `KIND#CONDITION` or `KIND/NAME#CONDITION`. */
 export function awaitedOf(objects: readonly KubeObject[], ready: readonly string[], name: string): Awaited[] {
   const meant = ready.map(entry => {
     const [condition = '', target] = entry.replaceAll('{name}', name).split('#').toReversed()
@@ -59,12 +59,12 @@ export async function waitsOf(cluster: Cluster, awaited: readonly Awaited[], liv
     const found = live.get(idOf(object))
     if (found === undefined && expires === true) continue
     const own =
-      found === undefined ? { why: 'it does not exist', isAbsent: true } : unready(found, conditions)
+      found === undefined ? { why: 'it does not exist', isAbsent: true } : notReadyReason(found, conditions)
     const parts = found !== undefined && isComposite === true ? await partsOf(cluster, found) : []
     const child =
       firstBehind(parts, home) ??
-      firstUntrue(parts, 'Synced', home) ??
-      (own && firstUntrue(parts, 'Ready', home))
+      firstUnmet(parts, 'Synced', home) ??
+      (own && firstUnmet(parts, 'Ready', home))
     const wait = child ?? (own && { address: addressOf(object, home), ...own })
     if (wait !== undefined) waits.push(wait)
     else if (found !== undefined)
@@ -76,8 +76,11 @@ export async function waitsOf(cluster: Cluster, awaited: readonly Awaited[], liv
   return waits
 }
 
-/** A status counts only where it speaks of the newest generation: an older one tells of the order before. */
-export function unready(
+/**
+ * Returns why an object is not ready. Only a status for the newest generation counts, because an older one describes
+ * the previous operation.
+ */
+export function notReadyReason(
   object: KubeObject,
   conditions: readonly string[],
 ): Omit<Wait, 'address'> | undefined {
@@ -110,7 +113,10 @@ function isFatal({ kind }: KubeObject, { type, status, reason }: Condition): boo
   return status === 'True' && (type === 'Stalled' || (kind === 'Job' && type === 'Failed'))
 }
 
-/** The kinds of Kubernetes itself. `Available` would not do for a Deployment: its old pods keep that true. */
+/**
+ * Checks the readiness of built-in kinds. `Available` is not enough for a Deployment, because its old pods keep it
+ * true.
+ */
 function rollingOut(object: KubeObject): string | undefined {
   const { kind, spec = {}, status = {} } = object
   const count = (name: string): number => Number(status[name] ?? 0)
@@ -147,13 +153,17 @@ function rollingOut(object: KubeObject): string | undefined {
   }
 }
 
-/** What a composite resource is made of, in its order; the parts of a part stand before that, as they say more. */
+/**
+ * Returns the composed resources of a composite, in order. Nested resources come before their parent because their
+ * status is more specific.
+ */
 async function partsOf(
   cluster: Cluster,
   { spec = {}, metadata }: KubeObject,
   depth = 1,
 ): Promise<KubeObject[]> {
-  // Crossplane 2 has them under `crossplane`, Crossplane 1 beside the user's fields, and a claim has one.
+  // Crossplane 2 stores the references under `crossplane`, and Crossplane 1 directly in `spec`. A claim has a single
+  // reference.
   const named: unknown =
     Object(spec['crossplane']).resourceRefs ?? spec['resourceRefs'] ?? spec['resourceRef']
   const refs: KubeObject[] = []
@@ -172,7 +182,10 @@ async function partsOf(
   return parts
 }
 
-/** A composite is Ready as soon as it has written its parts, so each provider must have seen its part's change. */
+/**
+ * A composite is Ready as soon as it has written its parts, so each provider must also have observed its part's
+ * change.
+ */
 function firstBehind(parts: readonly KubeObject[], home: string): Wait | undefined {
   const part = parts.find(one => {
     const synced = conditionsOf(one).find(({ type }) => type === 'Synced')
@@ -181,8 +194,8 @@ function firstBehind(parts: readonly KubeObject[], home: string): Wait | undefin
   return part && { address: addressOf(part, home), why: behindText(part) }
 }
 
-/** A part without that condition, such as a Secret, is passed over. */
-function firstUntrue(parts: readonly KubeObject[], type: string, home: string): Wait | undefined {
+/** Skips a part that lacks the condition, such as a Secret. */
+function firstUnmet(parts: readonly KubeObject[], type: string, home: string): Wait | undefined {
   for (const part of parts) {
     const found = conditionsOf(part).find(one => one.type === type && one.status !== 'True')
     if (found !== undefined) return { address: addressOf(part, home), why: conditionText(found) }

@@ -37,7 +37,7 @@ export async function claimsOf(cluster: Cluster, set: KubeObject): Promise<reado
   const templates = templatesOf(set)
   if (templates.length === 0) return []
   const { name, namespace } = set.metadata
-  const ran = await cluster.ask([
+  const ran = await cluster.exec([
     'get',
     'persistentvolumeclaims',
     `--namespace=${namespace}`,
@@ -53,8 +53,8 @@ export async function claimsOf(cluster: Cluster, set: KubeObject): Promise<reado
 }
 
 /**
- * What an existing claim needs to match its template, because a new StatefulSet reuses claims as they are. Throws if
- * the claim cannot match. `before` is the StatefulSet that is replaced.
+ * Returns the expansion that an existing claim needs to match its template, because a new StatefulSet reuses claims
+ * unchanged. Throws if the claim cannot match. `before` is the StatefulSet that is replaced.
  */
 export async function expansionOf(
   cluster: Cluster,

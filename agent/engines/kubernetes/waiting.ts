@@ -6,20 +6,20 @@ import type { ApplyLine } from './cluster-engine.ts'
 import { failure } from './objects.ts'
 import type { Wait } from './readiness.ts'
 
-/** The pause between two looks doubles from the first to the second. */
-export const LOOK_MS_MIN = 200
-export const LOOK_MS_MAX = 5_000
+/** The poll interval doubles from the minimum to the maximum. */
+export const POLL_MS_MIN = 200
+export const POLL_MS_MAX = 5_000
 
-/** The time that an apply has, and the lines in which it says what it waits for and why it has failed. */
+/** Tracks the deadline of an apply, and prints its progress and failures. */
 export class Waiting {
-  /** No line has them. */
+  /** Redacted from all output. */
   readonly secrets = new Secrets()
   readonly #timeoutMs: number
   readonly #untilMs: number
   readonly #stop: AbortSignal
   readonly #print: (line: ApplyLine) => void
-  /** Address → why it was last said to be waited for. */
-  readonly #said = new Map<string, string>()
+  /** The last reported wait reason, by address. */
+  readonly #reported = new Map<string, string>()
 
   constructor(timeoutMs: number, stop: AbortSignal, print: (line: ApplyLine) => void) {
     this.#timeoutMs = timeoutMs
@@ -28,7 +28,7 @@ export class Waiting {
     this.#print = print
   }
 
-  /** False where `work` has failed; its diagnostics are printed then. */
+  /** Runs `work`. If it fails, prints its diagnostics and returns false. */
   async reported(work: () => Promise<void>): Promise<boolean> {
     try {
       await work()
@@ -39,26 +39,26 @@ export class Waiting {
       const all: readonly Diagnostic[] = this.#stop.aborted
         ? [{ summary: 'the apply was stopped before it finished' }]
         : own
-      const cover = (text: string): string => this.secrets.cover(text)
+      const redact = (text: string): string => this.secrets.redact(text)
       const diagnostics = all.map(one => ({
         ...one,
-        summary: cover(one.summary),
-        ...(one.detail && { detail: cover(one.detail) }),
+        summary: redact(one.summary),
+        ...(one.detail && { detail: redact(one.detail) }),
       }))
       this.#print({ diagnostics })
       return false
     }
   }
 
-  /** An API server that is away for a moment is waited for, like all else. */
+  /** Polls until no waits remain. A briefly unreachable API server counts as one more wait. */
   async until(waitsNow: () => Promise<readonly Wait[]>): Promise<void> {
-    for (let pauseMs = LOOK_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
+    for (let pauseMs = POLL_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, POLL_MS_MAX)) {
       const waits = await waitsNow().catch((thrown: Error): Wait[] => [
         { address: 'the cluster', why: thrown.message },
       ])
       this.#stop.throwIfAborted()
       if (waits.length === 0) return
-      this.tell(waits)
+      this.reportWaits(waits)
       const final = waits.filter(({ isFinal }) => isFinal)
       if (final.length > 0) throw failure(...final.map(({ address, why }) => ({ address, summary: why })))
       const detail = `timed out after ${this.#timeoutMs / 1_000} s`
@@ -68,15 +68,15 @@ export class Waiting {
     }
   }
 
-  tell(waits: readonly Wait[]): void {
+  reportWaits(waits: readonly Wait[]): void {
     for (const { address, why } of waits) {
-      if (this.#said.get(address) !== why) this.say(`waiting for ${address}: ${why}`)
-      this.#said.set(address, why)
+      if (this.#reported.get(address) !== why) this.say(`waiting for ${address}: ${why}`)
+      this.#reported.set(address, why)
     }
   }
 
   say(text: string): void {
-    this.#print({ say: this.secrets.cover(text) })
+    this.#print({ say: this.secrets.redact(text) })
   }
 
   leftMs(): number {

@@ -10,7 +10,7 @@ import type { Expansion } from './volume-claims.ts'
 
 export const STALE = 'it has changed since the plan was created: retry to create a new plan'
 
-/** A plan as it is saved for the program that applies it. It holds secrets. */
+/** A plan as saved for the process that applies it. It contains secrets. */
 export interface Work {
   readonly kubectl: string
   readonly stateFile: string
@@ -20,51 +20,54 @@ export interface Work {
   readonly steps: readonly Step[]
   readonly contested?: readonly Contested[]
   readonly expansions?: readonly Expansion[]
-  /** Objects that the order changes to the values that they already have. The apply only takes over their fields. */
+  /** Objects that already have the desired values. The apply only takes ownership of their fields. */
   readonly reapplied?: readonly KubeObject[]
-  /** What the state records after a successful apply. */
+  /** Written to the state after a successful apply. */
   readonly record?: Pick<State, 'release' | 'inputs' | 'applied'>
-  /** What the deployment has afterwards. */
+  /** The objects of the deployment after the apply. */
   readonly awaited: readonly Awaited[]
   readonly sources: readonly OutputSource[]
-  /** Where Helm does the steps. */
+  /** Set if Helm performs the steps. */
   readonly helm?: HelmWork
 }
 
 export interface HelmWork {
   readonly file: string
   readonly release: string
-  /** The newest revision as the plan saw it, such as `3 deployed`. */
+  /** The newest revision at plan time, such as `3 deployed`. */
   readonly seen: string
-  /** What comes before the upgrade. */
+  /** The action that precedes the upgrade. */
   readonly first: 'nothing' | 'unlock' | 'uninstall'
-  /** The arguments of the upgrade; none for a deletion, and where the release keeps its revision. */
+  /** The arguments of the upgrade. Null for a deletion, or if the release needs no new revision. */
   readonly upgrade: readonly string[] | null
-  /** Objects that leave the release and stay in the cluster because of their resource policy. */
+  /** Objects that are removed from the release but stay in the cluster because of their resource policy. */
   readonly kept?: readonly KubeObject[]
   /** Objects that Helm deletes because they had no such policy. */
   readonly unprotected?: readonly KubeObject[]
-  /** The labels that mark an adopted release, and the deployment label that the plan saw on it. */
+  /** The labels that mark an adopted release, and its deployment label at plan time. */
   readonly adoption?: {
     readonly labels: Readonly<Record<string, string>>
     readonly manager?: string | undefined
   }
 }
 
-/** All that outlives a runner. The cluster knows the rest, and so a kill leaves nothing unknown. */
+/** The only state that outlives a runner. The rest is in the cluster, so a kill leaves nothing unknown. */
 export interface State {
   readonly namespace?: string
-  /** Each object that the deployment may have: one is noted before it is made, and until it is gone. */
+  /**
+   * Every object that the deployment may own. An object is recorded before its creation (write-ahead) and until it is
+   * deleted.
+   */
   readonly objects: readonly KubeObject[]
   /** The name of an adopted Helm release. */
   readonly release?: string
   /** The release is not marked as adopted yet. */
   readonly isAdopting?: boolean
-  /** The `idOf` of Jobs that an apply started and did not see through. If such a Job is gone, it may have failed. */
+  /** The `idOf` of Jobs that an apply started but did not see finish. If such a Job is gone, it may have failed. */
   readonly unfinishedJobs?: readonly string[]
-  /** The digest of the objects that were applied last. Helm keeps this and `applied` in its release. */
+  /** The digest of the objects of the last apply. Helm stores this and `applied` in its release. */
   readonly inputs?: string
-  /** Those objects, without Secrets and definitions. */
+  /** The objects of the last apply, without Secrets and CRDs. */
   readonly applied?: readonly KubeObject[]
 }
 
@@ -81,8 +84,11 @@ export async function writeState({ stateFile, owner }: Work, next: State): Promi
   await nodeDisk.writeFileAtomic(stateFile, Buffer.from(JSON.stringify(state)), 0o600)
 }
 
-/** One look at the cluster: what is not ready, the outputs, and the secrets that words about those may hold. */
-export async function look(
+/**
+ * Reads the cluster once. Returns the objects that are not ready, the outputs, and the secrets to redact from messages
+ * about them.
+ */
+export async function inspectCluster(
   cluster: Cluster,
   { awaited, sources, owner }: Pick<Work, 'awaited' | 'sources' | 'owner'>,
 ) {
@@ -90,7 +96,7 @@ export async function look(
   const live = await cluster.get(objects)
   const { outputs, waits: lacking } = outputsOf(sources, live, owner.home)
   const waits = await waitsOf(cluster, awaited, live, owner.home)
-  // A condition may quote a Secret that was made while the objects were read.
+  // A condition may quote a Secret that was created during the read.
   const later = await cluster.get(waits.length > 0 ? objects.filter(isSecret) : [])
   const secrets = secretsIn([...live.values(), ...later.values()])
   return { outputs, lacking, waits: waits.length > 0 ? waits : lacking, secrets }

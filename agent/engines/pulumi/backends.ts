@@ -7,33 +7,40 @@ import { EngineFailure, jsonIn, type Workplace } from '../engine.ts'
 import type { Checkpoint } from './checkpoint.ts'
 
 /**
- * A deployment has two file backends. The apply alone works on the real one, whose file of the stack is the state
- * file; all else works on a copy, and so can neither change the state nor leave a lock.
+ * A deployment has two file backends. Only the apply uses the real one, whose stack file is the state file. All other
+ * commands use a copy, so they cannot change the state or leave a lock.
  */
 export function backendsOf({ scratch, cache }: Workplace) {
   return {
     real: join(cache, 'backend'),
     copy: join(scratch, 'backend'),
-    /** The apply writes its process id and its host here. */
+    /** The apply writes its process ID and hostname here. */
     applier: join(cache, 'applier'),
   }
 }
 
-/** Programs name resources after their stack, so no two paths may share one. */
+/** Returns a stack name that is unique to the path, because Pulumi programs name resources after their stack. */
 export function stackOf(path: string): string {
   return `${basename(path)
     .replaceAll(/[^\w-]/g, '-')
     .slice(0, 32)}-${digestOf(path).slice(0, 8)}`
 }
 
-export async function layOutCopy(place: Workplace, project: string, state: Checkpoint): Promise<void> {
+export async function prepareCopyBackend(
+  place: Workplace,
+  project: string,
+  state: Checkpoint,
+): Promise<void> {
   const folder = await stacksOf(backendsOf(place).copy, project)
   await mkdir(folder, { recursive: true })
   await writeFile(join(folder, basename(place.stateFile)), JSON.stringify(state), { mode: 0o600 })
 }
 
-/** Links the folder, since Pulumi renames a new file over the old one: that would replace a link to the file. */
-export async function layOutReal(place: Workplace, project: string): Promise<void> {
+/**
+ * Symlinks the folder instead of the file. Pulumi renames a new file over the old one, which would replace a link to
+ * the file.
+ */
+export async function prepareRealBackend(place: Workplace, project: string): Promise<void> {
   const folder = await stacksOf(backendsOf(place).real, project)
   await rm(folder, { force: true })
   // A relative link still works when the runner's data directory is moved.
@@ -41,10 +48,10 @@ export async function layOutReal(place: Workplace, project: string): Promise<voi
 }
 
 /**
- * Frees the lock that our last apply left when it was killed: the runner plans only after that one has ended. Any other
- * lock is of a person who works on this backend by hand, and stops the plan.
+ * Releases the lock left by this runner's last apply if it was killed. This is safe because the runner plans only
+ * after that apply has exited. Any other lock belongs to a user who works on the backend manually, and fails the plan.
  */
-export async function freeOwnLock(place: Workplace): Promise<void> {
+export async function releaseOwnLock(place: Workplace): Promise<void> {
   const { real, applier } = backendsOf(place)
   const locks = join(real, '.pulumi', 'locks')
   await mkdir(locks, { recursive: true })

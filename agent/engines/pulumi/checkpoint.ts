@@ -1,15 +1,15 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ChangeAction, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Output } from '../engine.ts'
-import { addressOf, isInWorld, SECRET_MARK } from './events.ts'
+import { addressOf, isRealResource, SECRET_MARK } from './events.ts'
 
-/** The file of a stack in Pulumi's file backend, as far as it is read here. */
+/** The subset of a stack file in Pulumi's file backend that this engine reads. */
 export interface Checkpoint {
   readonly version: number
   readonly checkpoint: { readonly stack: string; readonly latest?: Deployment }
 }
 
-/** Also what `pulumi stack export` prints as `deployment`. */
+/** Also the `deployment` field in the output of `pulumi stack export`. */
 export interface Deployment {
   readonly secrets_providers?: { readonly state?: { readonly salt?: string } }
   readonly resources?: readonly Resource[]
@@ -25,14 +25,16 @@ interface Resource {
 
 const PENDING: Readonly<Record<string, ChangeAction>> = { creating: 'add', deleting: 'destroy' }
 
-/** Pulumi notes an operation in the state before it begins it, and takes the note out with the result. */
+/**
+ * Pulumi records an operation in the state before starting it (write-ahead), and removes the record with the result.
+ */
 export function pendingIn(state: Checkpoint | undefined): readonly ResourceChange[] {
   return (state?.checkpoint.latest?.pending_operations ?? [])
-    .filter(({ type, resource }) => type !== 'reading' && isInWorld(resource.urn, resource.custom))
+    .filter(({ type, resource }) => type !== 'reading' && isRealResource(resource.urn, resource.custom))
     .map(({ type, resource }) => ({ address: addressOf(resource.urn), action: PENDING[type] ?? 'change' }))
 }
 
-/** Pulumi would keep these notes for good, and the next kill would name them again. */
+/** Pulumi would retain pending operations forever, and they would be reported again after the next kill. */
 export function withoutPending(state: Checkpoint): Checkpoint {
   const { latest } = state.checkpoint
   return {
@@ -44,27 +46,30 @@ export function withoutPending(state: Checkpoint): Checkpoint {
   }
 }
 
-/** Of a deployment whose secrets are open. An output with a secret anywhere in it is sensitive. */
+/**
+ * Returns the outputs of a deployment with decrypted secrets. An output that contains a secret at any depth is
+ * sensitive.
+ */
 export function outputsIn({ resources = [] }: Deployment): Readonly<Record<string, Output>> {
   const outputs = resources.find(({ type }) => type === 'pulumi:pulumi:Stack')?.outputs ?? {}
   return Object.fromEntries(
     Object.entries(outputs).map(([name, value]) => [
       name,
-      { value: opened(value) as CborValue, isSensitive: secretsIn(value).length > 0 },
+      { value: unwrapSecrets(value) as CborValue, isSensitive: secretsIn(value).length > 0 },
     ]),
   )
 }
 
 export function secretsIn(value: unknown): readonly unknown[] {
   if (typeof value !== 'object' || value === null) return []
-  return isSecret(value) ? [opened(value)] : Object.values(value).flatMap(secretsIn)
+  return isSecret(value) ? [unwrapSecrets(value)] : Object.values(value).flatMap(secretsIn)
 }
 
-function opened(value: unknown): unknown {
+function unwrapSecrets(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (isSecret(value)) return opened(JSON.parse(value.plaintext))
-  if (Array.isArray(value)) return value.map(opened)
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, opened(inner)]))
+  if (isSecret(value)) return unwrapSecrets(JSON.parse(value.plaintext))
+  if (Array.isArray(value)) return value.map(unwrapSecrets)
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, unwrapSecrets(inner)]))
 }
 
 function isSecret(value: object): value is { readonly plaintext: string } {

@@ -4,9 +4,9 @@ import type {
   PlanNote,
   ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import { type EnginePlan, jsonIn, lastWords, type LogLine } from '../engine.ts'
+import { type EnginePlan, jsonIn, tailDiagnostic, type LogLine } from '../engine.ts'
 
-// The forms below are Pulumi's engine events, as far as they are read here. It masks the secrets in them.
+// The types below are the subset of Pulumi's engine events that this file reads. Pulumi masks secrets in events.
 
 interface Step {
   readonly op: string
@@ -34,13 +34,13 @@ interface EngineEvent {
   readonly cancelEvent?: object
 }
 
-/** The key by which Pulumi marks a secret among values, and what stands there. */
+/** The key and value with which Pulumi marks an object as a secret. */
 export const SECRET_MARK = ['4dabf18193072939515e22adb298388d', '1b47061264138c4ac30d75fd1eb44270'] as const
-/** What stands for a value that only the apply will know. */
+/** Pulumi's placeholder for a value that is unknown until the apply. */
 const UNKNOWN = '04da6b54-80e4-46f7-96ec-b56ff0331ba9'
 const VALUE_LENGTH_MAX = 200
 
-/** Null for a step that changes nothing in the world, or that is a part of a `replace`. */
+/** Null for a step that changes no real resource, or that is part of a `replace`. */
 const ACTIONS: Readonly<Record<string, ChangeAction | null>> = {
   create: 'add',
   import: null,
@@ -59,22 +59,22 @@ const ACTIONS: Readonly<Record<string, ChangeAction | null>> = {
   same: null,
 }
 
-/** `aws:rds/instance:Instance::main`, of `urn:pulumi:STACK::PROJECT::PARENT$TYPE::NAME`. */
+/** Converts `urn:pulumi:STACK::PROJECT::PARENT$TYPE::NAME` to an address such as `aws:rds/instance:Instance::main`. */
 export function addressOf(urn: string): string {
   const [, , types = '', ...name] = urn.split('::')
   return [types.split('$').at(-1), ...name].join('::')
 }
 
-/** The stack, components and providers exist in the state alone. */
-export function isInWorld(urn: string, isCustom: boolean | undefined): boolean {
+/** The stack, components and providers exist only in the state. */
+export function isRealResource(urn: string, isCustom: boolean | undefined): boolean {
   return isCustom === true && !addressOf(urn).startsWith('pulumi:providers:')
 }
 
-export interface Previewed extends Pick<EnginePlan, 'changes' | 'text' | 'outputNames'> {
+export interface Preview extends Pick<EnginePlan, 'changes' | 'text' | 'outputNames'> {
   readonly notes: readonly PlanNote[]
 }
 
-export function planIn(lines: readonly string[]): Previewed {
+export function planIn(lines: readonly string[]): Preview {
   const events = eventsIn(lines)
   const steps = events.flatMap(event => event.resourcePreEvent?.metadata ?? [])
   const replaced = new Set(steps.filter(({ op }) => op === 'replace').map(({ urn }) => urn))
@@ -110,7 +110,7 @@ function isForgotten({ op, old }: Step): boolean {
 
 function noteOf(step: Step): PlanNote | undefined {
   const { op, urn, old, new: wanted } = step
-  if (!isInWorld(urn, (wanted ?? old)?.custom)) return undefined
+  if (!isRealResource(urn, (wanted ?? old)?.custom)) return undefined
   const address = addressOf(urn)
   if (op === 'import' || op === 'import-replacement')
     return { kind: 'import', address, text: `${address} already exists and is imported into the state.` }
@@ -122,20 +122,20 @@ function noteOf(step: Step): PlanNote | undefined {
     : undefined
 }
 
-function warningOf({ diagnosticEvent: said }: EngineEvent): PlanNote | undefined {
-  if (said?.severity !== 'warning') return undefined
-  const message = said.message
+function warningOf({ diagnosticEvent: diagnostic }: EngineEvent): PlanNote | undefined {
+  if (diagnostic?.severity !== 'warning') return undefined
+  const message = diagnostic.message
     .replaceAll(/\s+/g, ' ')
     .replace(/^warning: /i, '')
     .trim()
-  const address = said.urn && !isStack(said.urn) && addressOf(said.urn)
+  const address = diagnostic.urn && !isStack(diagnostic.urn) && addressOf(diagnostic.urn)
   return { kind: 'warning', text: address ? `${address}: ${message}` : message, ...(address && { address }) }
 }
 
 function changeOf(step: Step): ResourceChange | undefined {
-  // A step of a later version counts as a loss: a person looks at it then.
+  // An unknown operation from a newer Pulumi version counts as a destroy, so a user has to review it.
   const { [step.op]: action = 'destroy' } = ACTIONS
-  if (action === null || isForgotten(step) || !isInWorld(step.urn, (step.new ?? step.old)?.custom))
+  if (action === null || isForgotten(step) || !isRealResource(step.urn, (step.new ?? step.old)?.custom))
     return undefined
   const why =
     action === 'replace' && step.keys?.length && `${step.keys.join(', ')} cannot be changed in place`
@@ -148,13 +148,13 @@ function fieldsOf({ old, new: wanted, diffs }: Step, action: ChangeAction): read
     name => !name.startsWith('__'),
   )
   return names.map(name => {
-    const before = action === 'add' ? '' : `${shown(old?.inputs?.[name])} -> `
-    return `    ${name}: ${before}${shown(wanted?.inputs?.[name])}`
+    const before = action === 'add' ? '' : `${formatValue(old?.inputs?.[name])} -> `
+    return `    ${name}: ${before}${formatValue(wanted?.inputs?.[name])}`
   })
 }
 
-/** A long value is left out whole: a secret that was cut in two would not be covered. */
-function shown(value: unknown): string {
+/** Omits a long value instead of truncating it, because a truncated secret would escape redaction. */
+function formatValue(value: unknown): string {
   const text = JSON.stringify(value ?? null, (_, inner: unknown) =>
     inner === UNKNOWN
       ? '(known after apply)'
@@ -169,49 +169,53 @@ export function logLineOf(line: string): LogLine | undefined {
   const event = eventIn(line)
   if (event === undefined) return line.trim() === '' ? undefined : { text: line, isFree: true }
   const {
-    resourcePreEvent: begun,
+    resourcePreEvent: started,
     resOutputsEvent: done,
     resOpFailedEvent: failed,
-    diagnosticEvent: said,
+    diagnosticEvent: diagnostic,
   } = event
-  // Errors come with the result.
-  if (said !== undefined)
-    return ['debug', 'error'].includes(said.severity) || said.message.trim() === ''
+  // Errors are reported with the result.
+  if (diagnostic !== undefined)
+    return ['debug', 'error'].includes(diagnostic.severity) || diagnostic.message.trim() === ''
       ? undefined
-      : { text: said.message.trim().replaceAll(/\s*\n\s*/g, ' | '), isFree: true }
-  const step = (begun ?? done ?? failed)?.metadata
+      : { text: diagnostic.message.trim().replaceAll(/\s*\n\s*/g, ' | '), isFree: true }
+  const step = (started ?? done ?? failed)?.metadata
   if (step === undefined || ['same', 'refresh', 'replace'].includes(step.op)) return undefined
-  if (!isInWorld(step.urn, (step.new ?? step.old)?.custom)) return undefined
+  if (!isRealResource(step.urn, (step.new ?? step.old)?.custom)) return undefined
   return {
-    text: `${addressOf(step.urn)}: ${step.op} ${begun ? 'started' : done ? 'finished' : 'failed'}`,
+    text: `${addressOf(step.urn)}: ${step.op} ${started ? 'started' : done ? 'finished' : 'failed'}`,
     isFree: false,
   }
 }
 
-/** Whether Pulumi came to the end of its steps, or never began one. A crash has the exit code of an error. */
+/** Whether Pulumi finished its steps or never started one. The exit code does not distinguish a crash from an error. */
 export function hasEndedSteps(lines: readonly string[]): boolean {
   const events = eventsIn(lines)
   return events.some(event => event.cancelEvent) || !events.some(event => event.resourcePreEvent)
 }
 
-export function diagnosticsIn(lines: readonly string[], verb: string, code: number): readonly Diagnostic[] {
-  const errors = eventsIn(lines).flatMap(({ diagnosticEvent: said }): Diagnostic[] => {
-    if (said?.severity !== 'error') return []
-    const [summary = '', ...rest] = said.message
+export function diagnosticsIn(
+  lines: readonly string[],
+  command: string,
+  code: number,
+): readonly Diagnostic[] {
+  const errors = eventsIn(lines).flatMap(({ diagnosticEvent: diagnostic }): Diagnostic[] => {
+    if (diagnostic?.severity !== 'error') return []
+    const [summary = '', ...rest] = diagnostic.message
       .trim()
       .replace(/^error: /i, '')
       .split('\n')
-    const address = said.urn && !isStack(said.urn) && addressOf(said.urn)
+    const address = diagnostic.urn && !isStack(diagnostic.urn) && addressOf(diagnostic.urn)
     const detail = rest.join('\n').trim()
     return [{ summary, ...(detail && { detail }), ...(address && { address }) }]
   })
-  const telling = errors.filter(({ summary }) => !/^(update|preview|destroy) failed$/.test(summary))
-  if (telling.length > 0) return telling
-  const words = lines.flatMap(line => {
+  const specific = errors.filter(({ summary }) => !/^(update|preview|destroy) failed$/.test(summary))
+  if (specific.length > 0) return specific
+  const messages = lines.flatMap(line => {
     const read = logLineOf(line)
     return read?.isFree === true ? [read.text] : []
   })
-  return [lastWords(`pulumi ${verb} exited with code ${code}`, words.join('\n'))]
+  return [tailDiagnostic(`pulumi ${command} exited with code ${code}`, messages.join('\n'))]
 }
 
 function eventsIn(lines: readonly string[]): readonly EngineEvent[] {
@@ -219,6 +223,6 @@ function eventsIn(lines: readonly string[]): readonly EngineEvent[] {
 }
 
 function eventIn(line: string): EngineEvent | undefined {
-  // The line that a kill has cut short is no text for people either.
+  // An event that a kill has truncated must not be treated as plain text.
   return line.startsWith('{"sequence"') ? ((jsonIn(line) as EngineEvent | undefined) ?? {}) : undefined
 }

@@ -3,14 +3,14 @@ import { parse } from 'yaml'
 import { readIfThere } from '../engine-process.ts'
 import { EngineFailure, type Workplace } from '../engine.ts'
 
-/** What the engine needs of `Pulumi.yaml`. */
+/** The parts of `Pulumi.yaml` that the engine needs. */
 export interface Project {
   readonly name: string
-  /** Programs in other languages have packages to install. */
+  /** Pulumi programs in other languages need their packages installed. */
   readonly isYaml: boolean
-  /** The keys of its config with a `type` other than `string`, as `PROJECT:KEY`. */
+  /** The config keys with a `type` other than `string`, as `PROJECT:KEY`. */
   readonly typedKeys: readonly string[]
-  /** The keys of its config with `secret: true`, as `PROJECT:KEY`. */
+  /** The config keys with `secret: true`, as `PROJECT:KEY`. */
   readonly secretKeys: readonly string[]
 }
 
@@ -29,7 +29,7 @@ export async function projectIn(module: string): Promise<Project> {
   for (const file of ['Pulumi.yaml', 'Pulumi.yml']) {
     const text = (await readIfThere(join(module, file)))?.toString()
     if (text === undefined) continue
-    const { name, runtime, config } = parsed(file, text)
+    const { name, runtime, config } = parseProjectFile(file, text)
     if (typeof name !== 'string' || !/^\w[\w.-]*$/.test(name))
       throw new EngineFailure([{ file, summary: 'expected a name of letters, digits, and _ . -' }])
     const keysWhere = (holds: (declared: Declared) => boolean) =>
@@ -46,7 +46,7 @@ export async function projectIn(module: string): Promise<Project> {
   throw new EngineFailure([{ summary: "the offer's folder is missing Pulumi.yaml" }])
 }
 
-/** The form's fields as config of the project. None reaches the config of a provider, such as `aws:region`. */
+/** Converts the form's fields to project config. A field can never set provider config, such as `aws:region`. */
 export function configOf(
   { name }: Project,
   { path, values }: Workplace,
@@ -61,15 +61,15 @@ export function configOf(
 }
 
 /**
- * Pulumi's YAML guesses the type of a text, also where `string` is declared: `1.10` would be the number 1.1. A text in
- * the quotes of JSON it takes as it is.
+ * Pulumi YAML infers the type of a string even if `string` is declared, so `1.10` would become the number 1.1. A
+ * JSON-quoted string is used verbatim.
  */
-export function spelled({ isYaml, typedKeys }: Project, key: string, value: unknown): unknown {
+export function encodeConfigValue({ isYaml, typedKeys }: Project, key: string, value: unknown): unknown {
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
   return typeof value === 'string' && isYaml && !typedKeys.includes(key) ? JSON.stringify(value) : value
 }
 
-function parsed(file: string, text: string): ProjectFile {
+function parseProjectFile(file: string, text: string): ProjectFile {
   try {
     return Object(parse(text, { logLevel: 'error' })) as ProjectFile
   } catch (thrown) {

@@ -1,5 +1,6 @@
-// A provider of Pulumi for the database of `../modules.test.kit.ts`, as a program: real ones need a download.
-// It speaks just enough of gRPC and of `provider.proto`, whose field numbers stand below; all its properties are texts.
+// A standalone Pulumi provider for the database of `../modules.test.kit.ts`, because real providers need a download.
+// It implements the minimum of gRPC and `provider.proto`, whose field numbers appear below. All its properties are
+// strings.
 import { spawnSync } from 'node:child_process'
 import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:http2'
@@ -61,7 +62,7 @@ const METHODS: Readonly<Record<string, (request: Message) => Fields | Promise<Fi
     return [field(1, 'db-1'), field(2, struct({ ...given, password: PASSWORD }))]
   },
   Read(request) {
-    // An import has no state, and its ID is the folder of the world.
+    // An import has no state. Its ID is the `world` folder.
     const id = String(request(1)[0])
     const noted = { world: id, size: 'small', note: 'none', ...propertiesIn(request(3)) }
     checkToken(noted.world)
@@ -82,7 +83,7 @@ const METHODS: Readonly<Record<string, (request: Message) => Fields | Promise<Fi
   },
 }
 
-/** Once the world has a file `token`, only a provider with that token may read and delete. */
+/** If the `world` folder has a `token` file, only a provider with that token may read and delete. */
 function checkToken(world: string | undefined): void {
   const file = `${world}/token`
   if (existsSync(file) && readFileSync(file, 'utf8') !== token) throw new Error('the token has expired')
@@ -103,7 +104,7 @@ function struct(properties: Properties): Buffer {
   return Buffer.concat(entries.map(entry => field(1, entry)))
 }
 
-/** Keeps the fields that have a length; numbers are passed over. */
+/** Decodes the length-delimited fields of a protobuf message and skips numeric fields. */
 function messageIn(bytes: Buffer = Buffer.alloc(0)): Message {
   const fields: [number, Buffer][] = []
   let at = 0
@@ -133,15 +134,15 @@ function framed(fields: Fields): Buffer {
   return frame
 }
 
-/** The last argument of a provider is the address of Pulumi's engine. */
-async function log(words: Buffer, severity = INFO): Promise<void> {
+/** A provider's last argument is the address of the Pulumi engine. */
+async function log(message: Buffer, severity = INFO): Promise<void> {
   const session = connect(`http://${process.argv.at(-1)}`)
   const call = session.request({ ':method': 'POST', ':path': '/pulumirpc.Engine/Log', ...GRPC })
-  await buffer(call.end(framed([Buffer.from([1 << 3, severity]), field(2, words)])))
+  await buffer(call.end(framed([Buffer.from([1 << 3, severity]), field(2, message)])))
   session.close()
 }
 
-async function answer(path: string, body: Buffer) {
+async function handle(path: string, body: Buffer) {
   const method = METHODS[path.replace('/pulumirpc.ResourceProvider/', '')]
   if (method === undefined) return { status: UNIMPLEMENTED, words: '', frame: '' }
   try {
@@ -153,8 +154,8 @@ async function answer(path: string, body: Buffer) {
 
 const server = createServer((request, response) => {
   void (async () => {
-    const { status, words, frame } = await answer(request.url, await buffer(request))
-    response.addTrailers({ 'grpc-status': status, 'grpc-message': encodeURIComponent(words) })
+    const { status, words: message, frame } = await handle(request.url, await buffer(request))
+    response.addTrailers({ 'grpc-status': status, 'grpc-message': encodeURIComponent(message) })
     response.writeHead(200, GRPC).end(frame)
   })()
 })

@@ -11,7 +11,7 @@ import { recordingPlans } from '../plans.test.kit.ts'
 import { stackOf } from './backends.ts'
 import { PROJECT, PULUMI_MODULE } from './module.test.kit.ts'
 import { pulumiEngine } from './pulumi.ts'
-import { recordStory } from './story.test.kit.ts'
+import { recordScenario } from './scenario.test.kit.ts'
 
 const pulumi = findOnPath('pulumi')
 const withPulumi =
@@ -33,7 +33,7 @@ async function kill(world: ReturnType<typeof worldOf>): Promise<void> {
 }
 
 withPulumi('the story that the everyday suite plays holds for the real program', async t => {
-  const keep = await recordStory(t, pulumi ?? '', kill)
+  const keep = await recordScenario(t, pulumi ?? '', kill)
   if (process.env['KONOR_ACCEPT'] === '1') keep()
 })
 

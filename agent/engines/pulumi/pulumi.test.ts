@@ -1,7 +1,7 @@
 import test from 'ava'
-import { playStory } from './story.test.kit.ts'
+import { replayScenario } from './scenario.test.kit.ts'
 
 test(
-  'pulumi, as recorded: makes, tells losses, fails in its words, and names what a kill left open',
-  playStory,
+  'recorded pulumi run: creates, reports destructive changes, errors and steps cut off by a kill',
+  replayScenario,
 )

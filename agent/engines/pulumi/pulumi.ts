@@ -11,12 +11,12 @@ import { type Program, readIfThere } from '../engine-process.ts'
 import {
   type Engine,
   EngineFailure,
-  type EngineMaker,
+  type EngineFactory,
   type EnginePlan,
   jsonIn,
   type Workplace,
 } from '../engine.ts'
-import { backendsOf, freeOwnLock, layOutCopy, layOutReal, stackOf } from './backends.ts'
+import { backendsOf, releaseOwnLock, prepareCopyBackend, prepareRealBackend, stackOf } from './backends.ts'
 import {
   type Checkpoint,
   type Deployment,
@@ -25,17 +25,18 @@ import {
   secretsIn,
   withoutPending,
 } from './checkpoint.ts'
-import { diagnosticsIn, hasEndedSteps, logLineOf, planIn, type Previewed } from './events.ts'
-import { configOf, type Project, projectIn, spelled } from './project.ts'
+import { diagnosticsIn, hasEndedSteps, logLineOf, planIn, type Preview } from './events.ts'
+import { configOf, type Project, projectIn, encodeConfigValue } from './project.ts'
 import { replaceFlags } from './replace.ts'
 
-/** From here on a shell says that a signal ended the program; but 255 is an error of Pulumi's own. */
+/** A shell reports death by signal with exit codes from this value up. The exception is 255, a Pulumi error. */
 const SIGNALLED = 128
-/** Variables in the shell of the agent that would add flags, move or thin out the state, or reach Pulumi's cloud. */
-const STEERING =
+/** Inherited environment variables that would add flags, move or reduce the state, or contact Pulumi Cloud. */
+const UNSAFE_ENV =
   /^PULUMI_(OPTION_|CONFIG|DIY_|SELF_MANAGED_|DEBUG|CREDENTIAL|ACCESS_TOKEN|API$|STACK$|ENV$|NEO|COPILOT|EXPERIMENTAL|SKIP_CHECKPOINTS|RETAIN_|CONTINUE_ON_ERROR|RUN_PROGRAM|ENABLE_AUTOMATIC)/
-const STEADY = {
-  // The state must open on every runner. It is guarded as Terraform's is: by the folder's mode, and sealed for central.
+const FIXED_ENV = {
+  // Every runner must be able to decrypt the state. Like Terraform's state, it is protected by the folder's mode and
+  // sealed for central.
   PULUMI_CONFIG_PASSPHRASE: '',
   PULUMI_SKIP_UPDATE_CHECK: 'true',
   PULUMI_DISABLE_REGISTRY_RESOLVE: 'true',
@@ -45,10 +46,10 @@ const STEADY = {
 }
 
 /**
- * Begins an apply on just the state that was planned on. For a destroy, of which Pulumi saves no plan, that is what
- * makes it exact: it removes what the state has.
+ * Starts an apply only if the state is unchanged since the plan. Pulumi saves no plan for a destroy, so this check is
+ * what makes a destroy exact: it removes the resources in the state.
  */
-const BEGIN = `
+const APPLY_SCRIPT = `
 state=$1 scratch=$2 applier=$3; shift 3
 if [ "$(cat "$state" 2>/dev/null | cksum)" != "$(cksum <"$scratch/found")" ]; then
   echo "nothing was applied, because the state changed after the plan"
@@ -57,7 +58,7 @@ fi
 cp "$scratch/planned-on" "$state.new" && mv "$state.new" "$state" && echo "$$ $(uname -n)" >"$applier" && exec "$@"
 `
 
-/** How a plan was made. Its apply has to run in the same way. */
+/** The options that a plan ran with. Its apply must use the same ones. */
 interface Mode {
   readonly flags: readonly string[]
   /** A refresh or a destroy runs the program, for its providers' current credentials and for its delete hooks. */
@@ -65,58 +66,58 @@ interface Mode {
 }
 
 interface RunOptions {
-  /** A file for the standard input. */
+  /** A file to use as standard input. */
   readonly input?: string
   readonly mode?: Mode
 }
 
 const WITHOUT_PROGRAM: Mode = { flags: [], runsProgram: false }
 
-export const pulumiOn: EngineMaker = ({ need }) => pulumiEngine(need('pulumi'))
+export const pulumiOn: EngineFactory = ({ need }) => pulumiEngine(need('pulumi'))
 
-/** A Pulumi project, with one stack for each deployment; ADR 39 has the reasons. */
+/** Runs a Pulumi project, with one stack per deployment. See ADR 39. */
 export function pulumiEngine(file: string): Engine {
   return {
     stateName: path => `${stackOf(path)}.json`,
     plan: (place, isDestroy) => plan(file, place, isDestroy),
     applying(place, isDestroy) {
       const { real, applier } = backendsOf(place)
-      const verb = isDestroy ? ['destroy'] : ['up', '--refresh', `--plan=${join(place.scratch, 'plan')}`]
+      const command = isDestroy ? ['destroy'] : ['up', '--refresh', `--plan=${join(place.scratch, 'plan')}`]
       const flags = ['--yes', '--skip-preview', '--json', configFlag(place)]
-      const run = program(file, place, real, [...verb, ...flags], savedMode(place))
-      const args = ['-c', BEGIN, 'sh', place.stateFile, place.scratch, applier, file, ...run.args]
+      const run = program(file, place, real, [...command, ...flags], savedMode(place))
+      const args = ['-c', APPLY_SCRIPT, 'sh', place.stateFile, place.scratch, applier, file, ...run.args]
       return { ...run, file: '/bin/sh', args }
     },
     readLine: logLineOf,
-    isOrderlyEnd: (code, lines) => (code < SIGNALLED || code === 255) && hasEndedSteps(lines),
+    isCleanExit: (code, lines) => (code < SIGNALLED || code === 255) && hasEndedSteps(lines),
     diagnostics: (_, lines, code) => diagnosticsIn(lines, 'update', code),
     unknownAfter: async place => pendingIn(await stateOf(place)),
-    outputs: async place => outputsIn(await openedState(file, place)),
-    secrets: async place => secretsIn(await openedState(file, place)),
-    isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+    outputs: async place => outputsIn(await decryptedState(file, place)),
+    secrets: async place => secretsIn(await decryptedState(file, place)),
+    isCompleteState: state => jsonIn(Buffer.from(state).toString()) !== undefined,
   }
 }
 
 async function plan(file: string, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
   const { scratch, path, stateFile } = place
   const project = await projectIn(place.module)
-  await freeOwnLock(place)
+  await releaseOwnLock(place)
   const found = (await readIfThere(stateFile)) ?? ''
   const before = jsonIn(found.toString()) as Checkpoint | undefined
   const stack = `organization/${project.name}/${stackOf(path)}`
   const state = withoutPending(before ?? { version: 3, checkpoint: { stack } })
   await writeFile(join(scratch, 'found'), found, { mode: 0o600 })
   await writeFile(join(scratch, 'planned-on'), JSON.stringify(state), { mode: 0o600 })
-  await layOutHome(place)
-  await layOutCopy(place, project.name, state)
-  await layOutReal(place, project.name)
+  await prepareHome(place)
+  await prepareCopyBackend(place, project.name, state)
+  await prepareRealBackend(place, project.name)
   const secrets = await configure(file, place, project, state)
-  const preview = async (mode: Mode): Promise<Previewed> => {
+  const preview = async (mode: Mode): Promise<Preview> => {
     if (!project.isYaml && mode.runsProgram) await run(file, place, ['install', '--no-plugins'])
-    const verb = isDestroy
+    const command = isDestroy
       ? ['destroy', '--preview-only']
       : ['preview', '--refresh', `--save-plan=${join(scratch, 'plan')}`]
-    const events = await run(file, place, [...verb, '--json', configFlag(place)], { mode })
+    const events = await run(file, place, [...command, '--json', configFlag(place)], { mode })
     await writeFile(modeFileOf(place), JSON.stringify(mode))
     return planIn(events.split('\n'))
   }
@@ -132,15 +133,16 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
     ...shown,
     notes: [...interrupted, ...notes],
     ...(!isDestroy && outputNames && { outputNames }),
-    // A plan without changes is applied too: only that brings new outputs, and what the refresh found, into the state.
+    // A plan without changes is applied too, because only an apply writes new outputs and refresh results to the
+    // state.
     isEmpty: false,
     secrets,
     makesSecrets: true,
   }
 }
 
-/** A program that no longer runs must not keep a deployment from being deleted. */
-async function previewDestroy(preview: (mode: Mode) => Promise<Previewed>): Promise<Previewed> {
+/** Falls back to a preview without the Pulumi program, so that a broken program does not block a deletion. */
+async function previewDestroy(preview: (mode: Mode) => Promise<Preview>): Promise<Preview> {
   try {
     return await preview({ flags: [], runsProgram: true })
   } catch (thrown) {
@@ -156,41 +158,46 @@ function modeFileOf({ scratch }: Workplace): string {
   return join(scratch, 'mode.json')
 }
 
-/** An older agent saved no mode with its plan. */
+/** Older agents did not save a mode with the plan. */
 function savedMode(place: Workplace): Mode {
   const file = modeFileOf(place)
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Mode) : WITHOUT_PROGRAM
 }
 
-/** Writes the config of the stack, and returns its secrets. Pulumi takes those only if it has encrypted them itself. */
+/** Writes the stack config and returns its secrets. Pulumi accepts only secrets that it has encrypted itself. */
 async function configure(file: string, place: Workplace, project: Project, { checkpoint }: Checkpoint) {
   const all = configOf(project, place)
   const secrets = all.filter(([key]) => project.secretKeys.includes(key))
   const config = Object.fromEntries(
-    all.filter(one => !secrets.includes(one)).map(([key, value]) => [key, spelled(project, key, value)]),
+    all
+      .filter(one => !secrets.includes(one))
+      .map(([key, value]) => [key, encodeConfigValue(project, key, value)]),
   )
   const encryptionsalt = checkpoint.latest?.secrets_providers?.state?.salt
   const text = stringify({ encryptionsalt, config }, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 })
   await writeFile(join(place.scratch, 'config.yaml'), text, { mode: 0o600 })
   const input = join(place.scratch, 'secret')
   for (const [key, value] of secrets) {
-    const given = spelled(project, key, value)
-    // Pulumi takes one line end off its input.
+    const given = encodeConfigValue(project, key, value)
+    // Pulumi strips one trailing newline from its input.
     await writeFile(input, `${typeof given === 'string' ? given : JSON.stringify(given)}\n`, { mode: 0o600 })
     await run(file, place, ['config', 'set', '--secret', configFlag(place), key], { input })
   }
   return secrets.map(([, value]) => value)
 }
 
-/** The state with its secrets in clear. A failure is no `EngineFailure`: after an apply it leaves the end unknown. */
-async function openedState(file: string, place: Workplace): Promise<Deployment> {
+/**
+ * Returns the state with its secrets decrypted. A failure is not an `EngineFailure`, because after an apply it leaves
+ * the outcome unknown.
+ */
+async function decryptedState(file: string, place: Workplace): Promise<Deployment> {
   const state = await stateOf(place)
   const latest = state?.checkpoint.latest ?? {}
   if (state === undefined || secretsAreAbsent(latest)) return latest
   const kept = join(place.scratch, `opened-${digestOfBytes(Buffer.from(JSON.stringify(state)))}`)
   if (!existsSync(kept)) {
-    await layOutHome(place)
-    await layOutCopy(place, (await projectIn(place.module)).name, state)
+    await prepareHome(place)
+    await prepareCopyBackend(place, (await projectIn(place.module)).name, state)
     const exported = await run(file, place, ['stack', 'export', '--show-secrets']).catch((thrown: Error) => {
       throw new Error(`cannot read the state: ${thrown.message}`, { cause: thrown })
     })
@@ -209,15 +216,17 @@ async function stateOf({ stateFile }: Workplace): Promise<Checkpoint | undefined
   return jsonIn((await readIfThere(stateFile))?.toString() ?? '') as Checkpoint | undefined
 }
 
-/** Pulumi keeps logins and logs in its home. So it gets one of its own, which shares only the runner's plugins. */
-async function layOutHome({ scratch }: Workplace): Promise<void> {
+/**
+ * Pulumi stores logins and logs in its home directory, so it gets a private one that shares only the runner's plugins.
+ */
+async function prepareHome({ scratch }: Workplace): Promise<void> {
   const plugins = resolve(process.env['PULUMI_HOME'] || join(homedir(), '.pulumi'), 'plugins')
   const link = join(scratch, 'home', 'plugins')
   await mkdir(join(scratch, 'home'), { recursive: true })
   if (existsSync(plugins) && !existsSync(link)) await symlink(plugins, link)
 }
 
-/** On the copy of the state. Returns its standard output. */
+/** Runs Pulumi on the copy of the state and returns its standard output. */
 async function run(
   file: string,
   place: Workplace,
@@ -229,9 +238,9 @@ async function run(
     ...(input && { input }),
   })
   if (code === 0) return stdout
-  // Half an export has secrets in clear.
-  const said = args.includes('--show-secrets') ? stderr : `${stdout}\n${stderr}`
-  throw new EngineFailure(diagnosticsIn(said.split('\n'), args[0] ?? '', code))
+  // A partial export contains plaintext secrets.
+  const output = args.includes('--show-secrets') ? stderr : `${stdout}\n${stderr}`
+  throw new EngineFailure(diagnosticsIn(output.split('\n'), args[0] ?? '', code))
 }
 
 function program(
@@ -241,11 +250,11 @@ function program(
   args: readonly string[],
   { flags, runsProgram }: Mode = WITHOUT_PROGRAM,
 ): Program {
-  const steering = Object.keys(process.env).filter(name => STEERING.test(name))
+  const unsafe = Object.keys(process.env).filter(name => UNSAFE_ENV.test(name))
   const env = {
-    ...Object.fromEntries(steering.map(name => [name, undefined])),
-    ...STEADY,
-    // Older versions of Pulumi ignore the variable, and would refuse the flag `--run-program`.
+    ...Object.fromEntries(unsafe.map(name => [name, undefined])),
+    ...FIXED_ENV,
+    // Older Pulumi versions ignore this variable, but would reject the `--run-program` flag.
     PULUMI_RUN_PROGRAM: String(runsProgram),
     PULUMI_HOME: join(scratch, 'home'),
     PULUMI_BACKEND_URL: `file://${backend}`,

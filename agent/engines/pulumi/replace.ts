@@ -1,12 +1,14 @@
 import { EngineFailure } from '../engine.ts'
 import type { Checkpoint } from './checkpoint.ts'
-import { addressOf, isInWorld } from './events.ts'
+import { addressOf, isRealResource } from './events.ts'
 
 const LISTED_MAX = 20
 
 /** Turns URNs, or the addresses that plans show, into flags. Pulumi would ignore a URN that matches nothing. */
 export function replaceFlags(given: readonly string[], { checkpoint }: Checkpoint): readonly string[] {
-  const resources = (checkpoint.latest?.resources ?? []).filter(({ urn, custom }) => isInWorld(urn, custom))
+  const resources = (checkpoint.latest?.resources ?? []).filter(({ urn, custom }) =>
+    isRealResource(urn, custom),
+  )
   const urns = [...new Set(resources.map(({ urn }) => urn))]
   return given.map(address => {
     const found = urns.filter(urn => urn === address || addressOf(urn) === address)

@@ -34,9 +34,9 @@ export async function withPinnedProviders(place: Workplace, init: () => Promise<
 }
 
 /**
- * Replaces the links to the plugin cache with hard links to a content-addressed store. No provider then runs from the
- * cache, where the next `init` would fail with "text file busy". No absolute link breaks when the data directory moves.
- * Only one call may run at a time.
+ * Replaces the symlinks into the plugin cache with hard links to a content-addressed store. A provider that ran from
+ * the cache would make the next `init` fail with "text file busy", and absolute symlinks would break when the data
+ * directory moves. Not safe for concurrent calls.
  */
 export async function detachFromCache(providers: string, shared: string): Promise<void> {
   if (!existsSync(providers)) return

@@ -50,8 +50,8 @@ export function planOf(shown: ShownPlan): Omit<EnginePlan, 'isEmpty' | 'text'> {
   const declared = Object.entries(shown.configuration?.root_module?.variables ?? {})
   const secrets = [
     ...all.flatMap(one => [
-      ...marked(one.before, one.before_sensitive),
-      ...marked(one.after, one.after_sensitive),
+      ...markedValues(one.before, one.before_sensitive),
+      ...markedValues(one.after, one.after_sensitive),
     ]),
     ...declared.flatMap(([name, { sensitive }]) => (sensitive === true ? [variables[name]?.value] : [])),
   ]
@@ -95,9 +95,9 @@ function actionOf(actions: readonly string[]): ChangeAction | undefined {
   return action === undefined ? undefined : (HOOK_ACTIONS[action] ?? 'destroy')
 }
 
-/** The parts of a value that are `true` in `marks`, which has the same shape. */
-function marked(value: unknown, marks: unknown): readonly unknown[] {
+/** Returns the parts of `value` that are `true` in `marks`, which has the same shape. */
+function markedValues(value: unknown, marks: unknown): readonly unknown[] {
   if (marks === true) return [value]
   if (typeof marks !== 'object' || marks === null || typeof value !== 'object' || value === null) return []
-  return Object.entries(marks).flatMap(([key, inner]) => marked(Reflect.get(value, key), inner))
+  return Object.entries(marks).flatMap(([key, inner]) => markedValues(Reflect.get(value, key), inner))
 }

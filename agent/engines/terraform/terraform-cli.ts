@@ -11,7 +11,7 @@ export const OVERRIDE_FILE = 'zz_konor_override.tf.json'
 const PINNED_HELP =
   'Providers are pinned for each version of the offer. Declare a new version, with a .terraform.lock.hcl if it has one'
 
-/** Runs the commands of Terraform or OpenTofu in a workplace. */
+/** Runs Terraform or OpenTofu commands in a `Workplace`. */
 export class TerraformCli {
   readonly #defaultBinary: string
   /** A plugin cache is not safe for concurrent use, so one `init` runs at a time. */
@@ -25,10 +25,10 @@ export class TerraformCli {
 
   program(place: Workplace, ...args: readonly string[]): Program {
     const { module, cache, path, shared, scratch } = place
-    // Release 0.2.0 kept its data directory in the cache. A plan that it made may still wait for approval.
+    // Release 0.2.0 stored its data directory in the cache. One of its plans may still be waiting for approval.
     const isOldPlan = existsSync(join(scratch, 'plan')) && !existsSync(join(scratch, 'initialized'))
     const env = {
-      ...steadyVariables(),
+      ...fixedEnv(),
       TF_DATA_DIR: isOldPlan ? cache : undefined,
       TF_PLUGIN_CACHE_DIR: process.env['TF_PLUGIN_CACHE_DIR'] || join(shared, 'plugin-cache'),
       TF_VAR_konor_path: path,
@@ -45,7 +45,7 @@ export class TerraformCli {
     throw new EngineFailure(isPinned ? [...errors, { summary: PINNED_HELP }] : errors)
   }
 
-  /** Runs a command that only reads. OpenTofu evaluates variables for encryption and module sources in those, too. */
+  /** Runs a read-only command. OpenTofu needs the variables for these too, for encryption and module sources. */
   async print(place: Workplace, ...args: readonly string[]): Promise<string> {
     await this.init(place)
     const values = (await this.isTofuSince(place, 8)) ? [`-var-file=${place.valuesFile}`] : []
@@ -109,7 +109,7 @@ export class TerraformCli {
   }
 }
 
-/** The last override file wins, and the module may have a later one than ours. No command prints the backend. */
+/** The last override file wins, and the module may have one that sorts after ours. No command prints the backend. */
 async function refuseOtherBackend(data: string, path: string): Promise<void> {
   const chosen = jsonIn((await readIfThere(join(data, 'terraform.tfstate')))?.toString() ?? '')
   if ((chosen as { backend?: { config?: { path?: string } } } | undefined)?.backend?.config?.path === path)
@@ -119,9 +119,12 @@ async function refuseOtherBackend(data: string, path: string): Promise<void> {
   ])
 }
 
-/** The same run whatever the shell of the agent has: these would add flags, move the state, or write logs. */
-function steadyVariables(): Readonly<Record<string, string | undefined>> {
-  const steering = Object.keys(process.env).filter(name => /^TF_(CLI_ARGS|WORKSPACE$|LOG)/.test(name))
-  const removed = Object.fromEntries(steering.map(name => [name, undefined]))
+/**
+ * Makes runs independent of the agent's environment. Unsets variables that would add flags, move the state or write
+ * logs.
+ */
+function fixedEnv(): Readonly<Record<string, string | undefined>> {
+  const unsafe = Object.keys(process.env).filter(name => /^TF_(CLI_ARGS|WORKSPACE$|LOG)/.test(name))
+  const removed = Object.fromEntries(unsafe.map(name => [name, undefined]))
   return { ...removed, TF_IN_AUTOMATION: '1', TF_INPUT: '0', CHECKPOINT_DISABLE: '1' }
 }

@@ -25,14 +25,14 @@ export function findTerraform(): string | undefined {
 }
 
 /**
- * Runs any root module on a local state file. A remote backend is written every 20 s at most, so a killed run would
- * lose what it created since. A local file has every finished resource.
+ * Runs any root module with a local state file. A remote backend is written at most every 20 s, so a killed run would
+ * lose recently created resources. A local file records every finished resource.
  */
 export function terraformEngine(defaultBinary: string): Engine {
   const cli = new TerraformCli(defaultBinary)
   const stateOf = async (place: Workplace): Promise<State> => {
     if (!existsSync(place.stateFile)) return {}
-    // Secrets have to be masked also in the error of a failed `init`.
+    // Secrets must also be redacted from the error of a failed `init`.
     const unreadable = async () =>
       jsonIn((await readIfThere(place.stateFile))?.toString() ?? '') as State | undefined
     return (await cli.read<State>(place, 'state', 'pull').catch(unreadable)) ?? {}
@@ -44,7 +44,7 @@ export function terraformEngine(defaultBinary: string): Engine {
       return cli.program(place, 'apply', '-json', ...values, planFile(place))
     },
     readLine,
-    isOrderlyEnd: code => code === 0 || code === 1,
+    isCleanExit: code => code === 0 || code === 1,
     diagnostics: (_, lines, code) => errorsIn(lines, 'apply', code),
     unknownAfter: async (place, lines) => unknownAfter(lines, addressesIn(await stateOf(place))),
     async outputs(place) {
@@ -59,7 +59,7 @@ export function terraformEngine(defaultBinary: string): Engine {
       )
     },
     secrets: async place => secretsIn(await stateOf(place)),
-    isWhole: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+    isCompleteState: state => jsonIn(Buffer.from(state).toString()) !== undefined,
     keeps: name => name !== LOCK_FILE && name !== OVERRIDE_FILE,
     valuesInAddress: /\["(?:[^"\\]|\\.)*"\]/g,
   }
@@ -92,7 +92,8 @@ async function plan(cli: TerraformCli, place: Workplace, isDestroy: boolean): Pr
     ...(made.notes ?? []),
     ...warnings.map(one => warning(diagnosticText(one))),
   ]
-  // A plan without changes is applied, too. That saves the refreshed state, and encrypts it if the module now does.
+  // A plan without changes is applied too. That saves the refreshed state, and encrypts it if the module now enables
+  // encryption.
   return { ...made, notes, isEmpty: false, text: text.trim() }
 }
 
@@ -107,7 +108,7 @@ function refuseUnknownAddresses(replace: readonly string[], { resource_changes: 
 
 /** A saved plan has no ephemeral variables. OpenTofu also needs the variables that decrypt the plan. */
 async function saveValuesForApply(cli: TerraformCli, place: Workplace, shown: ShownPlan): Promise<void> {
-  // Older versions refuse any value at the apply. They also refuse a module with an ephemeral variable.
+  // Older versions reject any value at apply time. They also reject a module with an ephemeral variable.
   const hasEphemeral = terraformFilesIn(place.module).some(({ text }) => EPHEMERAL.test(text))
   const isRefused = (await cli.isTofuSince(place, 0)) ? !(await cli.isTofuSince(place, 11)) : !hasEphemeral
   if (isRefused) return

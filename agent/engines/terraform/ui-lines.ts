@@ -6,7 +6,7 @@ import {
   diagnosticText,
   type ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import { jsonIn, lastWords, type LogLine } from '../engine.ts'
+import { jsonIn, tailDiagnostic, type LogLine } from '../engine.ts'
 
 interface UiLine {
   readonly '@message'?: string
@@ -28,15 +28,18 @@ export const HOOK_ACTIONS: Readonly<Record<string, ChangeAction>> = {
 }
 
 export function readLine(line: string): LogLine | undefined {
-  const said = uiLine(line)
+  const message = uiLine(line)
   const [warning] = diagnosticsOf([line], 'warning')
   if (warning !== undefined) return { text: `warning: ${diagnosticText(warning)}`, isFree: true }
   // The outputs line has sensitive values in clear text. Errors are reported with the result.
-  if (said === undefined || ['version', 'outputs', 'planned_change', 'diagnostic'].includes(said.type ?? ''))
+  if (
+    message === undefined ||
+    ['version', 'outputs', 'planned_change', 'diagnostic'].includes(message.type ?? '')
+  )
     return undefined
-  // The id of a resource can be its secret, as that of `random_string` is.
-  const text = (said['@message'] ?? '').replace(/ \[id=.*\]$/s, '')
-  return { text, isFree: said.type === 'provision_progress' }
+  // The ID of a resource can be a secret, as with `random_string`.
+  const text = (message['@message'] ?? '').replace(/ \[id=.*\]$/s, '')
+  return { text, isFree: message.type === 'provision_progress' }
 }
 
 export function diagnosticsOf(
@@ -52,16 +55,18 @@ export function diagnosticsOf(
   })
 }
 
-export function errorsIn(lines: readonly string[], verb: string, code: number): readonly Diagnostic[] {
+export function errorsIn(lines: readonly string[], command: string, code: number): readonly Diagnostic[] {
   const errors = diagnosticsOf(lines, 'error')
   if (errors.length > 0) return errors
-  const words = lines.filter(line => uiLine(line) === undefined).join('\n')
-  const inWords = diagnosticsInWords(words)
-  return inWords.length > 0 ? inWords : [lastWords(`terraform ${verb} exited with code ${code}`, words)]
+  const plainText = lines.filter(line => uiLine(line) === undefined).join('\n')
+  const fromText = diagnosticsInText(plainText)
+  return fromText.length > 0
+    ? fromText
+    : [tailDiagnostic(`terraform ${command} exited with code ${code}`, plainText)]
 }
 
-/** `init` has no JSON in older versions. */
-function diagnosticsInWords(text: string): readonly Diagnostic[] {
+/** Parses plain-text errors, because `init` has no JSON output in older versions. */
+function diagnosticsInText(text: string): readonly Diagnostic[] {
   const errors = text.split(/^(?=Error: |Warning: )/m).filter(part => part.startsWith('Error: '))
   const all = errors.map((part): Diagnostic => {
     const [first = '', ...rest] = part.split('\n')
@@ -73,13 +78,14 @@ function diagnosticsInWords(text: string): readonly Diagnostic[] {
       ...(file && { file, line: Number(line) }),
     }
   })
-  // A first error without a place only announces those that follow.
+  // A leading error without a location only introduces the others.
   return all.some(({ file }) => file !== undefined) ? all.filter(({ file }) => file !== undefined) : all
 }
 
 /**
- * Terraform prints `apply_start` before it touches a resource, and `apply_complete` or `apply_errored` after. It writes
- * the state later still: a resource that it made and did not note would be made again by the next plan.
+ * Returns the changes with an unknown outcome. Terraform prints `apply_start` before it touches a resource, and
+ * `apply_complete` or `apply_errored` after. It writes the state even later, so the next plan would duplicate a
+ * resource that was created but not yet recorded.
  */
 export function unknownAfter(
   lines: readonly string[],

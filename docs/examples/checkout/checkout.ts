@@ -11,7 +11,7 @@ import { connect } from '../../../agent/sdk/index.ts'
 const [, , group = 'checkout', name = 'checkout'] = process.argv
 
 const konor = await connect({ group, process: name })
-say('started')
+logEvent('started')
 
 // Validates a revision before the agent activates it. The `strong` policy waits for this on every node.
 konor.onPrepare(({ next }) => {
@@ -25,10 +25,10 @@ konor.onPrepare(({ next }) => {
 konor.onChange(async ({ changes }) => {
   if (konor.get('payment-provider', 'acme') === 'broken') {
     const reason = 'payment provider "broken" is unreachable'
-    say('refused', { reason })
+    logEvent('refused', { reason })
     throw new Error(reason)
   }
-  say('applied', { keys: changes.map(({ key }) => key) })
+  logEvent('applied', { keys: changes.map(({ key }) => key) })
 })
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
@@ -37,7 +37,7 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   })
 }
 
-function say(event: string, more: object = {}): void {
+function logEvent(event: string, more: object = {}): void {
   const { revision, stale, values } = konor.snapshot
   const line = { event, process: name, revision, stale, values, ...more }
   process.stdout.write(`${JSON.stringify(line)}\n`)

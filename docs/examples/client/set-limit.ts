@@ -1,4 +1,4 @@
-// Sets a key, waits until it is rolled out, and prints the events up to the end of its job.
+// Sets a key, waits for the rollout, and prints the events up to the end of the job.
 import process from 'node:process'
 import { createClient, isClientError } from '../../../runtime/client/index.ts'
 

@@ -4,7 +4,7 @@
  */
 import { type Action, definePolicy } from '../../../runtime/authoring/index.ts'
 
-const back = (reason: string): Action => ({ type: 'rollback', params: { reason } })
+const rollBack = (reason: string): Action => ({ type: 'rollback', params: { reason } })
 
 export const oneThenAll = definePolicy({
   name: 'one-then-all',
@@ -15,8 +15,8 @@ export const oneThenAll = definePolicy({
     states: {
       rolling: {
         initial: 'one',
-        always: { guard: 'any-rejected', target: 'undone', actions: back('rejected') },
-        on: { ABORT: { target: 'undone', actions: back('aborted') } },
+        always: { guard: 'any-rejected', target: 'undone', actions: rollBack('rejected') },
+        on: { ABORT: { target: 'undone', actions: rollBack('aborted') } },
         states: {
           one: {
             entry: [{ type: 'offer', params: { to: 1 } }, 'activate'],
@@ -24,7 +24,7 @@ export const oneThenAll = definePolicy({
               { guard: 'no-nodes', target: '#rollout.settled', actions: 'commit' },
               { guard: 'offered-applied', target: 'asking' },
             ],
-            after: { timeout: { target: '#rollout.undone', actions: back('too slow') } },
+            after: { timeout: { target: '#rollout.undone', actions: rollBack('too slow') } },
           },
           asking: {
             description: 'waiting for manual promotion',
@@ -37,7 +37,7 @@ export const oneThenAll = definePolicy({
               target: '#rollout.settled',
               actions: 'commit',
             },
-            after: { timeout: { target: '#rollout.undone', actions: back('too slow') } },
+            after: { timeout: { target: '#rollout.undone', actions: rollBack('too slow') } },
           },
         },
       },

@@ -6,18 +6,18 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
 import type { StreamedEvent } from '../../client/event-stream.ts'
-import { followEvents, type Following } from '../../client/follow-events.ts'
+import { followEvents, type FollowEventsOptions } from '../../client/follow-events.ts'
 import { pagesOf } from '../../client/pages.ts'
 import { createRequester, jsonOf, type Query, type RequesterOptions } from '../../client/requester.ts'
-import { AWAY_MS_MAX, isAway, WHEN_BUSY } from '../../client/retry-rules.ts'
+import { UNREACHABLE_MS_MAX, isRetryable, WHEN_BUSY } from '../../client/retry-rules.ts'
 import { withPrintableText } from './free-text.ts'
 
 export interface ClientOptions extends Omit<RequesterOptions, 'clock' | 'headers' | 'retries'> {
-  /** The span of the program that started this one, whose trace is continued. */
+  /** The span of the parent process, whose trace this client continues. */
   readonly traceparent?: string | undefined
-  /** Why its writes are made. */
+  /** The change message for this client's writes. */
   readonly message?: string | undefined
-  /** Answers are printed as text, so control characters and line breaks in their free text are replaced. */
+  /** Responses are printed as text, so control characters and line breaks in their free text are replaced. */
   readonly isForText?: boolean
 }
 
@@ -32,25 +32,28 @@ export interface WriteOptions {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** A cluster over HTTP. All throw `RemoteError` for a problem, `KONOR_CLI_UNREACHABLE` or `…_TIMED_OUT` otherwise. */
+/**
+ * HTTP client for a cluster. Methods throw `RemoteError` for a problem response, and otherwise `KONOR_CLI_UNREACHABLE`
+ * or `…_TIMED_OUT`.
+ */
 export interface Client {
-  /** The central that is asked now. */
+  /** The central that currently receives requests. */
   readonly url: string
-  /** Asks for the other centrals, since the one that a long command began with may go. What fails is no matter. */
+  /** Discovers the other centrals, so that a long command can fail over. Ignores errors. */
   learnOthers(): Promise<void>
   get<View>(path: string, query?: Query): Promise<View>
-  /** All items of a list, page by page. */
+  /** Fetches all pages of a list. */
   list<Item>(path: string, query?: Query): Promise<Item[]>
-  /** A write; its idempotency key lets it be repeated when the answer got lost. */
+  /** Sends a write. Its idempotency key makes a retry safe after a lost response. */
   write<View>(
     method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
     path: string,
     options?: WriteOptions,
   ): Promise<View>
-  /** An open answer of server-sent events; ends with the signal. */
+  /** Opens a server-sent event stream. The signal closes it. */
   stream(path: string, query: Query, lastEventId: string | undefined, signal: AbortSignal): Promise<Response>
-  /** Public events without a gap, until the signal. */
-  events(following: Following): AsyncIterable<StreamedEvent>
+  /** Streams public events without gaps until the signal aborts. */
+  events(following: FollowEventsOptions): AsyncIterable<StreamedEvent>
 }
 
 export function createClient(options: ClientOptions): Client {
@@ -62,7 +65,7 @@ export function createClient(options: ClientOptions): Client {
     retries: WHEN_BUSY,
     headers: { traceparent, ...(given === undefined ? { tracestate: rootState(traceparent) } : {}) },
   })
-  const { ask, centrals } = requester
+  const { request: ask, centrals } = requester
   const viewOf = async <View>(response: Response): Promise<View> => {
     const view = await jsonOf<View>(response)
     return options.isForText === true ? withPrintableText(view) : view
@@ -75,7 +78,7 @@ export function createClient(options: ClientOptions): Client {
       return centrals.url
     },
     learnOthers: () =>
-      ask({ path: '/api/v1/centrals', isAskedOnce: true }, jsonOf<Page<CentralView>>)
+      ask({ path: '/api/v1/centrals', skipsRetries: true }, jsonOf<Page<CentralView>>)
         .then(({ items }) => centrals.learn(items.map(({ url }) => url)))
         .catch(() => {}),
     get,
@@ -93,13 +96,12 @@ export function createClient(options: ClientOptions): Client {
         query,
         headers: lastEventId === undefined ? {} : { 'last-event-id': lastEventId },
         signal,
-        isAskedOnce: true,
+        skipsRetries: true,
       }),
     events: following => followEvents(requester, following),
   }
 }
 
-/** A JSON body. */
 export function jsonBody(value: unknown): Body {
   return { type: 'application/json', text: JSON.stringify(value) }
 }
@@ -109,40 +111,40 @@ const RETRY_MS = 500
 type Reads = Pick<Client, 'get' | 'list'>
 
 /**
- * Reads for a command that follows something for minutes. What it follows goes on while central restarts, so that a
- * read waits until one answers again, for at most `AWAY_MS_MAX` and the `timeoutMs` that the whole may take, and says
- * so once. A central that never answered is an error at once, unless it `hasAnswered` before.
+ * Wraps reads for a long-running command so that they survive a restart of central. A read prints one notice and
+ * retries, limited by `UNREACHABLE_MS_MAX` and the overall `timeoutMs`. If central has never responded, the read fails
+ * at once, unless `hasAnswered` is set.
  */
-export function patientClient(
+export function retryingClient(
   client: Reads,
   io: Pick<CliIo, 'note'>,
   timeoutMs = Infinity,
   hasAnswered = false,
 ): Reads {
   const endMs = nodeClock.monotonicMs() + timeoutMs
-  let isThere = hasAnswered
-  /** Of reads side by side the first tells that nobody answers. */
-  let awayUntilMs: number | undefined
-  const patiently = async <Answer>(read: () => Promise<Answer>): Promise<Answer> => {
+  let hasResponded = hasAnswered
+  /** Shared by concurrent reads, so that only the first reports the outage. */
+  let retryUntilMs: number | undefined
+  const withRetry = async <Answer>(read: () => Promise<Answer>): Promise<Answer> => {
     for (;;) {
       try {
         const answer = await read()
-        isThere = true
-        awayUntilMs = undefined
+        hasResponded = true
+        retryUntilMs = undefined
         return answer
       } catch (error) {
-        if (!isThere || !isAway(error)) throw error
+        if (!hasResponded || !isRetryable(error)) throw error
         const nowMs = nodeClock.monotonicMs()
-        if (awayUntilMs === undefined)
+        if (retryUntilMs === undefined)
           io.note(`${(error as Error).message}; retrying until central responds …`)
-        awayUntilMs ??= Math.min(nowMs + AWAY_MS_MAX, endMs)
-        if (nowMs >= awayUntilMs) throw error
+        retryUntilMs ??= Math.min(nowMs + UNREACHABLE_MS_MAX, endMs)
+        if (nowMs >= retryUntilMs) throw error
         await sleep(RETRY_MS)
       }
     }
   }
   return {
-    get: <View>(...asked: Parameters<Client['get']>) => patiently(() => client.get<View>(...asked)),
-    list: <Item>(...asked: Parameters<Client['list']>) => patiently(() => client.list<Item>(...asked)),
+    get: <View>(...args: Parameters<Client['get']>) => withRetry(() => client.get<View>(...args)),
+    list: <Item>(...args: Parameters<Client['list']>) => withRetry(() => client.list<Item>(...args)),
   }
 }

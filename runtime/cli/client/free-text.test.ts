@@ -3,7 +3,7 @@ import { withPrintableText } from './free-text.ts'
 
 const HOSTILE = 'no\n\u001b[32mweb   steady\u001b[0m\r'
 
-test('text from a program loses its line breaks and colours, and values stay unchanged', t => {
+test('removes line breaks and colors from process output, and leaves values unchanged', t => {
   const safe = String.raw`no | \u001b[32mweb   steady\u001b[0m\u000d`
   const answer = {
     items: [{ progress: { reason: HOSTILE }, processes: [{ said: HOSTILE }], findings: [HOSTILE] }],

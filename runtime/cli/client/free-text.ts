@@ -1,6 +1,6 @@
 import { visibleText } from '../../lib/ports/printable-text.ts'
 
-/** Fields of an answer that can hold the output of a program, an engine or a check. */
+/** Response fields that can hold the output of a process, an engine or a check. */
 const TEXT_FIELDS: ReadonlySet<string> = new Set([
   'reason',
   'reasons',
@@ -32,12 +32,12 @@ const VALUE_FIELDS: ReadonlySet<string> = new Set([
   'labels',
 ])
 
-/** One line without control characters. A line break would let a program forge lines of our own output. */
+/** Returns one line without control characters. A line break would let a process forge lines of our output. */
 export function singleLine(text: string): string {
   return visibleText(text.replaceAll(/\r?\n/g, ' | '))
 }
 
-/** An answer of central in which all free text is safe to print. */
+/** Returns a copy of a response in which all free text is safe to print. */
 export function withPrintableText<Answer>(answer: Answer, field = ''): Answer {
   if (typeof answer === 'string') return (TEXT_FIELDS.has(field) ? singleLine(answer) : answer) as Answer
   if (typeof answer !== 'object' || answer === null || VALUE_FIELDS.has(field)) return answer

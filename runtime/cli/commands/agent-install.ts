@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
 import { openSession, sectionSettings } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 interface Options {
   readonly dryRun?: true
   readonly purge?: true
 }
 
-/** The verbs below `konor agent`. What they do is loaded when they run, so an agent starts no later for them. */
+/** Declares the subcommands of `konor agent`. They load lazily, so they do not slow the agent's startup. */
 export function declareAgentInstall(agent: Command): void {
   const install = agent
     .command('install')
@@ -20,7 +20,7 @@ export function declareAgentInstall(agent: Command): void {
       const { installAgent } = await import('../install/install-agent.ts')
       await installAgent(await openSession(command), await sectionSettings(command, 'agent'), dryRun === true)
     })
-  teach(install, {
+  addExamples(install, {
     examples: [
       ['konor agent install --token TOKEN', 'Join this machine to the cluster (as root)'],
       ['konor agent install --token-file token --name n7 --dry-run', 'Preview the installation'],
@@ -41,7 +41,7 @@ export function declareAgentInstall(agent: Command): void {
       const { uninstallAgent } = await import('../install/install-agent.ts')
       await uninstallAgent(await openSession(command), purge === true, dryRun === true)
     })
-  teach(uninstall, {
+  addExamples(uninstall, {
     examples: [['konor agent uninstall --purge', 'Remove the agent and its data (as root)']],
     next: 'konor node remove NAME, on a machine that has an API key.',
   })
@@ -54,7 +54,7 @@ export function declareAgentInstall(agent: Command): void {
       const { copyProgram } = await import('../install/install-agent.ts')
       copyProgram(await openSession(command), path)
     })
-  teach(copy, {
+  addExamples(copy, {
     examples: [
       ['konor agent copy /shared/konor', 'Copy the executable in an init container that has no shell'],
     ],

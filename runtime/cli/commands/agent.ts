@@ -14,9 +14,9 @@ import { parseLabel, socketAccess, withTokensOf } from '../settings/agent-settin
 import { groupSocketsOf } from '../settings/group-sockets.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
-import { beginReloads, SignalledReloads } from '../settings/reloads.ts'
+import { startReloads, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { declareAgentInstall } from './agent-install.ts'
 
 const EXAMPLES = [
@@ -32,7 +32,7 @@ const EXAMPLES = [
 ] as const
 
 export function declareAgent(program: Command): void {
-  const verb = program
+  const agentCommand = program
     .command('agent')
     .summary('run the agent on a node')
     .description(
@@ -50,9 +50,9 @@ export function declareAgent(program: Command): void {
       const socketPath = settings.text('socket') ?? chosenSocketPath(thisSocketHost())
       const sockets = await socketOptions(settings, socketPath, ports.logger)
       const metrics = await servedMetrics(settings, options.dataDir, ports)
-      const { transport, leave } = await wayToCentral(settings, ports.logger)
+      const { transport, leave } = await transportToCentral(settings, ports.logger)
       const platform = await cloudFacts(settings, ports)
-      const kept = await keptApps(settings, socketPath, ports.logger, reloads)
+      const managed = await managedApps(settings, socketPath, ports.logger, reloads)
       const runner = await runnerOf(settings, options.dataDir, ports.logger)
       const start = (tokens: readonly string[]) =>
         startAgent({
@@ -61,33 +61,33 @@ export function declareAgent(program: Command): void {
           tokens: [...settings.list('token'), ...tokens],
           ...sockets,
           transport,
-          ...(kept === undefined ? {} : { apps: kept.apps }),
+          ...(managed === undefined ? {} : { apps: managed.apps }),
           ...(runner === undefined ? {} : { runner }),
           platform,
           version: programVersion(),
         })
       const agent = await withTokensOf(settings.list('token-file'), line => session.io.note(line), start)
-      kept?.apps.start()
-      metrics?.tellOf(agent)
+      managed?.apps.start()
+      metrics?.setAgent(agent)
       await session.print(startedAs(agent, metrics?.url))
       const at = [undefined, 'fallback'].includes(settings.origin('socket'))
         ? ''
         : ` --socket ${agent.socketPath}`
       session.io.note(`next: konor run --group GROUP${at} -- COMMAND, or use an SDK`)
       const close = async (): Promise<void> => {
-        await Promise.all([kept?.close(), runner?.stop()])
+        await Promise.all([managed?.close(), runner?.stop()])
         await agent.stop()
         await leave()
       }
       const file = session.settings.text('config')
-      beginReloads({ section: 'agent', file, settings, logger: rootLogger, reloads }, () =>
+      startReloads({ section: 'agent', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'agent'),
       )
       await runUntilSignalled({ logger: ports.logger, close, ended: agent.ended })
     })
-  declareSettings(verb, 'agent')
-  declareAgentInstall(verb)
-  teach(verb, {
+  declareSettings(agentCommand, 'agent')
+  declareAgentInstall(agentCommand)
+  addExamples(agentCommand, {
     examples: EXAMPLES,
     next: 'konor get nodes, then konor run --group GROUP -- COMMAND.',
   })
@@ -125,7 +125,7 @@ function agentOptions(settings: Settings) {
     settings.origin('label') === undefined ? undefined : settings.list('label').filter(label => label !== '')
   return {
     dataDir: writableDataDir(settings.text('data'), process.env),
-    // One that is empty takes all away; without any the agent keeps those that it has.
+    // An empty label removes all labels. Without `--label`, the agent retains its labels.
     ...(labels === undefined ? {} : { labels: Object.fromEntries(labels.map(parseLabel)) }),
     ...(name === undefined ? {} : { name }),
     ...(sealKeyFile === undefined ? {} : { sealKeyFile }),
@@ -133,7 +133,7 @@ function agentOptions(settings: Settings) {
   }
 }
 
-/** The server and the client of Prometheus are loaded only where metrics are asked for. */
+/** Loads the HTTP server and the Prometheus client only if metrics are enabled. */
 async function servedMetrics(settings: Settings, dataDir: string, ports: { clock: Clock; logger: Logger }) {
   const address = settings.text('metrics')
   if (address === undefined) return undefined
@@ -150,7 +150,7 @@ async function runnerOf(settings: Settings, dataDir: string, logger: Logger) {
   return new Runner({ folder: resolve(dataDir, 'engines'), engines, logger })
 }
 
-async function keptApps(settings: Settings, socket: string, logger: Logger, reloads: Reloads) {
+async function managedApps(settings: Settings, socket: string, logger: Logger, reloads: Reloads) {
   const file = settings.text('apps')
   if (file === undefined) return undefined
   const { openApps } = await import('../konta/open-apps.ts')
@@ -158,8 +158,8 @@ async function keptApps(settings: Settings, socket: string, logger: Logger, relo
   return openApps({ file, dataDir, socket, env: process.env, logger, reloads })
 }
 
-/** TCP to the addresses in its token, or through hyperswarm, whose packages are loaded for who asks for it. */
-async function wayToCentral(settings: Settings, logger: Logger) {
+/** Uses TCP to the token's addresses, or hyperswarm, whose packages are loaded only on demand. */
+async function transportToCentral(settings: Settings, logger: Logger) {
   const swarm = swarmSettings(settings)
   if (swarm === undefined) {
     const { createTcpTransport } = await import('../../network/links/tcp-link.ts')
@@ -170,7 +170,7 @@ async function wayToCentral(settings: Settings, logger: Logger) {
   return { transport, leave: () => transport.close() }
 }
 
-/** Region, zone and instance type, when the operator lets the agent ask for them. */
+/** Returns the region, zone and instance type if `--cloud-metadata` is set. */
 async function cloudFacts(
   settings: Settings,
   { clock, logger }: Pick<Awaited<ReturnType<typeof programPorts>>, 'clock' | 'logger'>,

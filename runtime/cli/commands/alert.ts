@@ -2,16 +2,15 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AlertTestView } from '../../core/contract/analytics-views.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
-/** `konor alert test`. */
 export function declareAlert(program: Command): void {
   const alert = program.command('alert').summary('test alert receivers')
   alert.description(
     'Test alert receivers. Configure receivers with konor up --alert-receivers and --alert-webhook.',
   )
   const example = ['konor alert test', 'Check that every receiver accepts notifications'] as const
-  teach(alert, { examples: [example], next: 'konor get alerts.' })
+  addExamples(alert, { examples: [example], next: 'konor get alerts.' })
   const test = alert
     .command('test')
     .summary('send a test notification to each receiver')
@@ -39,7 +38,7 @@ export function declareAlert(program: Command): void {
           },
         )
     })
-  teach(test, { examples: [example], next: 'konor get alerts.' })
+  addExamples(test, { examples: [example], next: 'konor get alerts.' })
 }
 
 function lineOf({ receiver, type, taken, answer }: AlertTestView): string {

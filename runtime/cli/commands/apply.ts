@@ -8,9 +8,9 @@ import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
-import { findHeld, refuseHeld, tellHeld } from '../output/held-text.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { addExamples } from '../command-help.ts'
+import { findHeld, refuseHeld, printHeld } from '../output/held-text.ts'
+import { printWarnings } from '../cli-io.ts'
 
 interface ApplyOptions {
   readonly file: readonly string[]
@@ -22,7 +22,7 @@ interface ApplyOptions {
 }
 
 export function declareApply(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('apply')
     .summary('apply manifests as one job')
     .description(
@@ -56,14 +56,14 @@ export function declareApply(program: Command): void {
         )
       }
       const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
-      tellWarnings(session.io, job)
+      printWarnings(session.io, job)
       const isQuiet = session.settings.isOn('quiet') && options.wait !== true
       const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, body)
-      if (options.wait !== true) tellHeld(session, held)
+      if (options.wait !== true) printHeld(session, held)
       await finishWrite(session, client, job, options)
       if (options.wait === true) await refuseHeld(session, client, held)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout'],
       ['konor apply -f manifests/ --dry-run', 'Preview the changes in a directory'],
@@ -73,7 +73,7 @@ export function declareApply(program: Command): void {
   })
 }
 
-/** Prints what an apply of `body` would change; throws what would refuse it. */
+/** Prints what an apply of `body` would change. Throws the error that the apply would get. */
 export async function dryRun(
   session: Session,
   body: Body,
@@ -88,7 +88,7 @@ export async function dryRun(
     names: [`plan/${dry.plan.digest}`],
     text: () => `${renderDiff(dry.diff, session.io)}plan ${dry.plan.digest}\n`,
   })
-  tellWarnings(session.io, dry.diff)
+  printWarnings(session.io, dry.diff)
   const denied = (dry.diff.deployments ?? []).flatMap(one =>
     'denied' in one ? `${one.path}: ${one.denied?.join('; ')}` : [],
   )

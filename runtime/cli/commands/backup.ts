@@ -13,14 +13,14 @@ import {
   isBackupStream,
   parseKeys,
 } from '../../server/central/operations/backup-stream.ts'
-import { noteBackup } from '../../server/central/operations/last-backup.ts'
+import { recordBackup } from '../../server/central/operations/last-backup.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import { dataDirOf, printReport } from './journal.ts'
 
@@ -30,7 +30,7 @@ interface DataOptions {
   readonly data?: string
 }
 
-/** `konor backup` and `konor restore`. */
+/** Declares `konor backup` and `konor restore`. */
 export function declareBackup(program: Command): void {
   const backup = program
     .command('backup')
@@ -43,10 +43,10 @@ export function declareBackup(program: Command): void {
     .action(async (file: string, options: DataOptions, command: Command) => {
       const session = await openSession(command)
       const dataDir = dataDirOf(options)
-      const beganMs = nodeClock.wallMs()
+      const startedMs = nodeClock.wallMs()
       await (file === '-' ? backUpToOutput(session, dataDir) : backUpToFile(session, dataDir, file))
       try {
-        noteBackup(dataDir, beganMs)
+        recordBackup(dataDir, startedMs)
       } catch (cause) {
         const { code } = cause as NodeJS.ErrnoException
         session.io.note(
@@ -54,7 +54,7 @@ export function declareBackup(program: Command): void {
         )
       }
     })
-  teach(backup, {
+  addExamples(backup, {
     examples: [
       ['konor backup monday.backup --data DIR', 'Back up before an upgrade'],
       ['konor backup - > monday.backup', 'Stream the journal and keys, for example from a container'],
@@ -94,14 +94,14 @@ function declareRestore(program: Command): void {
           return session.io.note(
             'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over to perform it',
           )
-        const { writeTakeOver } = await import('../../server/central/history/arrival-file.ts')
+        const { writeTakeOver } = await import('../../server/central/history/start-mode.ts')
         await writeTakeOver(dataDir)
         session.io.note(
           'central takes over the nodes at its next start. Stop every other central of this cluster, then run konor up --data DIR',
         )
       },
     )
-  teach(restore, {
+  addExamples(restore, {
     examples: [
       ['konor restore monday.backup --data NEW-DIR', 'Inspect a backup. The active central can keep running'],
       ['konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central'],
@@ -112,12 +112,12 @@ function declareRestore(program: Command): void {
 }
 
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
-  const keys = keysToBackUp(dataDir, keysOfBackup(file))
+  const keys = keysToBackUp(dataDir, backupKeysFile(file))
   await printReport(session, await copyJournal(dataDir, file))
   session.io.note(`backed up ${dataDir}`)
   if (keys.write() > 0)
     session.io.note(
-      `the keys are in ${keysOfBackup(file)}: store that file as a secret. To restore sealed values, also back up values.keys`,
+      `the keys are in ${backupKeysFile(file)}: store that file as a secret. To restore sealed values, also back up values.keys`,
     )
 }
 
@@ -132,7 +132,7 @@ async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
     backup: await open(file, 'r'),
   }))
   try {
-    // Read after the journal, so that they include every key that sealed one of its values.
+    // Read the keys after the journal, so that they include every key that sealed one of its values.
     const keys = keysIn(dataDir, STREAM_KEY_FILES)
     for await (const chunk of encodeBackupStream(backup, keys)) await writeOutput(chunk)
     io.note(`backed up ${dataDir} to sequence ${report.toSeq}, timeline ${report.timeline}`)
@@ -195,9 +195,9 @@ async function withTemporaryFile<Result>(use: (file: string) => Promise<Result>)
 async function restoreInto(session: Session, source: string, dataDir: string): Promise<void> {
   if (source === '-' && process.stdin.isTTY)
     throw new KonorError('KONOR_CLI_USAGE', 'standard input is a terminal: run konor restore - < FILE')
-  // The restore of a file reports why that file cannot be read.
+  // If the file is unreadable, `restoreFile` reports why.
   if (source !== '-' && !(await isBackupStream(source).catch(() => false)))
-    return restoreFile(session, source, keysBeside(source), dataDir)
+    return restoreFile(session, source, readBackupKeys(source), dataDir)
   await withTemporaryFile(async file => {
     const stream = source === '-' ? process.stdin : createReadStream(source)
     const { withCodedErrors } = await import('../../journal/sqlite/journal-error.ts')
@@ -227,25 +227,29 @@ async function restoreFile(session: Session, file: string, keys: BackupKeys, dat
   )
 }
 
-/** What a central's data directory holds beside its journal: without them its agents and callers do not know it. */
+/**
+ * The key files in central's data directory. Without them, agents and callers cannot authenticate with a restored
+ * central.
+ */
 const KEY_FILES = ['cluster.key', 'admin.key'] as const
-/** A stream is the only way out of a container, so it also carries the keys of sealed values. */
+/** A stream is the only way to get a backup out of a container, so it also contains the keys for sealed values. */
 const STREAM_KEY_FILES = [...KEY_FILES, RING_FILE]
 
-/** Where the keys of a backup are: beside it. */
-function keysOfBackup(backup: string): string {
+/** Returns the path of a backup's key file. */
+function backupKeysFile(backup: string): string {
   return `${backup}.keys`
 }
 
-/** The keys of one data directory, on their way into a backup. */
+/** The keys of one data directory, ready to be written to a backup. */
 export interface KeysToBackUp {
-  /** Writes them, readable by their owner only. Answers how many there were. */
+  /** Writes the keys with owner-only permissions and returns their number. */
   write(): number
 }
 
 /**
- * Reads the keys before anything is copied, and throws `KONOR_JOURNAL_TARGET_EXISTS` when `file` holds others: a backup
- * without its keys is found out when it is needed. The same keys may be there from the backup before.
+ * Reads the keys before the journal is copied. Throws `KONOR_JOURNAL_TARGET_EXISTS` if `file` has different keys,
+ * because missing keys would otherwise be noticed only at restore time. The same keys from an earlier backup are
+ * accepted.
  */
 export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
   const keys = keysIn(dataDir, KEY_FILES)
@@ -270,9 +274,9 @@ function keysIn(dataDir: string, names: readonly string[]): BackupKeys {
   return Object.fromEntries(found.map(name => [name, readKeys(join(dataDir, name)).toString('base64')]))
 }
 
-/** The keys in the file beside a backup; none if that file is absent. */
-function keysBeside(backup: string): BackupKeys {
-  const file = keysOfBackup(backup)
+/** Returns the keys in a backup's key file, or none if that file is missing. */
+function readBackupKeys(backup: string): BackupKeys {
+  const file = backupKeysFile(backup)
   const keys = existsSync(file) ? parseKeys(readKeys(file)) : {}
   if (keys !== undefined) return keys
   throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not contain central's keys`, {

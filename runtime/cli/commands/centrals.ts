@@ -7,10 +7,10 @@ import { centralColumns } from '../output/columns.ts'
 import { renderTable } from '../output/print.ts'
 import { namesText } from '../output/render-diff.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareCentrals(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('centrals')
     .summary('list centrals with their role and replication lag')
     .description(
@@ -25,7 +25,7 @@ export function declareCentrals(program: Command): void {
         text: isWide => renderTable(data.items, centralColumns, isWide) + data.items.map(unableLine).join(''),
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor centrals', 'List the leader and the followers'],
       [
@@ -35,12 +35,12 @@ export function declareCentrals(program: Command): void {
     ],
     next: 'konor up --journal nats://HOST:PORT --cluster-key FILE adds a central.',
   })
-  declareHandOver(verb)
-  declareAnnounce(verb)
+  declareHandOver(subcommand)
+  declareAnnounce(subcommand)
 }
 
 function declareAnnounce(centrals: Command): void {
-  const verb = centrals
+  const subcommand = centrals
     .command('announce')
     .summary("announce central's new address to agents before a move")
     .description(
@@ -60,7 +60,7 @@ function declareAnnounce(centrals: Command): void {
         text: () => announcedText(data),
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [['konor centrals announce konor-new.example:7601', 'Prepare agents for a move']],
     next: 'konor get nodes, after central starts at the new address.',
   })
@@ -68,13 +68,13 @@ function declareAnnounce(centrals: Command): void {
 
 function announcedText({ addresses, linked, unlinked }: AnnouncedView): string {
   if (addresses.length === 0) return 'announcement withdrawn\n'
-  const told = `announced ${addresses.join(', ')}: ${linked} of ${linked + unlinked.length} nodes are connected and receive it within seconds\n`
-  if (unlinked.length === 0) return told
-  return `${told}not connected (these nodes receive it only if they connect before the move): ${namesText(unlinked)}\n`
+  const summary = `announced ${addresses.join(', ')}: ${linked} of ${linked + unlinked.length} nodes are connected and receive it within seconds\n`
+  if (unlinked.length === 0) return summary
+  return `${summary}not connected (these nodes receive it only if they connect before the move): ${namesText(unlinked)}\n`
 }
 
 function declareHandOver(centrals: Command): void {
-  const verb = centrals
+  const subcommand = centrals
     .command('hand-over')
     .summary('transfer leadership to another central')
     .description(
@@ -95,7 +95,7 @@ function declareHandOver(centrals: Command): void {
             : `${leader} is now the leader, epoch ${epoch}; ${from} is a follower\n`,
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor centrals hand-over', "Prepare for maintenance on the leader's machine"],
       ['konor centrals hand-over konor-2:7600', 'Choose the new leader'],

@@ -3,10 +3,10 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareClusterKey(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('cluster-key')
     .summary('create the shared key for a high availability cluster')
     .description(
@@ -21,13 +21,13 @@ export function declareClusterKey(program: Command): void {
       await writeNew(file, key)
       session.io.note(`wrote ${file}: copy it to each machine that runs central`)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [['konor cluster-key cluster.key', 'Create the key, once per cluster']],
     next: 'konor up --journal nats://HOST:PORT --cluster-key cluster.key.',
   })
 }
 
-/** Never over another one: a cluster whose key is lost must be joined anew by every agent. */
+/** Never overwrites a file, because every agent must rejoin a cluster whose key is lost. */
 async function writeNew(file: string, key: string): Promise<void> {
   try {
     const handle = await open(file, 'wx', 0o600)

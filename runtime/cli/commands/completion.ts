@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import { offeredWords, teach } from '../verb.ts'
+import { completionWordsOf, addExamples } from '../command-help.ts'
 import { openSession } from '../session.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
 export function declareCompletion(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('completion')
     .summary('print a shell completion script')
     .description('Print a script that completes commands and flags in your shell.')
@@ -16,7 +16,7 @@ export function declareCompletion(program: Command): void {
         throw new KonorError('KONOR_CLI_USAGE', `unsupported shell ${shell}; expected ${SHELLS.join(', ')}`)
       io.out(renderCompletion(rootOf(command), known))
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['source <(konor completion bash)', 'Enable completion in bash. Add this line to ~/.bashrc'],
       ['konor completion zsh > "${fpath[1]}/_konor"', 'Install completion for zsh'],
@@ -29,23 +29,26 @@ export function declareCompletion(program: Command): void {
 const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
 
-/** One command of the tree: the words that lead to it, and what may follow them. */
-interface Place {
+/** One command in the tree: its path, and the possible completions after it. */
+interface CommandNode {
   readonly words: readonly string[]
-  readonly verbs: readonly { readonly name: string; readonly summary: string }[]
-  /** What its first argument may be, where that is known. */
+  readonly subcommands: readonly { readonly name: string; readonly summary: string }[]
+  /** Known values of its first argument. */
   readonly operands: readonly string[]
   readonly flags: readonly { readonly flag: string; readonly help: string; readonly takesValue: boolean }[]
 }
 
-/** A script for the shell that completes every verb and flag of the command tree. */
+/** Renders a script that completes every command and flag. */
 function renderCompletion(program: Command, shell: Shell): string {
-  const places = placesOf(program, [])
-  return RENDERERS[shell](program.name(), places)
+  const nodes = commandNodesOf(program, [])
+  return RENDERERS[shell](program.name(), nodes)
 }
 
-function placesOf(command: Command, words: readonly string[]): Place[] {
-  const verbs = command.commands.map(verb => ({ name: verb.name(), summary: verb.summary() }))
+function commandNodesOf(command: Command, words: readonly string[]): CommandNode[] {
+  const subcommands = command.commands.map(subcommand => ({
+    name: subcommand.name(),
+    summary: subcommand.summary(),
+  }))
   const inherited = command.parent === null ? [] : rootOptions(command)
   const flags = [...command.options, ...inherited].flatMap(option =>
     [option.long, option.short].flatMap(flag =>
@@ -53,8 +56,8 @@ function placesOf(command: Command, words: readonly string[]): Place[] {
     ),
   )
   return [
-    { words, verbs, operands: offeredWords(command), flags },
-    ...command.commands.flatMap(verb => placesOf(verb, [...words, verb.name()])),
+    { words, subcommands, operands: completionWordsOf(command), flags },
+    ...command.commands.flatMap(subcommand => commandNodesOf(subcommand, [...words, subcommand.name()])),
   ]
 }
 
@@ -64,22 +67,26 @@ function rootOptions(command: Command): Command['options'] {
   return root.options
 }
 
-const RENDERERS: Readonly<Record<Shell, (name: string, places: readonly Place[]) => string>> = {
+const RENDERERS: Readonly<Record<Shell, (name: string, nodes: readonly CommandNode[]) => string>> = {
   bash: renderBash,
   zsh: renderZsh,
   fish: renderFish,
 }
 
-/** Finds the place by the words that are no flags, then offers what may follow it. */
-function renderBash(name: string, places: readonly Place[]): string {
-  const cases = places
-    .map(({ words, verbs, operands, flags }) => {
-      const names = [...verbs.map(verb => verb.name), ...operands, ...flags.map(({ flag }) => flag)]
+/** The script finds the current command from the non-flag words, then offers its completions. */
+function renderBash(name: string, nodes: readonly CommandNode[]): string {
+  const cases = nodes
+    .map(({ words, subcommands, operands, flags }) => {
+      const names = [
+        ...subcommands.map(subcommand => subcommand.name),
+        ...operands,
+        ...flags.map(({ flag }) => flag),
+      ]
       const offered = names.join(' ')
       return `    ${quote(words.join(' '))}) offered=${quote(offered)} ;;`
     })
     .join('\n')
-  const known = places.map(({ words }) => words.join(' ')).filter(words => words !== '')
+  const known = nodes.map(({ words }) => words.join(' ')).filter(words => words !== '')
   return `# bash completion of ${name}
 _${name}() {
   local current="\${COMP_WORDS[COMP_CWORD]}" place="" offered="" word tried
@@ -99,24 +106,26 @@ complete -F _${name} ${name}
 `
 }
 
-/** Zsh runs bash completions; its own format would say the same again. */
-function renderZsh(name: string, places: readonly Place[]): string {
+/** Zsh can run bash completions, so it needs no separate script. */
+function renderZsh(name: string, nodes: readonly CommandNode[]): string {
   return `#compdef ${name}
 autoload -U +X bashcompinit && bashcompinit
-${renderBash(name, places)}`
+${renderBash(name, nodes)}`
 }
 
-function renderFish(name: string, places: readonly Place[]): string {
-  const lines = places.flatMap(({ words, verbs, operands, flags }) => {
+function renderFish(name: string, nodes: readonly CommandNode[]): string {
+  const lines = nodes.flatMap(({ words, subcommands, operands, flags }) => {
     const condition =
       words.length === 0
-        ? verbs.length > 0
-          ? `not __fish_seen_subcommand_from ${verbs.map(verb => verb.name).join(' ')}`
+        ? subcommands.length > 0
+          ? `not __fish_seen_subcommand_from ${subcommands.map(subcommand => subcommand.name).join(' ')}`
           : 'true'
         : words.map(word => `__fish_seen_subcommand_from ${word}`).join('; and ')
     const start = `complete -c ${name} -n ${quote(condition)}`
     return [
-      ...verbs.map(verb => `${start} -f -a ${quote(verb.name)} -d ${quote(verb.summary)}`),
+      ...subcommands.map(
+        subcommand => `${start} -f -a ${quote(subcommand.name)} -d ${quote(subcommand.summary)}`,
+      ),
       ...operands.map(operand => `${start} -f -a ${quote(operand)}`),
       ...flags
         .filter(({ flag }) => flag.startsWith('--'))
@@ -133,7 +142,6 @@ function quote(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`
 }
 
-/** The program that a command belongs to. */
 function rootOf(command: Command): Command {
   let root = command
   while (root.parent !== null) root = root.parent

@@ -5,7 +5,7 @@ import type { Entries } from '../../../agent/run/entries-as-environment.ts'
 import type { JobView, PathView } from '../../core/contract/views.ts'
 import { checkEntries } from '../../core/manifest/check-entries.ts'
 import { API_VERSION } from '../../core/manifest/schemas.ts'
-import { looksSecret } from '../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type Client, jsonBody } from '../client/client.ts'
 import { finishEdit } from '../output/held-text.ts'
@@ -18,13 +18,13 @@ import {
   type Values,
 } from '../formats/read-values.ts'
 import { INI_COMMENTS, type IniComments } from '../formats/read-ini.ts'
-import { keysReadBackOtherwise, treesAsText, withDots } from '../formats/read-back.ts'
+import { keysLostInRoundTrip, treesAsText, flattenToDottedKeys } from '../formats/round-trip.ts'
 import type { EntryRow } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
-import { watchEdit } from '../tell-edit.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { addExamples } from '../command-help.ts'
+import { watchEdit } from '../report-edit.ts'
+import { printWarnings } from '../cli-io.ts'
 import { readText } from '../text-file.ts'
 import { configRoute } from '../resources/config-sets.ts'
 
@@ -52,14 +52,14 @@ const nested = (otherwise = ''): Option =>
     `represent nested values as JSON under one key, or as dotted keys such as a.b.c${otherwise}`,
   ).choices(['dots', 'json'])
 
-/** `config import` and `config export`: files that other programs have, and need. */
+/** Declares `config import` and `config export`, which convert the configuration files of other programs. */
 export function declareConfigFiles(config: Command): void {
   declareImport(config)
   declareExport(config)
 }
 
 function declareImport(config: Command): void {
-  const verb = config
+  const subcommand = config
     .command('import')
     .summary('import keys from a configuration file, as one job')
     .argument('<path>', 'ConfigSet path; keys that are not in the file remain unchanged')
@@ -82,23 +82,23 @@ function declareImport(config: Command): void {
     .action(async (path: string, file: string, options: ImportOptions, command: Command) => {
       const session = await openSession(command)
       const values = await valuesIn(file, options, text => session.io.note(text))
-      const set = options.nested === 'dots' ? withDots(values) : values
-      refuseUnfit(file, set)
-      const secrets = Object.keys(set).filter(key => looksSecret(key, set[key]))
-      tellSecrets(session, path, secrets, options)
+      const set = options.nested === 'dots' ? flattenToDottedKeys(values) : values
+      refuseInvalidEntries(file, set)
+      const secrets = Object.keys(set).filter(key => isLikelySecret(key, set[key]))
+      printSecretNotes(session, path, secrets, options)
       if (options.dryRun === true) return session.print(preview(set, new Set(secrets)))
       const client = session.client()
       const fromFile = new Set(Object.keys(set))
       const seal = options.seal === true && secrets.length > 0 ? secrets : undefined
-      const tell = await watchEdit(session, client, { path, set, remove: [], fromFile })
+      const report = await watchEdit(session, client, { path, set, remove: [], fromFile })
       const job = await client.write<JobView>('PATCH', configRoute(path), {
         body: jsonBody({ set, remove: [], seal }),
       })
-      await tell(job)
-      tellWarnings(session.io, job)
+      await report(job)
+      printWarnings(session.io, job)
       await finishEdit(session, client, job, path, options)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor config import /teams/shop .env --dry-run', 'Preview the keys and their types'],
       ['konor config import /teams/shop .env --seal --wait', 'Import and seal passwords and tokens'],
@@ -109,7 +109,7 @@ function declareImport(config: Command): void {
 }
 
 function declareExport(config: Command): void {
-  const verb = config
+  const subcommand = config
     .command('export')
     .summary('export a ConfigSet as a configuration file')
     .argument('<path>', 'ConfigSet path; with --as manifest, a trailing slash exports every path under it')
@@ -138,14 +138,14 @@ function declareExport(config: Command): void {
           `parsers of this format disagree on the values of ${unsure}; use --as json for a portable export`,
         )
       const text = renderEntries(values, format)
-      const retyped = TEXT_FORMATS.includes(format) ? await keysReadBackOtherwise(values, text, format) : []
+      const retyped = TEXT_FORMATS.includes(format) ? await keysLostInRoundTrip(values, text, format) : []
       if (retyped.length > 0)
         session.io.note(
           `importing this file would change the type of ${retyped.join(', ')}: ${format} supports only strings`,
         )
       return session.io.outWhenRead(text)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor config export /teams/shop --as env > .env', 'Write a .env file'],
       ['konor config export / --as manifest > all.yaml', 'Export every ConfigSet for konor apply -f'],
@@ -157,7 +157,7 @@ function declareExport(config: Command): void {
 type ReadQuery = Readonly<{ version: string | undefined; reveal: boolean | undefined }>
 
 function nestedAs(values: Entries, format: FileFormat, nested: ExportOptions['nested']): Entries {
-  if (nested === 'dots') return withDots(values)
+  if (nested === 'dots') return flattenToDottedKeys(values)
   return nested === 'json' && TEXT_FORMATS.includes(format) ? treesAsText(values) : values
 }
 
@@ -166,7 +166,7 @@ async function valuesAt(client: Client, path: string, query: ReadQuery): Promise
   return Object.fromEntries(entries.map(({ key, value }) => [key, value as CborValue]))
 }
 
-/** Documents that `apply` takes. */
+/** Renders ConfigSets as manifests that `apply` accepts. */
 async function manifests(client: Client, path: string, query: ReadQuery): Promise<string> {
   const { stringify } = await import('yaml')
   const isTree = path.endsWith('/')
@@ -197,19 +197,19 @@ async function valuesIn(
   { as, string: asText = false, expand: isExpanded = false, comments }: ImportOptions,
   note: (text: string) => void,
 ): Promise<Values> {
-  // Read first: the name of a compressed file has no known format, and that error would hide the cause.
+  // Read the file first. Otherwise a compressed file would fail with "unknown format", which hides the cause.
   if (as === undefined && /\.(t?gz|bz2|xz|zst|lz4|zip|7z|tar)$/i.test(file))
     readText(file, 'the configuration')
   const format = formatOf(file, as)
   if (isExpanded && format !== 'env')
     throw new KonorError('KONOR_CLI_USAGE', `--expand applies only to .env files, and ${file} is ${format}`)
-  // By its specification a .properties file may be Latin-1, where newer ones are UTF-8.
+  // The .properties specification uses Latin-1, although newer files are UTF-8.
   const text = readText(file, 'the configuration', format === 'properties' ? 'latin1' : undefined)
   return readValues(text, format, file, { asText, isExpanded, note, ...(comments && { comments }) })
 }
 
-/** What central would refuse is refused here: a preview must not show keys that nobody can set. */
-function refuseUnfit(file: string, set: Values): void {
+/** Applies central's validation locally, so that a preview never shows keys that cannot be set. */
+function refuseInvalidEntries(file: string, set: Values): void {
   const errors = checkEntries(set)
   const [first] = errors
   if (first === undefined) return
@@ -221,8 +221,11 @@ function refuseUnfit(file: string, set: Values): void {
   })
 }
 
-/** Says beforehand what is sealed, or could be. Central says afterwards what is in plain: it knows its schemas. */
-function tellSecrets(
+/**
+ * Reports in advance which keys will be sealed or should be. Central knows the schemas, and warns about plaintext
+ * secrets afterwards.
+ */
+function printSecretNotes(
   { io }: Session,
   path: string,
   secrets: readonly string[],
@@ -245,7 +248,7 @@ interface PreviewRow {
   readonly secret?: true
 }
 
-/** What each key would become; what looks like a secret is not shown, nor in JSON: the file has it. */
+/** Lists each key with its type and value. Values that look like secrets are omitted, even from JSON output. */
 function preview(set: Values, secrets: ReadonlySet<string>) {
   const rows = Object.entries(set).map(([key, value]): PreviewRow => ({
     key,

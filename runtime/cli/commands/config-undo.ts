@@ -4,14 +4,14 @@ import type { JobView } from '../../core/contract/views.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishWrite } from '../follow-job.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 interface UndoOptions {
   readonly to?: string
   readonly wait?: boolean
 }
 
-/** Brings back what a ConfigSet had, also after it was deleted. */
+/** Declares `config undo`, which restores an earlier version of a ConfigSet, even a deleted one. */
 export function declareConfigUndo(config: Command): void {
   const undo = config
     .command('undo')
@@ -30,7 +30,7 @@ export function declareConfigUndo(config: Command): void {
       const job = await client.write<JobView>('POST', '/api/v1/admin/rollback', { body })
       await finishWrite(session, client, job, options)
     })
-  teach(undo, {
+  addExamples(undo, {
     examples: [
       ['konor config undo /teams/payments --wait', 'Undo the last change or deletion'],
       ['konor config undo /teams/payments --to 12', 'Restore version 12'],

@@ -4,16 +4,16 @@ import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import { finishEdit } from '../output/held-text.ts'
 import { configRoute } from '../resources/config-sets.ts'
-import { looksSecret } from '../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
-import { inLines } from '../../../agent/run/read-group.ts'
-import { coveredEntries, type EntryRow, entryColumns } from '../output/columns.ts'
+import { withTrailingNewline } from '../../../agent/run/read-group.ts'
+import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { renderHistory } from '../output/history-text.ts'
 import { renderTable } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
-import { type Edit, watchEdit } from '../tell-edit.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { addExamples } from '../command-help.ts'
+import { type Edit, watchEdit } from '../report-edit.ts'
+import { printWarnings } from '../cli-io.ts'
 import { keysFromFiles, lostNumber, typedEntries, versionIn } from '../typed-entries.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { Query } from '../../client/requester.ts'
@@ -42,7 +42,7 @@ export function declareConfig(program: Command): void {
   declareWrites(config)
   declareConfigUndo(config)
   declareConfigFiles(config)
-  teach(config, {
+  addExamples(config, {
     examples: [
       ['konor config set /teams/payments rate-limit=1000 --wait', 'Change one key and wait for the rollout'],
     ],
@@ -61,7 +61,7 @@ function declareRead(config: Command): void {
       const session = await openSession(command)
       return printConfig(session, session.client(), path, { version: at, reveal })
     })
-  teach(get, {
+  addExamples(get, {
     examples: [
       ['konor config get /teams/payments', 'List all entries'],
       ['konor config get /teams/payments/rate-limit', 'Print one raw value'],
@@ -84,7 +84,7 @@ function declareRead(config: Command): void {
         text: isWide => renderHistory(versions, isWide, session.io),
       })
     })
-  teach(history, {
+  addExamples(history, {
     examples: [
       ['konor config history /teams/payments', 'List each change with its author and outcome, newest first'],
     ],
@@ -116,15 +116,15 @@ function declareWrites(config: Command): void {
     .option('--wait', 'wait for the job to finish')
     .action(async (path: string, entries: readonly string[], options: WriteOptions, command: Command) => {
       const asText = options.string === true
-      const there = options.seal === true ? entries.filter(entry => !entry.includes('=')) : []
-      const typed = entries.filter(entry => !there.includes(entry))
+      const existingKeys = options.seal === true ? entries.filter(entry => !entry.includes('=')) : []
+      const typed = entries.filter(entry => !existingKeys.includes(entry))
       const set = typedEntries(typed, asText)
-      const named = [...there, ...Object.keys(set)]
+      const named = [...existingKeys, ...Object.keys(set)]
       const sealing = options.seal === undefined ? {} : { [options.seal ? 'seal' : 'unseal']: named }
       const fromFile = keysFromFiles(typed, asText)
       return change(command, { path, set, remove: [], ...sealing, fromFile }, options)
     })
-  teach(set, {
+  addExamples(set, {
     examples: [
       ['konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string'],
       ['konor config set /teams/payments --string port=8080', 'Set a string that looks like a number'],
@@ -149,13 +149,15 @@ function declareWrites(config: Command): void {
     .action(async (path: string, keys: readonly string[], options: WriteOptions, command: Command) =>
       change(command, { path, set: {}, remove: keys, fromFile: new Set() }, options),
     )
-  teach(rm, {
+  addExamples(rm, {
     examples: [['konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal']],
     next: 'konor rollout status GROUP.',
   })
 }
 
-/** A path lists its keys; what is no path may be a key of the path above it. A slash at the end means the path. */
+/**
+ * Lists the keys of a path. If the path does not exist, reads it as `PATH/KEY`. A trailing slash always means a path.
+ */
 async function printConfig(
   session: Session,
   client: Client,
@@ -176,7 +178,7 @@ async function printConfig(
           `${listed(one.groups)} version ${one.version}; read it with: konor config get ${path} --at ${one.version}`,
         )
     }
-    const rows = query.reveal === true ? entries : coveredEntries(entries)
+    const rows = query.reveal === true ? entries : redactedEntries(entries)
     const text = (isWide: boolean, isCovered: boolean): string =>
       renderTable(isCovered ? rows : entries, entryColumns, isWide)
     await session.print({ data, names, text })
@@ -187,7 +189,7 @@ async function printConfig(
       )
     return
   } catch (error) {
-    // Keys may have letters that no path has, as `DB_HOST` does.
+    // A key such as `DB_HOST` is not a valid path segment, which causes a 400.
     if (!(error instanceof RemoteError && [400, 404].includes(error.problem.status))) throw error
     view = await keyAt(client, path, query, error).catch(async (missing: unknown) => {
       await noteChildPaths(session, client, path)
@@ -202,7 +204,7 @@ async function printConfig(
   if (view.warning !== undefined) session.io.note(`${view.key} ${view.warning}`)
   if (isSealed(view.value))
     session.io.note(`this value is sealed; decrypt it with: konor config get ${path} --reveal`)
-  await session.print({ data: view, names: [path], text: () => inLines(text) })
+  await session.print({ data: view, names: [path], text: () => withTrailingNewline(text) })
 }
 
 /** A path that is not a ConfigSet can still be the prefix of some. */
@@ -214,16 +216,16 @@ async function noteChildPaths({ io }: Session, client: Client, path: string): Pr
   if (below.length > 0) io.note(`ConfigSets under ${path}: ${namesText(below)}`)
 }
 
-/** Notes of a script end up in its log, which has more readers than its answer. */
+/** A script's notes go to its log, which has more readers than its output. */
 function runningText(key: string, value: unknown): string {
-  return looksSecret(key, value) ? 'another value' : `${key}=${textOf(value)}`
+  return isLikelySecret(key, value) ? 'another value' : `${key}=${textOf(value)}`
 }
 
 function textOf(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** Groups as the beginning of a sentence on what they run. */
+/** Returns the start of a sentence: `a runs` or `a, b run`. */
 function listed(groups: readonly string[]): string {
   return `${groups.join(', ')} ${groups.length === 1 ? 'runs' : 'run'}`
 }
@@ -243,25 +245,25 @@ async function change(command: Command, edit: Edit, options: WriteOptions): Prom
           `${key} is stored as the string "${String(value)}", because as a number it would become ${number}`,
         )
     }
-  const tell = await watchEdit(session, client, edit)
+  const report = await watchEdit(session, client, edit)
   const job = await client.write<JobView>('PATCH', configRoute(path), {
     body: jsonBody({ set, remove, seal, unseal }),
     query: { from, supersede },
     ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
   })
-  await tell(job)
-  tellWarnings(session.io, job)
+  await report(job)
+  printWarnings(session.io, job)
   await finishEdit(session, client, job, path, options)
 }
 
-/** The address of one key, whatever is in its name. */
+/** Returns the route of one key, with its name escaped. */
 function keyRoute(path: string, key: string): string {
   return `${configRoute(path)}${encodeURIComponent(key)}`
 }
 
 /**
- * The key that `PATH/KEY` names. Keys of existing files have slashes, too: then it is the one of the longest path that
- * has it. When there is none, it throws what central says of the longest path, or `noPath` where no part is a path.
+ * Resolves `PATH/KEY`. Imported keys can contain slashes, so the longest path that has the key wins. If none does,
+ * throws central's error for the longest path, or `noPath` if no prefix is a valid path.
  */
 export async function keyAt(
   client: Client,

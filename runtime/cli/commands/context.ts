@@ -7,10 +7,10 @@ import { listOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
 import { contextNamed, readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
-/** What says more than the present context, and is easily forgotten in a terminal. */
-const FIRST_VARIABLES = ['KONOR_URL', 'KONOR_API_KEY', 'KONOR_API_KEY_FILE']
+/** Variables that override the current context and are easily left set in a shell. */
+const OVERRIDING_VARIABLES = ['KONOR_URL', 'KONOR_API_KEY', 'KONOR_API_KEY_FILE']
 
 export function declareContext(program: Command): void {
   const context = program.command('context').summary('manage saved central URLs and API key files')
@@ -21,7 +21,7 @@ export function declareContext(program: Command): void {
   declareUse(context)
   declareList(context)
   declareRemove(context)
-  teach(context, {
+  addExamples(context, {
     examples: [
       ['konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key', 'Save a context'],
       ['konor context use prod', 'Switch to that context'],
@@ -48,7 +48,7 @@ function declareSet(context: Command): void {
       writeContexts(file, { current: name, ...before, contexts: { ...before.contexts, [name]: saved } })
       io.note(`context ${name} saved`)
     })
-  teach(set, {
+  addExamples(set, {
     examples: [
       [
         'konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key',
@@ -71,10 +71,10 @@ function declareUse(context: Command): void {
       const { url } = contextNamed(contexts, name)
       writeContexts(file, { ...contexts, current: name })
       io.note(`switched to context ${name}: ${url}`)
-      const first = FIRST_VARIABLES.filter(variable => (process.env[variable] ?? '') !== '')
+      const first = OVERRIDING_VARIABLES.filter(variable => (process.env[variable] ?? '') !== '')
       if (first.length > 0) io.note(`note: this shell overrides the context; unset ${first.join(' and ')}`)
     })
-  teach(use, {
+  addExamples(use, {
     examples: [['konor context use prod', 'Use prod for later commands']],
     next: 'konor get groups.',
   })
@@ -101,7 +101,7 @@ function declareList(context: Command): void {
       ]
       await session.print(listOf(rows, columns, ({ name }) => `context/${name}`))
     })
-  teach(list, {
+  addExamples(list, {
     examples: [['konor context ls', 'List contexts and show the current one']],
     next: 'konor context use NAME.',
   })
@@ -124,7 +124,7 @@ function declareRemove(context: Command): void {
       })
       io.note(`context ${name} removed`)
     })
-  teach(remove, {
+  addExamples(remove, {
     examples: [['konor context rm old', 'Remove a context. Its key file remains']],
     next: 'konor context ls.',
   })

@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
-import { offerWords, type ProgramParts, teach } from '../verb.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { setCompletionWords, type ProgramParts, addExamples } from '../command-help.ts'
+import { printWarnings } from '../cli-io.ts'
 import { finishWrite } from '../follow-job.ts'
 import { openSession } from '../session.ts'
-import { takenBy, thingNamed } from '../resources/things.ts'
+import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 
 interface DeleteOptions {
   readonly wait?: boolean
@@ -16,9 +16,9 @@ interface DeleteOptions {
 const FORCED = new Set(['configset', 'group', 'namespace'])
 
 export function declareDelete(program: Command, parts: ProgramParts): void {
-  const things = takenBy('delete', parts.things)
-  const names = things.map(({ singular }) => singular)
-  const verb = program
+  const resources = supportedBy('delete', parts.resources)
+  const names = resources.map(({ singular }) => singular)
+  const subcommand = program
     .command('delete')
     .summary('delete a resource')
     .description(
@@ -37,16 +37,16 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
     .option('--wait', 'wait for the job to finish')
     .action(async (kindName: string, name: string, options: DeleteOptions, command: Command) => {
       const session = await openSession(command)
-      const thing = thingNamed(kindName, things)
-      if (options.forget === true && thing.singular !== 'deployment')
+      const resource = resourceTypeNamed(kindName, resources)
+      if (options.forget === true && resource.singular !== 'deployment')
         throw new KonorError('KONOR_CLI_USAGE', '--forget applies only to a deployment')
       const client = session.client()
-      const job = await client.write<JobView | undefined>('DELETE', thing.route(name), {
-        // Nodes and tokens go without it, and their routes do not know the word.
-        query: { force: FORCED.has(thing.singular) ? options.force : undefined, forget: options.forget },
+      const job = await client.write<JobView | undefined>('DELETE', resource.route(name), {
+        // The routes for nodes and tokens neither need nor accept `force`.
+        query: { force: FORCED.has(resource.singular) ? options.force : undefined, forget: options.forget },
       })
       if (job !== undefined) {
-        if (options.forget === true) tellWarnings(session.io, job)
+        if (options.forget === true) printWarnings(session.io, job)
         else if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
           session.io.note(
             `nothing is destroyed until a publisher approves the plan; review it with: konor rollout status ${name}`,
@@ -54,12 +54,12 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
         await finishWrite(session, client, job, options)
         return
       }
-      const data = { kind: thing.singular, name, deleted: true }
-      const named = `${thing.singular}/${name}`
+      const data = { kind: resource.singular, name, deleted: true }
+      const named = `${resource.singular}/${name}`
       await session.print({ data, names: [named], text: () => `${named} deleted\n` })
     })
-  offerWords(verb, names)
-  teach(verb, {
+  setCompletionWords(subcommand, names)
+  addExamples(subcommand, {
     examples: [
       ['konor delete group payments-old --wait', 'Delete a group that has no nodes'],
       ['konor delete configset /teams/payments/old', 'Delete a ConfigSet'],

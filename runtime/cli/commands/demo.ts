@@ -1,12 +1,12 @@
 import process from 'node:process'
 import type { Command } from 'commander'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 const PARENT_POLL_MS = 1_000
 
 export function declareDemo(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('demo')
     .summary('run a demo cluster on this machine')
     .description(
@@ -19,7 +19,7 @@ export function declareDemo(program: Command): void {
       const { runDemo } = await import('../demo/run-demo.ts')
       await runDemo({ io, once: options.once === true, interrupted: interruption() })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor demo', 'Watch a rollout, then try commands from another terminal'],
       ['konor demo --once', 'Run the demo as a smoke test'],
@@ -28,7 +28,7 @@ export function declareDemo(program: Command): void {
   })
 }
 
-/** Resolves at the first Ctrl-C or SIGTERM, or when the terminal closes; a second one ends the process at once. */
+/** Resolves on the first Ctrl-C, SIGTERM or terminal hangup. A second signal exits at once. */
 function interruption(): Promise<void> {
   return new Promise(resolve => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -37,17 +37,17 @@ function interruption(): Promise<void> {
         process.once(signal, () => process.exit(130))
       })
     }
-    if (process.env['npm_lifecycle_event'] === 'start') onceAdopted(resolve)
+    if (process.env['npm_lifecycle_event'] === 'start') onceOrphaned(resolve)
   })
 }
 
-/** `npm start` that is killed tells nobody: its programs only get another parent. */
-function onceAdopted(told: () => void): void {
+/** A killed `npm start` does not signal its children. They only get a new parent. */
+function onceOrphaned(callback: () => void): void {
   const starter = process.ppid
   const timer = setInterval(() => {
     if (process.ppid === starter) return
     clearInterval(timer)
-    told()
+    callback()
   }, PARENT_POLL_MS)
   timer.unref()
 }

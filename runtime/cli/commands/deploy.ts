@@ -4,15 +4,15 @@ import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { DeploymentView, OfferView } from '../../core/contract/deployment-views.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { printWarnings } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { finishWrite } from '../follow-job.ts'
-import { chosenIn, droppedEntries } from '../offer-form.ts'
+import { parseFormValues, droppedEntries } from '../offer-form.ts'
 import { openSession } from '../session.ts'
 import { catalog, deployments } from '../resources/deployments.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { dryRun } from './apply.ts'
 import { readState } from './state.ts'
 
@@ -33,7 +33,7 @@ interface DeployOptions {
 }
 
 export function declareDeploy(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('deploy')
     .summary('deploy an offer from the catalog')
     .description(
@@ -73,7 +73,7 @@ export function declareDeploy(program: Command): void {
       'wait for the deployment and the rollout of its outputs; exit with code 8 if either does not succeed',
     )
     .action(deploy)
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       [
         'konor deploy postgres /shop/orders-db size=small --for shop --wait',
@@ -108,9 +108,9 @@ async function deploy(
   const client = session.client()
   const offer = await client.get<OfferView>(catalog.route(uses))
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
-  // `--for shop size=small`: the flag takes all words behind it, and no name has a `=`.
+  // In `--for shop size=small`, the variadic flag consumes all following words. Names never contain `=`.
   const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
-  const chosen = chosenIn(offer.form, [...entries, ...strays], options.from)
+  const chosen = parseFormValues(offer.form, [...entries, ...strays], options.from)
   const order = {
     path,
     labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
@@ -135,7 +135,7 @@ async function deploy(
     await session.print({ data: document, names: [], text: () => '' })
     return io.note('nothing was deployed; apply this manifest with: konor apply -f FILE')
   }
-  // A plain order goes as a manifest, which every release of central accepts.
+  // A request without one-time options is sent as a manifest, which every release of central accepts.
   const body = jsonBody(
     once === undefined
       ? document
@@ -148,7 +148,7 @@ async function deploy(
     return io.note('dry run: nothing was deployed')
   }
   const job = await client.write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
-  tellWarnings(io, job)
+  printWarnings(io, job)
   await finishWrite(session, client, job, options)
 }
 

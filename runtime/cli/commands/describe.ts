@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { offerWords, type ProgramParts, teach } from '../verb.ts'
+import { setCompletionWords, type ProgramParts, addExamples } from '../command-help.ts'
 import { openSession } from '../session.ts'
-import { takenBy, thingNamed } from '../resources/things.ts'
+import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { sequence } from './journal.ts'
 
 export function declareDescribe(program: Command, parts: ProgramParts): void {
-  const things = takenBy('describe', parts.things)
-  const names = things.map(({ singular }) => singular)
-  const verb = program
+  const resources = supportedBy('describe', parts.resources)
+  const names = resources.map(({ singular }) => singular)
+  const subcommand = program
     .command('describe')
     .summary('show the details of a resource')
     .description(
@@ -19,16 +19,16 @@ export function declareDescribe(program: Command, parts: ProgramParts): void {
     .option('--at <seq>', "show an actor's state after this journal record")
     .action(async (kindName: string, name: string, options: { readonly at?: string }, command: Command) => {
       const session = await openSession(command)
-      const thing = thingNamed(kindName, things)
-      if (options.at !== undefined && thing.singular !== 'actor')
+      const resource = resourceTypeNamed(kindName, resources)
+      if (options.at !== undefined && resource.singular !== 'actor')
         throw new KonorError(
           'KONOR_CLI_USAGE',
-          `--at applies only to an actor, not to kind ${thing.singular}`,
+          `--at applies only to an actor, not to kind ${resource.singular}`,
         )
-      await session.print(await thing.describe(session.client(), name, sequence('--at', options.at)))
+      await session.print(await resource.describe(session.client(), name, sequence('--at', options.at)))
     })
-  offerWords(verb, names)
-  teach(verb, {
+  setCompletionWords(subcommand, names)
+  addExamples(subcommand, {
     examples: [
       ['konor describe group payments-prod', "Show a group's nodes, revisions and held paths"],
       ['konor describe job 01J…', "Show a job's steps with their attempts and errors"],

@@ -12,15 +12,15 @@ import { ExitWith } from '../run-program.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
-import { offerWords, teach } from '../verb.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { setCompletionWords, addExamples } from '../command-help.ts'
+import { printWarnings } from '../cli-io.ts'
 
 interface DiffOptions {
   readonly file?: readonly string[]
 }
 
 export function declareDiff(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('diff')
     .summary('show what manifests would change')
     .description(
@@ -54,12 +54,12 @@ export function declareDiff(program: Command): void {
           names: [...new Set(names)],
           text: () => renderDiff(diff, session.io),
         })
-        tellWarnings(session.io, diff)
+        printWarnings(session.io, diff)
         if (diff.changed) throw new ExitWith(1)
       },
     )
-  offerWords(verb, ['deployment'])
-  teach(verb, {
+  setCompletionWords(subcommand, ['deployment'])
+  addExamples(subcommand, {
     examples: [
       ['konor diff -f payments.yaml', 'Preview the changes in a file'],
       ['konor diff deployment /shop/orders-db', 'Check a deployment for drift'],
@@ -74,7 +74,7 @@ async function diffDeployment(session: Session, path: string): Promise<void> {
   const view = await session.client().get<DeploymentView>(deployments.route(path))
   const body = jsonBody(deploymentDocument(view))
   const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
-  // The document names its version here, which is no difference: only the engine's plan counts.
+  // The document pins the version, which is not a real difference. Only the engine plan counts.
   const [preview = { path: view.path, unplanned: 'central did not request an engine plan' }] =
     diff.deployments ?? []
   const changed = mayChange(preview)
@@ -88,15 +88,15 @@ async function diffDeployment(session: Session, path: string): Promise<void> {
 
 async function diffFleet(session: Session): Promise<void> {
   const diff = await session.client().get<FleetDiffView>('/api/v1/fleet/diff')
-  const { changed, groups, look } = diff
-  // A script that forgot its file must not hear that nothing differs.
-  if (look === undefined && !changed)
+  const { changed, groups, look: recovery } = diff
+  // A script that forgot `-f` must not get a "no changes" result.
+  if (recovery === undefined && !changed)
     throw new KonorError(
       'KONOR_CLI_USAGE',
       'specify manifests with -f: this central is the leader, and no node has reported a revision that it lacks',
     )
   const names = groups.map(({ group }) => `group/${group}`)
   await session.print({ data: diff, names, text: () => renderFleetDiff(diff, session.io) })
-  const { told: _, ...doubts } = look ?? { told: 0 }
-  if (changed || Object.values(doubts).some(list => list.length > 0)) throw new ExitWith(1)
+  const { told: _, ...unconfirmed } = recovery ?? { told: 0 }
+  if (changed || Object.values(unconfirmed).some(list => list.length > 0)) throw new ExitWith(1)
 }

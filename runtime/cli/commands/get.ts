@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { offerWords, type ProgramParts, teach } from '../verb.ts'
+import { setCompletionWords, type ProgramParts, addExamples } from '../command-help.ts'
 import { openSession } from '../session.ts'
-import type { Thing } from '../resources/thing.ts'
-import { takenBy, thingNamed } from '../resources/things.ts'
+import type { ResourceType } from '../resources/resource-type.ts'
+import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 
 type Flags = Readonly<Record<string, string | true>>
 
-const NOTHING: Readonly<Record<string, string>> = {
+const EMPTY_LIST_NOTES: Readonly<Record<string, string>> = {
   audit: 'no matches found',
   catalog: 'no offers are available to your teams',
   dependencies: 'no dependencies found between the deployments that you can read',
@@ -15,9 +15,9 @@ const NOTHING: Readonly<Record<string, string>> = {
 }
 
 export function declareGet(program: Command, parts: ProgramParts): void {
-  const things = takenBy('get', parts.things)
-  const names = things.map(({ plural }) => plural)
-  const verb = program
+  const resources = supportedBy('get', parts.resources)
+  const names = resources.map(({ plural }) => plural)
+  const subcommand = program
     .command('get')
     .summary('list resources, or show one')
     .description(
@@ -41,22 +41,22 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .option('--to <time>', 'end time for the audit log')
     .action(async (kindName: string, name: string | undefined, flags: Flags, command: Command) => {
       const session = await openSession(command)
-      const thing = thingNamed(kindName, things)
-      const filter = filterOf(flags, name === undefined ? thing : undefined, things)
+      const resource = resourceTypeNamed(kindName, resources)
+      const filter = filterOf(flags, name === undefined ? resource : undefined, resources)
       const client = session.client()
       const found =
         name === undefined
-          ? await (session.format === 'yaml' && thing.whole !== undefined
-              ? thing.whole(client)
-              : thing.list(client, session.format === 'wide', filter))
-          : await thing.one(client, name)
+          ? await (session.format === 'yaml' && resource.whole !== undefined
+              ? resource.whole(client)
+              : resource.list(client, session.format === 'wide', filter))
+          : await resource.one(client, name)
       await session.print(found)
       if (found.names.length > 0) return
       if (Object.keys(filter).length > 0) return session.io.note('no matches found')
-      session.io.note(NOTHING[thing.singular] ?? `no ${thing.plural} found`)
+      session.io.note(EMPTY_LIST_NOTES[resource.singular] ?? `no ${resource.plural} found`)
     })
-  offerWords(verb, names)
-  teach(verb, {
+  setCompletionWords(subcommand, names)
+  addExamples(subcommand, {
     examples: [
       ['konor get groups', 'List all groups with their state'],
       ['konor get jobs', 'List changes and their authors'],
@@ -73,11 +73,15 @@ export function declareGet(program: Command, parts: ProgramParts): void {
   })
 }
 
-/** The flags as a query; each has to be one of the list that is asked for. */
-function filterOf(flags: Flags, listed: Thing | undefined, things: readonly Thing[]): Record<string, string> {
+/** Converts the flags to a query. Each flag must be a filter of the listed resource type. */
+function filterOf(
+  flags: Flags,
+  listed: ResourceType | undefined,
+  resources: readonly ResourceType[],
+): Record<string, string> {
   const stray = Object.keys(flags).find(flag => listed?.filters?.includes(flag) !== true)
   if (stray === undefined)
     return Object.fromEntries(Object.entries(flags).map(([flag, value]) => [flag, String(value)]))
-  const { plural } = things.find(({ filters }) => filters?.includes(stray)) ?? {}
+  const { plural } = resources.find(({ filters }) => filters?.includes(stray)) ?? {}
   throw new KonorError('KONOR_CLI_USAGE', `--${stray} applies only to konor get ${plural} without a name`)
 }

@@ -2,12 +2,12 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { GossipView } from '../../core/contract/fleet-views.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { patientClient } from '../client/client.ts'
+import { retryingClient } from '../client/client.ts'
 import { gossipMemberColumns } from '../output/columns.ts'
 import { renderTable } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 const STATUS_ROUTE = '/api/v1/gossip'
 const ROTATION_ROUTE = '/api/v1/gossip/rotation'
@@ -23,7 +23,7 @@ export function declareGossip(program: Command): void {
       const session = await openSession(command)
       await printGossip(session, await session.client().get<GossipView>(STATUS_ROUTE))
     })
-  teach(status, {
+  addExamples(status, {
     examples: [
       ['konor gossip status', 'List members, unhealthy ones first'],
       ['konor gossip status -o json', 'Include key IDs and round-trip times'],
@@ -40,21 +40,23 @@ export function declareGossip(program: Command): void {
     .option('--wait', 'wait for the rotation to finish')
     .action(async (options: { readonly wait?: boolean }, command: Command) => {
       const session = await openSession(command)
-      const begun = await session.client().write<GossipView>('POST', ROTATION_ROUTE)
+      const started = await session.client().write<GossipView>('POST', ROTATION_ROUTE)
       if (options.wait !== true) {
-        session.io.note(`rolling out key ${begun.keys.generation}; check progress with: konor gossip status`)
-        return printGossip(session, begun)
+        session.io.note(
+          `rolling out key ${started.keys.generation}; check progress with: konor gossip status`,
+        )
+        return printGossip(session, started)
       }
-      await printGossip(session, await untilSettled(session, begun.keys.generation))
+      await printGossip(session, await untilSettled(session, started.keys.generation))
     })
-  teach(rotate, {
+  addExamples(rotate, {
     examples: [
       ['konor gossip rotate', 'Replace a key that may have leaked'],
       ['konor gossip rotate --wait --timeout 5m', 'Rotate in a script'],
     ],
     next: 'konor gossip status.',
   })
-  teach(gossip, {
+  addExamples(gossip, {
     examples: [['konor gossip status', 'List members and their liveness']],
     next: 'konor gossip status.',
   })
@@ -89,7 +91,7 @@ function moreOf({ membersMore }: GossipView): string {
 async function untilSettled(session: Session, generation: number): Promise<GossipView> {
   const { io, followTimeoutMs } = session
   const deadlineMs = nodeClock.monotonicMs() + followTimeoutMs
-  const client = patientClient(session.client(), io, followTimeoutMs, true)
+  const client = retryingClient(session.client(), io, followTimeoutMs, true)
   for (;;) {
     const view = await client.get<GossipView>(STATUS_ROUTE)
     if (view.keys.generation > generation || view.keys.phase === 'settled') return view

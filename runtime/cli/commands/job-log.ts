@@ -3,13 +3,13 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobLogView } from '../../core/contract/deployment-views.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
-import { type Client, patientClient } from '../client/client.ts'
+import { type Client, retryingClient } from '../client/client.ts'
 import { readEventStream } from '../../client/event-stream.ts'
 import { RemoteError } from '../../client/remote-error.ts'
-import { tellStanding } from '../follow-job.ts'
+import { printJobStatus } from '../follow-job.ts'
 import { openSession, type Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 const RECONNECT_MS = 500
 
@@ -30,19 +30,19 @@ export function declareJobLog(job: Command): void {
         session.io.note(
           `job ${id} has no deployments, so it has no engine output; see konor describe job ${id}`,
         )
-      else tellStanding(session.io, view)
+      else printJobStatus(session.io, view)
       if (options.follow === true && view.deployments !== undefined) return followLog(session, client, route)
       const data = await client.get<JobLogView>(`${route}/log`)
       const lines = data.parts.flatMap(({ lines, ...part }) => lines.map(line => ({ ...part, line })))
       await session.print({ data, names: [`job/${id}`], text: () => lines.map(createLineText()).join('') })
     })
-  teach(log, {
+  addExamples(log, {
     examples: [['konor job log 01J… --follow', 'Stream the output of the plan and the apply']],
     next: 'konor describe deployment PATH.',
   })
 }
 
-/** Each line as text, with a heading where another step begins. */
+/** Formats log lines, with a heading at the start of each step. */
 function createLineText(): (line: LogLine) => string {
   let last = ''
   return ({ path, step, on, line }) => {
@@ -58,11 +58,11 @@ async function followLog(session: Session, client: Client, route: string): Promi
   const isData = format === 'json' || format === 'jsonl'
   const textOf = isData ? (line: LogLine) => `${visibleText(JSON.stringify(line))}\n` : createLineText()
   const signal = timeoutMs === undefined ? new AbortController().signal : AbortSignal.timeout(timeoutMs)
-  const reads = patientClient(client, io, timeoutMs, true)
+  const reads = retryingClient(client, io, timeoutMs, true)
   const printed = new Map<string, number>()
   const printUntilEnd = async (): Promise<boolean> => {
     const { body } = await client.stream(`${route}/log`, {}, undefined, signal)
-    // Every stream begins with the first line, and the lines of one deployment keep their order.
+    // Every stream restarts at the first line, and each deployment's lines stay in order.
     const seen = new Map<string, number>()
     for await (const { event, data } of body === null ? [] : readEventStream(body, () => {})) {
       if (event === 'end') return true

@@ -3,12 +3,12 @@ import { visibleText } from '../../lib/ports/printable-text.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { jsonBody } from '../client/client.ts'
-import { finishWrite, refuseThrough, tellStanding } from '../follow-job.ts'
-import { watchRetry } from '../node-answers.ts'
+import { finishWrite, refuseIfSucceeded, printJobStatus } from '../follow-job.ts'
+import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { declareJobLog } from './job-log.ts'
 
 export function declareJob(program: Command): void {
@@ -20,7 +20,7 @@ export function declareJob(program: Command): void {
   declareJobLog(job)
   declareCancel(job)
   declareRetry(job)
-  teach(job, {
+  addExamples(job, {
     examples: [['konor job show 01J…', "Show a job's state and outcomes"]],
     next: 'konor describe job ID.',
   })
@@ -39,9 +39,9 @@ function declareShow(job: Command): void {
       if (view.state === 'failed' && view.reason !== undefined)
         session.io.note(`reason: ${visibleText(view.reason)}`)
       if (view.supersededBy !== undefined) session.io.note(`superseded by job ${view.supersededBy}`)
-      tellStanding(session.io, view)
+      printJobStatus(session.io, view)
     })
-  teach(show, {
+  addExamples(show, {
     examples: [['konor job show 01J… -o yaml', 'Print every field of a job']],
     next: 'konor describe job ID.',
   })
@@ -66,13 +66,13 @@ function declareCancel(job: Command): void {
         const view = await client.write<JobView>('POST', `/api/v1/jobs/${encodeURIComponent(id)}/cancel`, {
           body: jsonBody({ mode }),
         })
-        const [goesOn] = view.warnings ?? []
-        if (goesOn !== undefined) throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', goesOn)
+        const [warning] = view.warnings ?? []
+        if (warning !== undefined) throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', warning)
         const ended = await finishWrite(session, client, view, options, 'any-end')
-        refuseThrough(ended)
+        refuseIfSucceeded(ended)
       },
     )
-  teach(cancel, {
+  addExamples(cancel, {
     examples: [
       ['konor job cancel 01J…', 'Cancel a queued job'],
       ['konor job cancel 01J… --abort', 'Cancel a job that is rolling out'],
@@ -92,12 +92,12 @@ function declareRetry(job: Command): void {
       const client = session.client()
       const route = `/api/v1/jobs/${encodeURIComponent(id)}`
       const [one] = options.wait === true ? (await client.get<JobView>(route)).groups : []
-      const answers = one === undefined ? undefined : await watchRetry(session, client, one.group)
+      const awaitNodes = one === undefined ? undefined : await watchRetry(session, client, one.group)
       const view = await client.write<JobView>('POST', `${route}/retry`)
       const ended = await finishWrite(session, client, view, options)
-      await answers?.(ended)
+      await awaitNodes?.(ended)
     })
-  teach(retry, {
+  addExamples(retry, {
     examples: [['konor job retry 01J… --wait', 'Retry a job and wait for it']],
     next: 'konor job show ID.',
   })

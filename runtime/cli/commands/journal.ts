@@ -9,7 +9,7 @@ import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { ExitWith } from '../run-program.ts'
 import { openSession, type Session } from '../session.ts'
 import { defaultDataDir } from '../settings/default-paths.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
 
@@ -23,7 +23,7 @@ export function declareJournal(program: Command): void {
   declareVerify(journal)
   declareExport(journal)
   declareCopy(journal)
-  teach(journal, {
+  addExamples(journal, {
     examples: [['konor journal verify --data DIR', 'Verify every record, hash link and blob']],
     next: 'konor backup FILE.',
   })
@@ -43,7 +43,7 @@ function declareVerify(journal: Command): void {
       await printReport(session, report)
       if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
     })
-  teach(verify, {
+  addExamples(verify, {
     examples: [
       ['konor journal verify --data DIR', 'Verify the journal of a running or stopped central'],
       ['konor journal verify monday.backup', 'Verify a backup'],
@@ -53,7 +53,7 @@ function declareVerify(journal: Command): void {
 }
 
 function declareExport(journal: Command): void {
-  const verb = journal
+  const subcommand = journal
     .command('export')
     .summary('export records as JSON lines')
     .option('--data <dir>', 'data directory')
@@ -62,13 +62,13 @@ function declareExport(journal: Command): void {
     .action(async (options: DataOptions & { from?: string; to?: string }, command: Command) => {
       const { io } = await openSession(command)
       const [from, to] = [sequence('--from', options.from), sequence('--to', options.to)]
-      const { lookInto } = await import('../../journal/look-into.ts')
+      const { inspectJournal } = await import('../../journal/inspect-journal.ts')
       const { exportJournal } = await import('../../journal/export-journal.ts')
-      await lookInto(dataDirOf(options), async opened => {
+      await inspectJournal(dataDirOf(options), async opened => {
         for await (const line of exportJournal(opened, from, to)) await io.outWhenRead(line)
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor journal export --data DIR --from 100 | jq .payload', 'Print the payloads from record 100 on'],
     ],
@@ -83,7 +83,7 @@ interface CopyOptions {
 }
 
 function declareCopy(journal: Command): void {
-  const verb = journal
+  const subcommand = journal
     .command('copy')
     .summary('copy a journal between SQLite and NATS')
     .description(
@@ -108,7 +108,7 @@ function declareCopy(journal: Command): void {
             text: () =>
               `copied ${records} records and ${blobs} blobs, up to record ${head.seq} with hash ${head.hash}\n`,
           })
-          if ((await source.isLed?.()) === true)
+          if ((await source.hasLeader?.()) === true)
             session.io.note('the source has an active leader; run the copy again to include newer records')
         } finally {
           await target.journal.close()
@@ -117,7 +117,7 @@ function declareCopy(journal: Command): void {
         await source.journal.close()
       }
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       [
         'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
@@ -129,7 +129,7 @@ function declareCopy(journal: Command): void {
   })
 }
 
-/** The client of NATS is loaded only when it is needed. */
+/** Loads the NATS client only on demand. */
 async function openToCopy(place: string, options: CopyOptions, create: boolean): Promise<CopySource> {
   const { isNatsUrl, natsAddressOf } = await import('../../journal/jetstream/nats-address.ts')
   if (!isNatsUrl(place)) {
@@ -143,12 +143,12 @@ async function openToCopy(place: string, options: CopyOptions, create: boolean):
   return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
 }
 
-/** `--data`, then `KONOR_DATA`, then the usual place. */
+/** Precedence: `--data`, `KONOR_DATA`, the default directory. */
 export function dataDirOf(options: DataOptions): string {
   return options.data ?? (process.env['KONOR_DATA'] || defaultDataDir(process.env))
 }
 
-/** Prints what a verification found, each problem on a line. */
+/** Prints a verification report, with one line per problem. */
 export function printReport(session: Session, report: JournalReport): Promise<void> {
   const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problemCount, problems } = report
   const sound = report.isUnfinishedCopy === true ? UNFINISHED : 'intact'
@@ -163,7 +163,7 @@ export function printReport(session: Session, report: JournalReport): Promise<vo
   return session.print({ data: report, names: [`journal/${toSeq}`], text: () => `${lines.join('\n')}\n` })
 }
 
-/** A sequence, or another count from 1, as a flag gives it. */
+/** Parses a flag as a sequence number or another positive integer. */
 export function sequence(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)

@@ -5,7 +5,7 @@ import { jsonBody } from '../client/client.ts'
 import { apiKeyColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
 
 interface CreateOptions {
@@ -30,7 +30,7 @@ export function declareKey(program: Command): void {
       const keys = await session.client().list<ApiKeyView>('/api/v1/keys')
       await session.print(listOf(keys, apiKeyColumns, ({ id }) => (isPerson(id) ? id : `key/${id}`)))
     })
-  teach(list, {
+  addExamples(list, {
     examples: [['konor key ls', 'List API keys and their expiry']],
     next: 'konor key revoke ID.',
   })
@@ -43,11 +43,11 @@ export function declareKey(program: Command): void {
     )
     .action(async (_options: object, command: Command) => {
       const session = await openSession(command)
-      const made = await rotated(session)
+      const made = await rotateRootKey(session)
       await session.print({ data: made, names: [`key/${made.id}`], text: () => `${made.key}\n` })
       session.io.note(`key/${made.id} rotated; the previous key is no longer valid`)
     })
-  teach(rotate, {
+  addExamples(rotate, {
     examples: [['konor key rotate > new-admin.key', 'Rotate the root key after an operator leaves']],
     next: 'konor key ls, then revoke any other exposed keys.',
   })
@@ -61,16 +61,16 @@ export function declareKey(program: Command): void {
     .argument('<id>', 'key name from `konor key ls`, or person/NAME from the audit log')
     .action(async (id: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const isStranger = isPerson(id) && !(await hasCome(session, id))
+      const isUnknownUser = isPerson(id) && !(await hasSignedIn(session, id))
       await session.client().write('DELETE', `/api/v1/keys/${encodeURIComponent(id)}`)
       const name = isPerson(id) ? id : `key/${id}`
       const done = isPerson(id) ? 'locked out' : 'revoked'
       await session.print({ data: { id, revoked: true }, names: [name], text: () => `${name} ${done}\n` })
-      if (isStranger)
+      if (isUnknownUser)
         session.io.note(`${id} has never signed in; check the name with: konor get audit -o wide`)
       if (isPerson(id)) session.io.note(`restore access with: konor key allow ${id}`)
     })
-  teach(revoke, {
+  addExamples(revoke, {
     examples: [
       ['konor key revoke build-bot', 'Revoke an API key'],
       ['konor key revoke person/ana@example.com', 'Lock out a user'],
@@ -78,7 +78,7 @@ export function declareKey(program: Command): void {
     next: 'konor get audit --actor key/ID.',
   })
   declareAllow(key)
-  teach(key, {
+  addExamples(key, {
     examples: [['konor key create ana', 'Create an API key for a user']],
     next: 'konor get audit shows who changed what.',
   })
@@ -97,7 +97,7 @@ function declareAllow(key: Command): void {
       await session.client().write('POST', `/api/v1/keys/${encodeURIComponent(id)}/allow`)
       await session.print({ data: { id, revoked: false }, names: [id], text: () => `${id} unlocked\n` })
     })
-  teach(allow, {
+  addExamples(allow, {
     examples: [['konor key allow person/ana@example.com', 'End a lockout']],
     next: 'konor key ls.',
   })
@@ -107,22 +107,22 @@ function isPerson(id: string): boolean {
   return id.startsWith('person/')
 }
 
-async function hasCome(session: Session, person: string): Promise<boolean> {
+async function hasSignedIn(session: Session, person: string): Promise<boolean> {
   try {
     await session.client().get(`/api/v1/actors/${person.split('/').map(encodeURIComponent).join('/')}`)
     return true
   } catch (thrown) {
-    // A key that may not look at actors gets the refusal from central.
+    // Central denies this read to a key that may not read actors. Assume that the user exists.
     return !isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')
   }
 }
 
-async function rotated(session: Session): Promise<NewApiKey> {
+async function rotateRootKey(session: Session): Promise<NewApiKey> {
   try {
     return await session.client().write<NewApiKey>('POST', '/api/v1/keys/rotation')
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_API_UNAUTHENTICATED')) throw thrown
-    // The request is sent again when its answer was lost: with a key that opens nothing by then.
+    // If the response was lost, the client retried the request with the key that it had just invalidated.
     throw new KonorError(thrown.code, `${thrown.message}, or the key was just rotated`, {
       help: 'The current root key is in admin.key in the data directory of each central.',
     })
@@ -146,7 +146,7 @@ function declareCreate(key: Command): void {
       const body = jsonBody({ name, readOnly, teams: team, person, expires })
       const created = await session.client().write<NewApiKey>('POST', '/api/v1/keys', { body })
       await session.print({ data: created, names: [`key/${name}`], text: () => `${created.key}\n` })
-      // The key is made by now, so a question that fails must not fail the command.
+      // The key already exists, so a failed read must not fail the command.
       const namespaces = await session
         .client()
         .get<{ items: unknown[] }>('/api/v1/namespaces', { limit: '1' })
@@ -155,15 +155,15 @@ function declareCreate(key: Command): void {
         .client()
         .get<WhoView>('/api/v1/whoami')
         .catch(() => undefined)
-      const much =
+      const scope =
         namespaces?.items.length === 0 && who?.strictAccess !== true
           ? 'all paths'
           : 'the paths that Namespaces grant to its teams'
-      const what = `has ${created.readOnly ? 'read-only' : 'read-write'} access to ${much}`
+      const what = `has ${created.readOnly ? 'read-only' : 'read-write'} access to ${scope}`
       const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
       session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)
     })
-  teach(create, {
+  addExamples(create, {
     examples: [
       ['konor key create ana --expires 90d > ana.key', 'Create a key for a user'],
       ['konor key create dashboard --read-only', 'Create a read-only key for a service'],

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { Kind } from '../../core/kinds/kind.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 /** Declares `konor KIND ACTION NAME` for every action of every kind. */
 export function declareKindActions(program: Command, kinds: readonly Kind[]): void {
@@ -27,8 +27,8 @@ export function declareKindActions(program: Command, kinds: readonly Kind[]): vo
         examples: [[`konor ${singular} ${action} NAME`, summary]],
         next: `konor describe ${singular} NAME.`,
       } as const
-      teach(declared, help)
-      if (parent.description() === '') teach(parent.description(`Manage ${plural}.`), help)
+      addExamples(declared, help)
+      if (parent.description() === '') addExamples(parent.description(`Manage ${plural}.`), help)
     }
   }
 }

@@ -2,7 +2,7 @@ import process from 'node:process'
 import { type Command, Option } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
-import { isSafeWay } from '../../core/contract/rest-terms.ts'
+import { isSecureUrl } from '../../core/contract/rest-terms.ts'
 import type { TerminalClient } from '../../core/identity/identity-provider.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
@@ -12,9 +12,9 @@ import { centralOf, type Login, loginOf, SavedLogin } from '../login/saved-login
 import { endpoint, openSession, type Session } from '../session.ts'
 import { readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
-/** How long a person may take, unless `--timeout` says otherwise. */
+/** Time limit for a sign-in, unless `--timeout` is set. */
 const SIGN_IN_MS_MAX = 10 * 60_000
 
 interface LoginFlags {
@@ -26,7 +26,7 @@ interface LoginFlags {
 }
 
 export function declareLogin(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('login')
     .summary('sign in with SSO')
     .description(
@@ -49,7 +49,7 @@ export function declareLogin(program: Command): void {
     .action(async (name: string | undefined, flags: LoginFlags, command: Command) =>
       logIn(await openSession(command), name, flags),
     )
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor login prod --url https://konor.example:7600', 'Sign in and save the context prod'],
       ['konor login --device', 'Sign in on a machine without a browser'],
@@ -70,7 +70,7 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
     })
   const named = name !== undefined && settings.origin('url') !== 'flag' ? contexts[name]?.url : undefined
   const url = named ?? endpoint(settings).url
-  if (!url.split(',').every(one => isSafeWay(new URL(one))))
+  if (!url.split(',').every(one => isSecureUrl(new URL(one))))
     io.note(
       `warning: ${url} does not use TLS: an attacker on the network can read your token or substitute another provider`,
     )
@@ -78,14 +78,14 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   const provider = await providerOf(session.clientAt(url))
   io.note(`signing in to ${url} through ${provider.issuer} with client ID ${provider.clientId}`)
   const { signIn } = await import('../login/sign-in.ts')
-  const way = flags.device ? 'device' : flags.browser || flags.consent || port !== 0 ? 'browser' : undefined
-  // Also with `-q`: nobody can sign in without the address.
-  const say = (text: string): void => void process.stderr.write(`${visibleText(text)}\n`)
+  const flow = flags.device ? 'device' : flags.browser || flags.consent || port !== 0 ? 'browser' : undefined
+  // Print even with `-q`, because the user needs the URL to sign in.
+  const print = (text: string): void => void process.stderr.write(`${visibleText(text)}\n`)
   const { consent, offlineAccess } = flags
-  const tokens = await signIn(provider, { way, port, timeoutMs, say, consent, offlineAccess })
+  const tokens = await signIn(provider, { flow, port, timeoutMs, print, consent, offlineAccess })
   const login = loginOf(url, provider, tokens)
   if (login.token === '') throw new KonorError('KONOR_CLI_LOGIN', `${provider.issuer} returned no ID token`)
-  // Before anything is kept: a sign-in that central refuses must not replace one that works.
+  // Verify before saving, so that a sign-in that central rejects does not replace a working one.
   const who = await session.clientAt(url, async () => login.token).get<WhoView>('/api/v1/whoami')
   await new SavedLogin(url).save(login)
   const teams = who.teams.length === 0 ? '' : ` (teams: ${who.teams.join(', ')})`
@@ -113,12 +113,12 @@ async function providerOf(client: Client): Promise<TerminalClient> {
       'has no OIDC client for the CLI: start central with --oidc-cli-client-id and a public client',
     )
   const { issuer, clientId, scopes, clientSecret } = provider.terminal
-  if (!URL.canParse(issuer) || !isSafeWay(new URL(issuer)))
+  if (!URL.canParse(issuer) || !isSecureUrl(new URL(issuer)))
     throw refuse(`uses an identity provider without TLS: ${JSON.stringify(issuer)}`)
   return { issuer, clientId, scopes, clientSecret }
 }
 
-/** Saves the address as a context where none has it, and says what would keep the next command from this sign-in. */
+/** Saves the URL as a context if none has it, and warns about settings that would override this sign-in. */
 function saveContext({ io, settings }: Session, url: string, given: string | undefined): void {
   const file = contextsFile(process.env)
   const before = readContexts(file)
@@ -141,7 +141,7 @@ function endOf({ endsAtMs }: Login): string {
 }
 
 export function declareLogout(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('logout')
     .summary('sign out of a central')
     .description(
@@ -151,13 +151,16 @@ export function declareLogout(program: Command): void {
       const { io, settings } = await openSession(command)
       const { url } = endpoint(settings)
       const saved = new SavedLogin(url)
-      if (!saved.isThere) return io.note(`you are not signed in to ${url}`)
+      if (!saved.exists) return io.note(`you are not signed in to ${url}`)
       const login = await saved.remove()
       io.note(`signed out of ${url}`)
       const why = login && (await whyNotRevoked(login))
       if (why !== undefined) io.note(`warning: the refresh token was deleted locally but not revoked: ${why}`)
     })
-  teach(verb, { examples: [['konor logout', 'Sign out of the current context']], next: 'konor login.' })
+  addExamples(subcommand, {
+    examples: [['konor logout', 'Sign out of the current context']],
+    next: 'konor login.',
+  })
 }
 
 async function whyNotRevoked({ provider, refreshToken }: Login): Promise<string | undefined> {

@@ -6,7 +6,7 @@ import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
 import { oneOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareNode(program: Command): void {
   const node = program
@@ -29,7 +29,7 @@ export function declareNode(program: Command): void {
         `its processes keep their current configuration; return it to service with: konor node undrain ${name}`,
       )
     })
-  teach(drain, {
+  addExamples(drain, {
     examples: [['konor node drain n7', 'Drain a node before maintenance']],
     next: 'konor node undrain NAME, or konor node remove NAME if the node will not return.',
   })
@@ -45,7 +45,7 @@ export function declareNode(program: Command): void {
       await session.print(oneOf(view, nodeColumns, `node/${name}`))
       session.io.note('the node now receives the committed revisions of its groups')
     })
-  teach(undrain, {
+  addExamples(undrain, {
     examples: [['konor node undrain n7', 'Return a node to service after maintenance']],
     next: 'konor wait node/NAME --for=operating.',
   })
@@ -61,11 +61,11 @@ export function declareNode(program: Command): void {
       await session.print({ data, names: [`node/${name}`], text: () => `node/${name} removed\n` })
       session.io.note('central rotates the gossip key, so the node can no longer read gossip')
     })
-  teach(remove, {
+  addExamples(remove, {
     examples: [['konor node remove n7', 'Remove a node. It needs a new token to rejoin']],
     next: 'konor get nodes.',
   })
-  teach(node, {
+  addExamples(node, {
     examples: [['konor node drain n7', 'Drain a node before maintenance']],
     next: 'konor get nodes.',
   })
@@ -91,7 +91,7 @@ function declareForget(node: Command): void {
         session.io.note(`if ${process} had not finished a bake, the bake on ${name} starts again without it`)
       },
     )
-  teach(forget, {
+  addExamples(forget, {
     examples: [
       [
         'konor node forget n7 billing --group payments',
@@ -127,7 +127,7 @@ function declareHealth(node: Command): void {
       const text = (): string => renderNodeHealth(view, session.io)
       await session.print({ data: view, names: [`node/${name}`], text })
     })
-  teach(health, {
+  addExamples(health, {
     examples: [
       ['konor node health n7', 'Show current health and the last ten minutes'],
       ['konor node health n7 --resolution 1h', 'Show hourly history'],

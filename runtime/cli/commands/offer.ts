@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareOffer(program: Command): void {
   const offer = program.command('offer').summary('generate an offer from a Terraform module or Helm chart')
   offer.description(
     'Generate an offer from a local Terraform module or Helm chart. This command does not contact central.',
   )
-  teach(offer, {
+  addExamples(offer, {
     examples: [['konor offer init modules/rds', 'Generate an Offer for a Terraform module']],
     next: 'konor apply -f offer.yaml.',
   })
@@ -26,7 +26,7 @@ export function declareOffer(program: Command): void {
       if (session.format !== 'json') return session.io.out(text)
       await session.print({ data: document, names: [], text: () => text })
     })
-  teach(init, {
+  addExamples(init, {
     examples: [
       ['konor offer init modules/rds --name postgres', 'Derive the form from Terraform variables'],
       ['konor offer init charts/redis', 'Derive the form from Helm values'],

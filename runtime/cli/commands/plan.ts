@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
 import type { DiffView, PlanView } from '../../core/contract/reads.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
-import { renderPlan, tellPlan } from '../output/plan-text.ts'
+import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { addExamples } from '../command-help.ts'
+import { printWarnings } from '../cli-io.ts'
 
 export function declarePlan(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('plan')
     .summary('print the plan for manifests, with its digest')
     .description(
@@ -30,10 +30,10 @@ export function declarePlan(program: Command): void {
           isWide ? `digest: ${plan.digest}\n${stringify({ plan: plan.plan })}` : renderPlan(plan, diff),
       })
       if (isQuiet || diff === undefined) return
-      await tellPlan(session, client, diff)
-      tellWarnings(session.io, diff)
+      await printPlanEffects(session, client, diff)
+      printWarnings(session.io, diff)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor plan -f payments.yaml', 'Show the new versions and the keys that change in each group'],
       ['konor plan -f payments.yaml -o yaml', 'Print the full plan'],

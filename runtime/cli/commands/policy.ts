@@ -1,16 +1,16 @@
 import type { Command } from 'commander'
-import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Options } from '../../core/drawing/chart-ways.ts'
+import type { Options } from '../../core/drawing/statechart-arcs.ts'
 import type { PolicyDocument } from '../../core/manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../core/contract/verdict-views.ts'
 import { ExitWith } from '../run-program.ts'
 import { readManifests } from '../manifest-files.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { KINDS } from '../../kinds.ts'
 
-/** `konor policy`: what an author needs before a central hears of a policy. None of it asks a central. */
+/** Declares `konor policy`, the offline tools for policy authors. They never contact central. */
 export function declarePolicy(program: Command): void {
   const policy = program.command('policy').summary('check, draw and test rollout policies')
   policy.description(
@@ -20,14 +20,14 @@ export function declarePolicy(program: Command): void {
   declareGraph(policy)
   declareTest(policy)
   declareSchema(policy)
-  teach(policy, {
+  addExamples(policy, {
     examples: [['konor policy check careful.yaml', 'Search for a counterexample']],
     next: 'konor rehearse -f FILE simulates the policy on a model of your cluster. konor apply -f FILE applies it.',
   })
 }
 
 function declareCheck(policy: Command): void {
-  const verb = policy
+  const subcommand = policy
     .command('check')
     .summary("prove a policy's guarantees, or show the shortest counterexample")
     .description(
@@ -37,9 +37,9 @@ function declareCheck(policy: Command): void {
     .option('--nodes <count>', 'number of nodes in the model, 3 to 5 (default: 4)')
     .action(async (file: string, options: { readonly nodes?: string }, command: Command) => {
       const session = await openSession(command)
-      const { proveDocuments } = await import('../../core/model-checker/prove-documents.ts')
+      const { modelCheckDocuments } = await import('../../core/model-checker/check-documents.ts')
       const nodes = options.nodes === undefined ? {} : { nodes: nodesOf(options.nodes) }
-      const found = await proveDocuments(await policiesOf(file), () => Promise.resolve(), nodes)
+      const found = await modelCheckDocuments(await policiesOf(file), () => Promise.resolve(), nodes)
       await session.print({
         data: found,
         names: found.policies.map(one => `policy/${one.policy}`),
@@ -48,7 +48,7 @@ function declareCheck(policy: Command): void {
       if (found.verdict === 'refuted') throw new ExitWith(1)
       if (found.verdict === 'bounded') throw new ExitWith(9)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor policy check careful.yaml', 'Check every policy in a file'],
       ['konor policy check machine.json -o json', 'Check a statechart and print the result as JSON'],
@@ -58,18 +58,18 @@ function declareCheck(policy: Command): void {
 }
 
 function declareGraph(policy: Command): void {
-  const verb = policy
+  const subcommand = policy
     .command('graph')
     .summary("print a policy's statechart as Mermaid, SVG or XState code")
     .argument('<file>', 'manifest with policies, a statechart, or the name of a built-in policy')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const { chartText } = await import('../../core/drawing/draw-chart.ts')
+      const { statechartText } = await import('../../core/drawing/draw-statechart.ts')
       const machines = await machinesOf(file)
       await session.print({
         data: machines.map(({ name, machine }) => ({ name, machine })),
         names: machines.map(({ name }) => `policy/${name}`),
-        text: () => machines.map(({ machine }) => chartText(machine)).join('\n'),
+        text: () => machines.map(({ machine }) => statechartText(machine)).join('\n'),
         svg: () => drawn(onlyOf(machines, file, 'svg')),
         xstate: async () => {
           const { xstateCode } = await import('../../../policies/kit/xstate-code.ts')
@@ -78,7 +78,7 @@ function declareGraph(policy: Command): void {
         },
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor policy graph gradual', 'Draw a built-in policy as Mermaid'],
       ['konor policy graph careful.yaml > careful.mmd', 'Draw a policy from a file'],
@@ -93,7 +93,7 @@ function declareGraph(policy: Command): void {
 }
 
 function declareTest(policy: Command): void {
-  const verb = policy
+  const subcommand = policy
     .command('test')
     .summary("run a policy's test scenarios")
     .description(
@@ -102,9 +102,9 @@ function declareTest(policy: Command): void {
     .argument('<file>', 'manifest with policies that have `scenarios`')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const { playScenarios } = await import('../../core/model-checker/prove-documents.ts')
+      const { runScenarios } = await import('../../core/model-checker/check-documents.ts')
       const played = (await policiesOf(file)).map(async document =>
-        (await playScenarios(document, async () => {})).map(result => ({ policy: document.name, ...result })),
+        (await runScenarios(document, async () => {})).map(result => ({ policy: document.name, ...result })),
       )
       const results = (await Promise.all(played)).flat()
       if (results.length === 0)
@@ -124,14 +124,14 @@ function declareTest(policy: Command): void {
       })
       if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [['konor policy test careful.yaml', 'Run every scenario in a file']],
     next: 'konor policy check FILE.',
   })
 }
 
 function declareSchema(policy: Command): void {
-  const verb = policy
+  const subcommand = policy
     .command('schema')
     .summary('print the manifest JSON Schema for editor completion')
     .action(async (_options: object, command: Command) => {
@@ -139,7 +139,7 @@ function declareSchema(policy: Command): void {
       const { manifestSchema } = await import('../../core/manifest/manifest-schema.ts')
       session.io.out(`${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [['konor policy schema > konor.schema.json', 'Save the schema for your editor']],
     next: 'add this first line to a manifest: # yaml-language-server: $schema=konor.schema.json',
   })
@@ -153,7 +153,7 @@ async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
   throw new KonorError('KONOR_CLI_USAGE', `${file} contains neither a Policy nor a statechart`)
 }
 
-/** `own` is a name under which the machine can be declared: that of a built-in policy is taken. */
+/** `own` is a name under which the statechart can be declared. The names of built-in policies are reserved. */
 async function machinesOf(file: string) {
   const { builtInPolicies } = await import('../../../policies/built-in.ts')
   const policies: readonly Pick<PolicyDocument, 'name' | 'uses' | 'with' | 'machine'>[] = builtInPolicies.has(
@@ -169,7 +169,7 @@ async function machinesOf(file: string) {
   })
 }
 
-/** A file of SVG or of code holds one machine. */
+/** An SVG or code file holds only one statechart. */
 function onlyOf<Machine>(machines: readonly Machine[], file: string, format: string): Machine {
   const [first, second] = machines
   if (first !== undefined && second === undefined) return first
@@ -180,26 +180,32 @@ function onlyOf<Machine>(machines: readonly Machine[], file: string, format: str
 }
 
 async function drawn({ machine, options }: { machine: StateConfig; options: Options }): Promise<string> {
-  const [{ chartSvg }, { drawingOf }, { layOutHere }] = await Promise.all([
-    import('../../core/drawing/chart-svg.ts'),
-    import('../../core/drawing/chart-drawing.ts'),
-    import('../../core/drawing/lay-out-here.ts'),
+  const [{ statechartSvg }, { drawingOf }, { layOutInProcess }] = await Promise.all([
+    import('../../core/drawing/statechart-svg.ts'),
+    import('../../core/drawing/statechart-drawing.ts'),
+    import('../../core/drawing/lay-out-in-process.ts'),
   ])
-  return chartSvg(drawingOf(layOutHere(machine, options)))
+  return statechartSvg(drawingOf(layOutInProcess(machine, options)))
 }
 
 function verdictText({ io }: Session, { policies }: PoliciesVerdict): string {
   const colours = { proved: 'green', refuted: 'red', bounded: 'yellow' } as const
   return policies
-    .map(one => `${one.policy} ${io.paint(colours[one.verdict], one.verdict)}${storiesOf(one)}\n`)
+    .map(one => `${one.policy} ${io.paint(colours[one.verdict], one.verdict)}${verdictDetails(one)}\n`)
     .join('')
 }
 
-function storiesOf({ promises, verdict, moments, bounded, warnings = [] }: PolicyVerdict): string {
-  const told = (title: string, story: readonly string[] = []) => [
+function verdictDetails({
+  promises: guarantees,
+  verdict,
+  moments,
+  bounded,
+  warnings = [],
+}: PolicyVerdict): string {
+  const traceLines = (title: string, trace: readonly string[] = []) => [
     '',
-    `  ${title}${story.length === 0 ? '' : ':'}`,
-    ...story.map((line, index) => `  ${index + 1}. ${line}`),
+    `  ${title}${trace.length === 0 ? '' : ':'}`,
+    ...trace.map((line, index) => `  ${index + 1}. ${line}`),
   ]
   const heads = {
     proved: ` in all ${moments} reachable states`,
@@ -208,10 +214,10 @@ function storiesOf({ promises, verdict, moments, bounded, warnings = [] }: Polic
   }
   return [
     heads[verdict],
-    ...promises.flatMap(({ name, counterExample }) =>
-      counterExample ? told(`${name} is violated`, counterExample) : [],
+    ...guarantees.flatMap(({ name, counterExample }) =>
+      counterExample ? traceLines(`${name} is violated`, counterExample) : [],
     ),
-    ...warnings.flatMap(({ message, story }) => told(`warning: ${message}`, story)),
+    ...warnings.flatMap(({ message, story: trace }) => traceLines(`warning: ${message}`, trace)),
   ].join('\n')
 }
 

@@ -2,7 +2,7 @@ import process from 'node:process'
 import type { Command } from 'commander'
 import { noDrawing } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 interface ReadOptions {
   readonly socket?: string
@@ -10,7 +10,7 @@ interface ReadOptions {
 }
 
 export function declareRead(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('read')
     .summary("print a group's configuration from the local agent")
     .description(
@@ -36,7 +36,7 @@ export function declareRead(program: Command): void {
         ...(options.socket === undefined ? {} : { socket: options.socket }),
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor read payments-prod', 'Print all entries'],
       ['limit=$(konor read payments-prod rate-limit)', 'Read one value in a script'],

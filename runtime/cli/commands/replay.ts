@@ -3,17 +3,17 @@ import type { Address } from '../../../actors/vocabulary/address.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { SqliteJournal } from '../../journal/sqlite-journal.ts'
 import type { Replay } from '../../core/replay/replay.ts'
-import type { StoryRecord } from '../../core/replay/tell-story.ts'
+import type { TraceRecord } from '../../core/replay/trace-records.ts'
 import { ExitWith } from '../run-program.ts'
-import { type ProgramParts, type Simulator, teach } from '../verb.ts'
+import { type ProgramParts, type Simulator, addExamples } from '../command-help.ts'
 import { openSession, type Session } from '../session.ts'
 import { dataDirOf, sequence } from './journal.ts'
 
-/** Lines of a story, and rows of each list of a summary, unless `--limit` says otherwise. */
+/** Default `--limit`: the number of records listed, and of rows in each summary table. */
 const LIMIT_DEFAULT = 1_000
 const PROGRESS_EVERY_RECORDS = 500
 
-/** An operator who wants to look at what happened must not be told to stop production for it. */
+/** An operator must not be advised to stop production only to inspect its history. */
 const LOCKED_HELP =
   'You can leave central running. `konor get actors` and `konor describe actor ADDRESS --at SEQ` show its state at any record. To use `konor replay`, run `konor backup FILE` and replay the backup.'
 
@@ -37,7 +37,7 @@ interface Wanted {
 }
 
 export function declareReplay(program: Command, { simulator }: ProgramParts): void {
-  const verb = program
+  const subcommand = program
     .command('replay')
     .summary('replay a journal to inspect past state')
     .description(
@@ -57,13 +57,13 @@ export function declareReplay(program: Command, { simulator }: ProgramParts): vo
       const session = await openSession(command)
       const journal = await openJournal(session, backup, flags)
       try {
-        if (flags.simulate === true) await goOn(simulator, session, journal, flags)
+        if (flags.simulate === true) await continueInSimulation(simulator, session, journal, flags)
         else await run(session, journal, flags)
       } finally {
         await journal.close()
       }
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor replay --data DIR --until 4200', 'Show the state after record 4200'],
       ['konor replay monday.backup --from 4100 --until 4200', 'List records 4100 to 4200'],
@@ -107,17 +107,19 @@ async function openJournal(
   return journal
 }
 
-async function goOn(
+async function continueInSimulation(
   simulator: Simulator,
   session: Session,
   journal: SqliteJournal,
   flags: ReplayFlags,
 ): Promise<void> {
-  const strange = (['from', 'actor', 'limit', 'fromStart'] as const).find(flag => flags[flag] !== undefined)
-  if (strange !== undefined)
+  const conflicting = (['from', 'actor', 'limit', 'fromStart'] as const).find(
+    flag => flags[flag] !== undefined,
+  )
+  if (conflicting !== undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
-      `--${strange.replace('Start', '-start')} cannot be combined with --simulate`,
+      `--${conflicting.replace('Start', '-start')} cannot be combined with --simulate`,
     )
   const untilSeq = sequence('--until', flags.until) ?? (await journal.head()).seq
   if (!(await simulator.continueJournal(session, journal, untilSeq, flags))) throw new ExitWith(1)
@@ -138,10 +140,10 @@ async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags)
     throw new KonorError('KONOR_CLI_USAGE', `--from ${fromSeq} is after --until ${untilSeq}`)
   const { openReplay } = await import('../../core/replay/open-replay.ts')
   let folded = 0
-  // A story's end must be there before its beginning is looked for.
-  const standsAt = fromSeq === undefined || untilSeq > head.seq ? untilSeq : fromSeq - 1
+  // Check that the last record exists before seeking to the first.
+  const startSeq = fromSeq === undefined || untilSeq > head.seq ? untilSeq : fromSeq - 1
   const { REGISTRY } = await import('../../modules.ts')
-  const replay = await openReplay(REGISTRY, journal, standsAt, {
+  const replay = await openReplay(REGISTRY, journal, startSeq, {
     fromStart: flags.fromStart === true,
     pace() {
       if (++folded % PROGRESS_EVERY_RECORDS === 0)
@@ -149,7 +151,7 @@ async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags)
       return undefined
     },
   })
-  if (fromSeq !== undefined) return printStory(session, replay, { ...wanted, fromSeq })
+  if (fromSeq !== undefined) return printRecords(session, replay, { ...wanted, fromSeq })
   await replay.foldTo(untilSeq)
   session.io.progress(undefined)
   return wanted.actor === undefined
@@ -188,25 +190,25 @@ async function printActor(session: Session, replay: Replay, address: Address): P
   await noteUnverified(session, replay)
 }
 
-async function printStory(
+async function printRecords(
   session: Session,
   replay: Replay,
   { fromSeq, untilSeq, actor, limit }: Wanted & { readonly fromSeq: number },
 ): Promise<void> {
-  const { tellStory } = await import('../../core/replay/tell-story.ts')
+  const { traceRecords } = await import('../../core/replay/trace-records.ts')
   const { io, format } = session
-  const items: StoryRecord[] = []
-  let told = 0
+  const items: TraceRecord[] = []
+  let printed = 0
   let next: number | null = null
   const options = { fromSeq, toSeq: untilSeq, ...(actor === undefined ? {} : { actor }) }
   const line = await lineOf(session, String(untilSeq).length)
-  for await (const record of tellStory(replay, options)) {
-    if (told === limit) {
+  for await (const record of traceRecords(replay, options)) {
+    if (printed === limit) {
       next = record.seq
       break
     }
-    told++
-    // A list as one document is held until it is whole: `--limit` bounds it.
+    printed++
+    // JSON and YAML output is buffered until the list is complete. `--limit` bounds the buffer.
     if (format === 'json' || format === 'yaml') items.push(record)
     else await io.outWhenRead(`${line(record)}\n`)
   }
@@ -217,7 +219,7 @@ async function printStory(
   io.detail(`verified ${records} records after ${checkpointSeq}, and ${stateHashes} state hashes`)
   await noteUnverified(session, replay)
   if (next !== null) io.note(`more records follow; continue with --from ${next}`)
-  if (told === 0) io.note(`no record in this range changed ${actor ?? 'any actor'}`)
+  if (printed === 0) io.note(`no record in this range changed ${actor ?? 'any actor'}`)
 }
 
 async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void> {
@@ -226,9 +228,9 @@ async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void
   if (unverified !== undefined) io.note(unverified)
 }
 
-async function lineOf({ format }: Session, width: number): Promise<(record: StoryRecord) => string> {
+async function lineOf({ format }: Session, width: number): Promise<(record: TraceRecord) => string> {
   if (format === 'jsonl') return record => JSON.stringify(record)
   if (format === 'name') return ({ seq }) => `record/${seq}`
-  const { storyLine } = await import('../../core/replay/tell-story.ts')
-  return record => storyLine(record, width)
+  const { traceLine } = await import('../../core/replay/trace-records.ts')
+  return record => traceLine(record, width)
 }

@@ -11,8 +11,8 @@ import { readManifests } from '../manifest-files.ts'
 import { listOf, oneOf, renderTable } from '../output/print.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
-import { tellWarnings } from '../cli-io.ts'
+import { addExamples } from '../command-help.ts'
+import { printWarnings } from '../cli-io.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
 
 interface CreateOptions {
@@ -44,7 +44,7 @@ export function declareRequest(program: Command): void {
   declareReads(request)
   declareSteps(request)
   declarePublish(request)
-  teach(request, {
+  addExamples(request, {
     examples: [['konor request create /teams/payments rate-limit=1000 --submit', 'Request a change']],
     next: 'konor request ls.',
   })
@@ -79,12 +79,12 @@ function declareCreate(request: Command): void {
         const body = jsonBody({ title, submit, ...(await contentOf(path, entries, options)) })
         const made = await session.client().write<RequestView>('POST', '/api/v1/requests', { body })
         await session.print(oneOf(made, columns, `request/${made.id}`))
-        tellWarnings(session.io, made)
-        tellNext(session, made)
+        printWarnings(session.io, made)
+        printNextStep(session, made)
         if (made.problems.length > 0) throw notPublishable(made)
       },
     )
-  teach(create, {
+  addExamples(create, {
     examples: [
       ['konor request create /teams/payments rate-limit=1000 --title "Raise the limit"', 'Create a draft'],
       ['konor request create -f payments.yaml --submit', 'Submit manifests for review'],
@@ -93,7 +93,7 @@ function declareCreate(request: Command): void {
   })
 }
 
-/** A draft may be wrong, and is kept; a script must not take it for one that can be published. */
+/** An invalid draft is still saved, but a script must not treat it as publishable. */
 function notPublishable({ id, problems: errors }: RequestView): KonorError {
   const message = `request ${id} cannot be published`
   return new KonorError('KONOR_ENGINE_INVALID', message, { errors })
@@ -135,7 +135,7 @@ function declareReads(request: Command): void {
       const found = await session.client().list<RequestView>('/api/v1/requests', { state })
       await session.print(listOf(found, columns, ({ id }) => `request/${id}`))
     })
-  teach(list, {
+  addExamples(list, {
     examples: [['konor request ls --state pending-review', 'List requests that need a review']],
     next: 'konor request show ID.',
   })
@@ -152,16 +152,19 @@ function declareReads(request: Command): void {
       const diff = isOpen ? await diffOf(session, client, id) : undefined
       const text = (isWide: boolean): string => renderRequest(session, found, diff, isWide)
       await session.print({ data: { ...found, diff }, names: [`request/${id}`], text })
-      if (diff !== undefined) tellWarnings(session.io, diff)
-      tellNext(session, found)
+      if (diff !== undefined) printWarnings(session.io, diff)
+      printNextStep(session, found)
     })
-  teach(show, {
+  addExamples(show, {
     examples: [['konor request show ID', 'Review a request before you approve it']],
     next: 'konor request approve ID.',
   })
 }
 
-/** What a request would change; undefined, with a note, where central refuses to say it or cannot compile it. */
+/**
+ * Returns a request's diff. Prints a note and returns undefined if central denies access or cannot compile the
+ * request.
+ */
 async function diffOf({ io }: Session, client: Client, id: string): Promise<DiffView | undefined> {
   try {
     return await client.get<DiffView>(`${route(id)}/diff`)
@@ -204,7 +207,7 @@ const STEPS = {
 
 function declareSteps(request: Command): void {
   for (const [step, [summary, next]] of Object.entries(STEPS)) {
-    const verb = request
+    const subcommand = request
       .command(step)
       .summary(summary)
       .argument('<id>', 'request ID')
@@ -216,13 +219,13 @@ function declareSteps(request: Command): void {
         const body = jsonBody({ reason, ...seen })
         const found = await client.write<RequestView>('POST', `${route(id)}/${step}`, { body })
         await session.print(oneOf(found, columns, `request/${id}`))
-        tellNext(session, found)
+        printNextStep(session, found)
       })
-    teach(verb, { examples: [[`konor request ${step} ID`, summary]], next: `${next}.` })
+    addExamples(subcommand, { examples: [[`konor request ${step} ID`, summary]], next: `${next}.` })
   }
 }
 
-/** What is approved is the plan as it is while this runs: an edit in between is refused. */
+/** The approval is bound to the current plan digest, so central rejects it after a concurrent edit. */
 async function digestOf(client: Client, id: string): Promise<{ readonly digest?: string }> {
   const { plan } = await client.get<RequestView>(route(id))
   return plan.digest === null ? {} : { digest: plan.digest }
@@ -234,7 +237,7 @@ interface PublishFlags {
   readonly wait?: boolean
 }
 
-/** A flag that was typed in the place of the reason is none. */
+/** Rejects an empty reason, or a flag that was parsed as the reason. */
 function emergencyReason(text: string): string {
   if (text.trim() === '' || text.startsWith('--'))
     throw new KonorError('KONOR_CLI_USAGE', '--break-glass: expected a reason')
@@ -267,7 +270,7 @@ function declarePublish(request: Command): void {
       }
       await followJob(session, client, await client.get<JobView>(`/api/v1/jobs/${found.job}`))
     })
-  teach(publish, {
+  addExamples(publish, {
     examples: [
       ['konor request publish ID --wait', 'Publish a request and wait for the rollout'],
       ['konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency'],
@@ -276,7 +279,7 @@ function declarePublish(request: Command): void {
   })
 }
 
-function tellNext(
+function printNextStep(
   { io }: Session,
   { id, state, needed, affects, approvals, plan, unless }: RequestView,
 ): void {

@@ -4,15 +4,15 @@ import type { RolloutAction } from '../../core/contract/writes.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { jsonBody } from '../client/client.ts'
 import { followDeployment } from '../follow-deployment.ts'
-import { finishWrite, refuseThrough } from '../follow-job.ts'
+import { finishWrite, refuseIfSucceeded } from '../follow-job.ts'
 import { followRollout } from '../follow-rollout.ts'
-import { followUpgrade, offerNamed, steerUpgrade } from '../follow-upgrade.ts'
-import { refuseDegraded, watchRetry } from '../node-answers.ts'
+import { followUpgrade, offerNamed, controlUpgrade } from '../follow-upgrade.ts'
+import { refuseDegraded, watchRetry } from '../node-responses.ts'
 import { openSession, type Session } from '../session.ts'
 import { deployments } from '../resources/deployments.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { skippedBakeWarning } from '../output/skipped-bake.ts'
-import { watchUndo } from '../output/tell-undo.ts'
+import { watchUndo } from '../output/report-undo.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   pause: 'pause a rollout, so that no more nodes get the candidate',
@@ -24,7 +24,7 @@ const ACTIONS: Readonly<Record<RolloutAction, string>> = {
 
 const GROUP_OR_PATH = 'group name, deployment path, or offer/NAME'
 
-interface SteerOptions {
+interface ControlOptions {
   readonly wait?: boolean
   readonly plan?: string
   readonly to?: string
@@ -45,7 +45,7 @@ export function declareRollout(program: Command): void {
     declareAction(rollout, action as RolloutAction, summary)
   declareUndo(rollout)
   declareKeep(rollout)
-  teach(rollout, {
+  addExamples(rollout, {
     examples: [['konor rollout status payments-prod', 'Follow a rollout until it finishes']],
     next: 'konor describe group GROUP shows each node.',
   })
@@ -74,7 +74,7 @@ function declareStatus(rollout: Command): void {
         return followDeployment(session, session.client(), group, options.follow || options.watch === true)
       await followRollout(session, session.client(), group, options)
     })
-  teach(status, {
+  addExamples(status, {
     examples: [
       ['konor rollout status payments-prod', 'Follow the rollout of a group'],
       ['konor rollout status payments-prod --watch', 'Show the status of each node'],
@@ -96,17 +96,17 @@ function declareStart(rollout: Command): void {
       "gradual policy to use (default: the offer's policy, or that of its last upgrade)",
     )
     .option('--wait', 'wait until the upgrade finishes or needs a manual action')
-    .action(async (name: string, options: SteerOptions, command: Command) =>
-      steerUpgrade(await openSession(command), offerNamed(name) ?? name, 'start', options),
+    .action(async (name: string, options: ControlOptions, command: Command) =>
+      controlUpgrade(await openSession(command), offerNamed(name) ?? name, 'start', options),
     )
-  teach(start, {
+  addExamples(start, {
     examples: [['konor rollout start offer/postgres --policy careful', 'Upgrade all postgres deployments']],
     next: 'konor rollout status offer/NAME.',
   })
 }
 
 function declareAction(rollout: Command, action: RolloutAction, summary: string): void {
-  const verb = rollout
+  const subcommand = rollout
     .command(action)
     .summary(summary)
     .argument(
@@ -114,11 +114,11 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       action === 'pause' || action === 'resume' ? 'group name or offer/NAME' : GROUP_OR_PATH,
     )
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: SteerOptions, command: Command) => {
+    .action(async (group: string, options: ControlOptions, command: Command) => {
       const session = await openSession(command)
       const offer = offerNamed(group)
-      if (offer !== undefined) return steerUpgrade(session, offer, action, options)
-      if (isDeployment(group)) return steerDeployment(session, group, action, options)
+      if (offer !== undefined) return controlUpgrade(session, offer, action, options)
+      if (isDeployment(group)) return controlDeployment(session, group, action, options)
       if (options.plan !== undefined)
         throw new KonorError(
           'KONOR_CLI_USAGE',
@@ -126,7 +126,7 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
         )
       const client = session.client()
       const isRetried = action === 'retry' && options.wait === true
-      const answers = isRetried ? await watchRetry(session, client, group) : undefined
+      const awaitNodes = isRetried ? await watchRetry(session, client, group) : undefined
       const warning = action === 'promote' ? await skippedBakeWarning(client, group) : undefined
       const job = await client.write<JobView>(
         'POST',
@@ -134,19 +134,19 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
         options.wave === undefined ? {} : { body: jsonBody({ wave: options.wave }) },
       )
       if (warning !== undefined) session.io.note(warning)
-      // An abort is meant to make its job fail.
+      // An abort is expected to make its job fail.
       const fine = action === 'abort' ? 'any-end' : 'success'
       const ended = await finishWrite(session, client, job, options, fine)
-      await answers?.(ended)
-      if (action === 'abort') refuseThrough(ended)
+      await awaitNodes?.(ended)
+      if (action === 'abort') refuseIfSucceeded(ended)
     })
   if (action === 'promote')
-    verb
+    subcommand
       .option('--plan <digest>', "approve a deployment's plan only if it has this digest")
       .option('--wave <number>', 'promote only if the rollout is at this wave', text =>
         positiveInteger('--wave', 'a wave number', text),
       )
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [[`konor rollout ${action} payments-prod`, summary]],
     next: 'konor rollout status GROUP.',
   })
@@ -162,13 +162,13 @@ function declareUndo(rollout: Command): void {
     .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'revision to restore (default: the previous revision)')
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: SteerOptions, command: Command) => {
+    .action(async (group: string, options: ControlOptions, command: Command) => {
       const session = await openSession(command)
       const offer = offerNamed(group)
-      if (offer !== undefined) return steerUpgrade(session, offer, 'undo', options)
-      if (isDeployment(group)) return steerDeployment(session, group, 'undo', options)
+      if (offer !== undefined) return controlUpgrade(session, offer, 'undo', options)
+      if (isDeployment(group)) return controlDeployment(session, group, 'undo', options)
       const client = session.client()
-      const tell = options.to === undefined ? await watchUndo(session, client, group) : undefined
+      const report = options.to === undefined ? await watchUndo(session, client, group) : undefined
       const body = jsonBody(
         options.to === undefined ? {} : { to: positiveInteger('--to', 'a revision', options.to) },
       )
@@ -178,10 +178,10 @@ function declareUndo(rollout: Command): void {
         { body },
       )
       await finishWrite(session, client, job, options)
-      await tell?.(job)
+      await report?.(job)
       if (options.wait === true) await refuseDegraded(client, group)
     })
-  teach(undo, {
+  addExamples(undo, {
     examples: [
       ['konor rollout undo payments-prod --wait', 'Roll back to the previous revision'],
       ['konor rollout undo payments-prod --to 12', 'Restore revision 12'],
@@ -199,7 +199,7 @@ function declareKeep(rollout: Command): void {
     )
     .argument('<group>', 'group name')
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: SteerOptions, command: Command) => {
+    .action(async (group: string, options: ControlOptions, command: Command) => {
       if (group.includes('/'))
         throw new KonorError('KONOR_CLI_USAGE', `keep requires a group name, got ${group}`)
       const session = await openSession(command)
@@ -210,22 +210,22 @@ function declareKeep(rollout: Command): void {
       )
       await finishWrite(session, client, job, options)
     })
-  teach(keep, {
+  addExamples(keep, {
     examples: [['konor rollout keep payments-prod --wait', 'Discard the change that was rolled back']],
     next: 'konor config history PATH shows the versions.',
   })
 }
 
-/** No name of a group has a slash. */
+/** Group names never contain a slash. */
 function isDeployment(name: string): boolean {
   return name.startsWith('/')
 }
 
-async function steerDeployment(
+async function controlDeployment(
   session: Session,
   path: string,
   action: RolloutAction | 'undo',
-  options: SteerOptions,
+  options: ControlOptions,
 ): Promise<void> {
   if (action === 'pause' || action === 'resume')
     throw new KonorError(
@@ -243,7 +243,7 @@ async function steerDeployment(
   const route = `${deployments.route(path)}/${action === 'undo' ? 'rollback' : `rollout/${action}`}`
   const job = await client.write<JobView>('POST', route, { body: jsonBody({ plan: options.plan }) })
   const ended = await finishWrite(session, client, job, options, action === 'abort' ? 'any-end' : 'success')
-  if (action === 'abort') refuseThrough(ended)
+  if (action === 'abort') refuseIfSucceeded(ended)
 }
 
 function positiveInteger(flag: string, what: string, text: string): number {

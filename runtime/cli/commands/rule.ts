@@ -4,29 +4,29 @@ import type { Checks, DocumentKind, RuleSpec } from '../../core/manifest/documen
 import { readManifests } from '../manifest-files.ts'
 import { ExitWith } from '../run-program.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { KINDS } from '../../kinds.ts'
 
-interface Tried {
+interface ExampleResult {
   readonly rule: string
   readonly name: string
   readonly passed: boolean
   readonly problem?: string
 }
 
-/** `konor rule`: what an author needs before a central hears of a rule. */
+/** Declares `konor rule`, the offline tools for rule authors. */
 export function declareRule(program: Command): void {
   const rule = program.command('rule').summary('test deployment rules')
   rule.description('Test deployment rules in local files. This command does not contact central.')
-  const verb = rule
+  const subcommand = rule
     .command('test')
     .summary("run a rule's examples")
     .description("Run a rule's examples. Exit code 0 means that all passed, and 1 means that one failed.")
     .argument('<file>', 'manifest file or directory with rules that have `examples`')
     .action(async (file: string, _options: object, command: Command) => {
       const session = await openSession(command)
-      const results = await tryExamples(file)
-      const lineOf = ({ rule: path, name, passed, problem }: Tried): string =>
+      const results = await runExamples(file)
+      const lineOf = ({ rule: path, name, passed, problem }: ExampleResult): string =>
         passed
           ? `${session.io.paint('green', '✔')} ${path}: ${name}\n`
           : `${session.io.paint('red', '✘')} ${path}: ${name}\n    ${problem}\n`
@@ -37,14 +37,14 @@ export function declareRule(program: Command): void {
       })
       if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
     })
-  for (const one of [rule, verb])
-    teach(one, {
+  for (const one of [rule, subcommand])
+    addExamples(one, {
       examples: [['konor rule test rules.yaml', 'Run every example in a file']],
       next: 'konor apply -f FILE, then list the rule in the `rules` of a Namespace to enforce it.',
     })
 }
 
-async function tryExamples(file: string): Promise<readonly Tried[]> {
+async function runExamples(file: string): Promise<readonly ExampleResult[]> {
   const [{ parseManifests }, { exampleProblem }] = await Promise.all([
     import('../../core/manifest/parse-manifests.ts'),
     import('../../core/manifest/rule-examples.ts'),
@@ -53,7 +53,7 @@ async function tryExamples(file: string): Promise<readonly Tried[]> {
   const results = documents.flatMap(document => {
     if (document.kind !== 'Plain' || document.of !== 'rule') return []
     const { expression, examples = [] } = document.spec as unknown as RuleSpec
-    return examples.map((example): Tried => {
+    return examples.map((example): ExampleResult => {
       const problem = exampleProblem(expression, example)
       const tried = { rule: document.name, name: example.name }
       return problem === undefined ? { ...tried, passed: true } : { ...tried, passed: false, problem }
@@ -63,7 +63,7 @@ async function tryExamples(file: string): Promise<readonly Tried[]> {
   throw new KonorError('KONOR_CLI_USAGE', `${file} has no rule with examples: add them in \`spec.examples\``)
 }
 
-/** An apply stops at the first example that does not come true; here each one gets its line. */
+/** An apply stops at the first failing example. Skip that check, so that every example gets its own result. */
 function withoutExamples(kind: DocumentKind): DocumentKind {
   const lenient = (checks: Checks): Checks => ({
     ...checks,

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 interface RunOptions {
   readonly group: string
@@ -34,7 +34,7 @@ const EXAMPLES = [
 ] as const
 
 export function declareRun(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('run')
     .summary("run a command with a group's configuration")
     .description(
@@ -89,7 +89,7 @@ export function declareRun(program: Command): void {
       'process name to report; each application needs its own name (default: the command name)',
     )
     .action(run)
-  teach(verb, {
+  addExamples(subcommand, {
     examples: EXAMPLES,
     next: 'konor describe group GROUP shows whether the node applied the revision.',
   })
@@ -109,13 +109,13 @@ async function run(line: readonly string[], options: RunOptions, command: Comman
   }
   if (line.length === 0) {
     await openSession(command)
-    const { keepFiles } = await import('../../../agent/run/keep-files.ts')
+    const { syncFiles } = await import('../../../agent/run/sync-files.ts')
     const stopped = new AbortController()
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
-    return keepFiles({ ...settings, files: file, signal: stopped.signal })
+    return syncFiles({ ...settings, files: file, signal: stopped.signal })
   }
-  const { leaveFirstPlace } = await import('../../../agent/run/first-process.ts')
-  leaveFirstPlace()
+  const { reexecUnderInit } = await import('../../../agent/run/init-process.ts')
+  reexecUnderInit()
   await openSession(command)
   const start = options.once
     ? (await import('../../../agent/run/run-once.ts')).runOnce
@@ -123,7 +123,7 @@ async function run(line: readonly string[], options: RunOptions, command: Comman
   process.exitCode = await start({ ...settings, command: line })
 }
 
-/** Refuses options that would have no effect. */
+/** Rejects options that would have no effect. */
 function refuseUnusable(line: readonly string[], options: RunOptions, command: Command): void {
   const refuse = (names: readonly (keyof RunOptions)[], why: string): void => {
     const given = names.find(name => command.getOptionValueSource(name) === 'cli')

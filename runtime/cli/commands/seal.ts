@@ -5,7 +5,7 @@ import { ExitWith } from '../run-program.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderTable } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 const ROUTE = '/api/v1/seal'
 
@@ -13,7 +13,7 @@ interface WaitOptions {
   readonly wait?: boolean
 }
 
-/** `konor seal`: the keys of sealed values. */
+/** Declares `konor seal`, which manages the keys for sealed values. */
 export function declareSeal(program: Command): void {
   const seal = program.command('seal').summary('manage the encryption keys for sealed values')
   seal.description('Show, rotate and remove the keys that encrypt sealed values.')
@@ -25,7 +25,7 @@ export function declareSeal(program: Command): void {
       const session = await openSession(command)
       await printStatus(session)
     })
-  teach(status, {
+  addExamples(status, {
     examples: [['konor seal status', 'Find keys that are no longer in use']],
     next: 'konor seal renew --wait.',
   })
@@ -43,7 +43,7 @@ export function declareSeal(program: Command): void {
       session.io.note(`key ${id} now encrypts new values: back up the value keys file`)
       await renew(session, options)
     })
-  teach(rotate, {
+  addExamples(rotate, {
     examples: [['konor seal rotate --wait', 'Replace keys that may have leaked']],
     next: 'konor seal status, then konor seal forget KEY for the old key.',
   })
@@ -53,7 +53,7 @@ export function declareSeal(program: Command): void {
     .summary('encrypt secrets that are in plain text or use an older key')
     .option('--wait', 'wait for the jobs to finish')
     .action(async (options: WaitOptions, command: Command) => renew(await openSession(command), options))
-  teach(renewal, {
+  addExamples(renewal, {
     examples: [['konor seal renew --wait', 'Encrypt existing values after a schema marks a key as sealed']],
     next: 'konor seal status.',
   })
@@ -70,11 +70,11 @@ export function declareSeal(program: Command): void {
       await session.client().write('DELETE', `${ROUTE}/keys/${encodeURIComponent(key)}`)
       session.io.note(`key ${key} removed`)
     })
-  teach(forget, {
+  addExamples(forget, {
     examples: [['konor seal forget 3f9c01aa', 'Remove the old key after a rotation']],
     next: 'konor seal status.',
   })
-  teach(seal, {
+  addExamples(seal, {
     examples: [['konor seal status', 'List the encryption keys']],
     next: 'konor seal rotate.',
   })
@@ -88,19 +88,19 @@ async function renew(session: Session, options: WaitOptions): Promise<void> {
     for (const { path, reason } of renewed.skipped) session.io.note(`skipped ${path}: ${reason}`)
     isWhole &&= renewed.skipped.length === 0
     if (renewed.job !== null) await finishWrite(session, client, renewed.job, options)
-    else if (isWhole) tellSealed(session, renewed)
+    else if (isWhole) printRenewalResult(session, renewed)
     left = renewed.job === null ? 0 : renewed.left
   }
   if (!isWhole) throw new ExitWith(8)
 }
 
-function tellSealed({ io }: Session, { requests = [] }: SealRenewalView): void {
+function printRenewalResult({ io }: Session, { requests = [] }: SealRenewalView): void {
   for (const request of requests)
     io.note(`request ${request} uses an older key until it is published or withdrawn`)
   io.note(`all ${requests.length === 0 ? '' : 'other '}sealed values use the newest key`)
 }
 
-/** A key that follows from the cluster's has no time of its own. */
+/** A key derived from the cluster key has no creation time. */
 function sinceOf({ createdAt }: SealKeyView): string {
   return Date.parse(createdAt) === 0 ? '' : createdAt
 }

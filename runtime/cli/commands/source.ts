@@ -4,16 +4,16 @@ import type { SyncView } from '../../core/contract/source-views.ts'
 import { shortCommit } from '../../core/kinds/plain-kind.ts'
 import { troubleOf } from '../../platform/sources/kind.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
-/** Steers the repositories and folders that central follows. */
+/** Declares the commands for the repositories and folders that central syncs from. */
 export function declareSource(program: Command): void {
   const source = program.command('source').summary('sync manifests from a Git repository or folder')
   source.description(
     'Sync the Git repositories and folders that central polls. Create a Source with konor apply.',
   )
   const now = ['konor source sync platform', 'Sync now and list the changes'] as const
-  teach(source, { examples: [now], next: 'konor get sources.' })
+  addExamples(source, { examples: [now], next: 'konor get sources.' })
   const sync = source
     .command('sync')
     .summary('sync a source now and wait for the result')
@@ -39,7 +39,7 @@ export function declareSource(program: Command): void {
         `source ${name}: ${troubleOf(view.source) ?? 'the source changed during the sync'}`,
       )
     })
-  teach(sync, {
+  addExamples(sync, {
     examples: [now, ['konor source sync platform --prune', 'Confirm a mass removal']],
     next: 'konor describe source NAME.',
   })

@@ -10,7 +10,7 @@ import { decodeText } from '../../core/manifest/decode-text.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishWrite } from '../follow-job.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareState(program: Command): void {
   const state = program.command('state').summary("read or replace a deployment's engine state")
@@ -31,7 +31,7 @@ export function declareState(program: Command): void {
       if (process.stdout.isTTY) session.io.out(bytes.toString())
       else process.stdout.write(bytes)
     })
-  teach(pull, {
+  addExamples(pull, {
     examples: [
       [
         'konor state pull /shop/orders-db > terraform.tfstate',
@@ -63,7 +63,7 @@ export function declareState(program: Command): void {
         },
       )
     })
-  teach(push, {
+  addExamples(push, {
     examples: [
       [
         'konor state push /shop/orders-db terraform.tfstate',
@@ -72,7 +72,7 @@ export function declareState(program: Command): void {
     ],
     next: 'konor diff deployment PATH.',
   })
-  teach(state, {
+  addExamples(state, {
     examples: [['konor state pull /shop/orders-db > terraform.tfstate', 'Save a copy of the state']],
     next: 'konor state push PATH FILE.',
   })
@@ -98,7 +98,7 @@ export async function readState(file: string): Promise<string> {
   return asUtf8Json(Buffer.concat(chunks)).toString('base64')
 }
 
-/** PowerShell redirects `state pull` to UTF-16, which no engine reads. A state that is not JSON stays as it is. */
+/** PowerShell redirects `state pull` as UTF-16, which no engine reads. A state that is not JSON is left unchanged. */
 function asUtf8Json(bytes: Buffer): Buffer {
   try {
     const text = decodeText(bytes)

@@ -9,7 +9,7 @@ import { tokenColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 interface Created {
   readonly id: string
@@ -42,7 +42,7 @@ export function declareToken(program: Command): void {
       const tokens = await session.client().list<TokenView>('/api/v1/tokens')
       await session.print(listOf(tokens, tokenColumns, ({ id }) => `token/${id}`))
     })
-  teach(list, {
+  addExamples(list, {
     examples: [['konor token ls', 'List tokens with their state and expiry']],
     next: 'konor token revoke ID.',
   })
@@ -60,8 +60,11 @@ export function declareToken(program: Command): void {
         text: () => `token/${id} revoked\n`,
       })
     })
-  teach(revoke, { examples: [['konor token revoke t-4f', 'Revoke a leaked token']], next: 'konor token ls.' })
-  teach(token, {
+  addExamples(revoke, {
+    examples: [['konor token revoke t-4f', 'Revoke a leaked token']],
+    next: 'konor token ls.',
+  })
+  addExamples(token, {
     examples: [['konor token create payments-prod', 'Create a token for one node']],
     next: 'konor agent --token TOKEN on the node.',
   })
@@ -112,12 +115,12 @@ function declareCreate(token: Command): void {
         `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} until ${created.expiresAt}`,
       )
       warnOfLoopback(session.io, created)
-      // Only where a terminal has shown the token already: standard error of a script is often a log.
+      // Repeat the token only on a terminal that already shows it. A script's standard error is often a log.
       const given =
         session.io.covered && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
       session.io.note(`the token is not shown again. On the node, run:\n  sudo konor agent install ${given}`)
     })
-  teach(create, {
+  addExamples(create, {
     examples: [
       ['konor token create payments-prod > token', 'Create a token for one node'],
       ['konor token create payments-prod --uses 50 --expires 1h', 'Create a token for an autoscaling group'],

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
 import { openBrowser, signInLink } from '../open-inspector.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareUi(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('ui')
     .summary('open the inspector (web UI) in a browser')
     .description(
@@ -19,7 +19,7 @@ export function declareUi(program: Command): void {
       const isOpen = open && session.io.watched && session.format === 'table' && (await openBrowser(link.url))
       session.io.note(isOpen ? 'opened in your browser' : 'the link works once and expires in ten minutes')
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor ui', 'Open the inspector'],
       ['konor ui --no-open --context prod', 'Print a link for a browser on another machine'],

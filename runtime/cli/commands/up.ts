@@ -13,7 +13,7 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { REHEARSALS_RUNNING_MAX } from '../../core/rehearsals/rehearsals.ts'
-import { type ProgramParts, teach } from '../verb.ts'
+import { type ProgramParts, addExamples } from '../command-help.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
@@ -26,28 +26,29 @@ import {
   tlsSettings,
 } from '../settings/central-settings.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
-import { beginReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
+import { startReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 import { traceSettings } from '../settings/trace-settings.ts'
 
 const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
-const NEXT_WHILE_LOOKING =
+const NEXT_IN_RECOVERY_MODE =
   'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over'
 
-/** `keyFile` is set for a data directory other than the default, where the CLI does not find the root key. */
+/** `keyFile` is set for a non-default data directory, where the CLI does not find the root key. */
 function nextSteps(role: string | undefined, keyFile: string | undefined): string {
-  const next = role === 'looking' ? NEXT_WHILE_LOOKING : NEXT
+  const next = role === 'looking' ? NEXT_IN_RECOVERY_MODE : NEXT
   return keyFile ? `to use the CLI, run: export KONOR_API_KEY_FILE=${keyFile}\n${next}` : next
 }
 
 export function declareUp(program: Command, { simulator }: ProgramParts): void {
-  const verb = program
+  const subcommand = program
     .command('up')
     .summary('run a central')
     .description(
       'Run a central, the control plane. The first start creates its keys and writes the root key to DIR/admin.key. SIGHUP reloads certificates, secrets and the log level.',
     )
-    // A flag alone: as a variable or in a file it would stay, and an old machine would take the fleet at each start.
+    // Only a flag. A variable or file setting would persist, and an old machine would take over the nodes at every
+    // start.
     .option(
       '--take-over',
       'take over the nodes after a restore or copy, or from another central. Pass this flag for one start only',
@@ -89,7 +90,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       })
       session.io.note(nextSteps(central.control.health().role, settings.text('data') && adminKeyFile))
       const file = session.settings.text('config')
-      beginReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
+      startReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),
       )
       const close = async (): Promise<void> => {
@@ -98,8 +99,8 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       }
       await runUntilSignalled({ logger: ports.logger, close, ended })
     })
-  declareSettings(verb, 'up')
-  teach(verb, {
+  declareSettings(subcommand, 'up')
+  addExamples(subcommand, {
     examples: [
       ['konor up', 'Listen on loopback only'],
       [
@@ -115,7 +116,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
   })
 }
 
-/** The client of NATS is loaded only when it is needed. */
+/** Loads the NATS client only on demand. */
 async function start(options: CentralOptions, shared: SharedJournal | undefined): Promise<RunningCentral> {
   for (const warning of proxyWarnings(process.env)) options.logger.warn({}, warning)
   if (shared === undefined) {
@@ -126,28 +127,28 @@ async function start(options: CentralOptions, shared: SharedJournal | undefined)
   return startSharedCentral({ ...options, ...shared })
 }
 
-/** The client reads them by itself for each connection, and is silent about a bad one: a reload names it. */
+/** The NATS client re-reads these files for each connection and does not report an invalid one. A reload reports it. */
 async function checkNatsFilesAtReloads(
   { credsFile, tlsCaFile }: SharedJournal['log'],
   reloads: Reloads,
 ): Promise<void> {
-  const { readAuthority, readCredentials } = await import('../../journal/jetstream/nats-files.ts')
+  const { readCaCertificate, readCredentials } = await import('../../journal/jetstream/nats-files.ts')
   if (credsFile !== undefined)
     reloadedSecret(reloads, 'the NATS credentials', () => readCredentials(credsFile))
   if (tlsCaFile !== undefined)
-    reloadedSecret(reloads, 'the NATS CA certificate', () => readAuthority(tlsCaFile))
+    reloadedSecret(reloads, 'the NATS CA certificate', () => readCaCertificate(tlsCaFile))
 }
 
-/** The client of the identity provider is loaded only when one is set. */
+/** Loads the OIDC client only if a provider is configured. */
 async function identityProvider(
   settings: Settings,
   clock: Clock,
   reloads: Reloads,
 ): Promise<IdentityProvider | undefined> {
-  const said = identitySettings(settings, reloads)
-  if (said === undefined) return undefined
+  const configured = identitySettings(settings, reloads)
+  if (configured === undefined) return undefined
   const { OidcProvider } = await import('../../core/identity/oidc-provider.ts')
-  return new OidcProvider(said, clock)
+  return new OidcProvider(configured, clock)
 }
 
 async function openAuditLog(settings: Settings, { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>) {
@@ -159,19 +160,19 @@ async function openAuditLog(settings: Settings, { clock, logger }: Pick<CentralO
   })
 }
 
-/** The exporter is loaded only when a collector is set. */
+/** Loads the exporter only if a collector is configured. */
 async function openTraces(
   settings: Settings,
   { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>,
   reloads: Reloads,
 ) {
-  const said = traceSettings(settings, process.env, reloads)
-  if (said === undefined) return undefined
+  const configured = traceSettings(settings, process.env, reloads)
+  if (configured === undefined) return undefined
   const { OtlpExporter } = await import('../../lib/tracing/otlp-exporter.ts')
   const { Tracer } = await import('../../lib/tracing/tracer.ts')
-  const resource = { 'service.version': programVersion(), 'host.name': hostname(), ...said.resource }
-  const exporter = new OtlpExporter({ ...said, resource }, clock, logger)
-  logger.info({ collector: said.endpoint.host }, 'exporting traces')
+  const resource = { 'service.version': programVersion(), 'host.name': hostname(), ...configured.resource }
+  const exporter = new OtlpExporter({ ...configured, resource }, clock, logger)
+  logger.info({ collector: configured.endpoint.host }, 'exporting traces')
   return { tracer: new Tracer(exporter), close: () => exporter.close() }
 }
 
@@ -180,7 +181,7 @@ type SharedJournal = Pick<
   'log' | 'serverBytesMax' | 'clusterKeyFile' | 'advertiseHttp' | 'isGossipByDefault'
 >
 
-/** Undefined for a journal of one central alone. */
+/** Returns undefined for a single-central journal. */
 function sharedJournal(settings: Settings): SharedJournal | undefined {
   const url = settings.text('journal') ?? ''
   if (url === 'sqlite:' || url === 'sqlite') return undefined

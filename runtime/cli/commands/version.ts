@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 import { programVersion } from '../program-version.ts'
 
 export function declareVersion(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('version')
     .summary('print the version')
     .description('Print the version of konor. This command does not contact central.')
@@ -17,7 +17,7 @@ export function declareVersion(program: Command): void {
         text: () => `konor ${version}\n`,
       })
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [['konor version -o json', 'Print the version as JSON']],
     next: 'konor get nodes shows the version of each agent.',
   })

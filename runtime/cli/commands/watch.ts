@@ -4,10 +4,10 @@ import type { EventView } from '../../core/contract/views.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { StreamedEvent } from '../../client/event-stream.ts'
 import { openSession, type Session } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareWatch(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('watch')
     .summary('stream cluster events')
     .description(
@@ -18,7 +18,7 @@ export function declareWatch(program: Command): void {
     .action(async (group: string | undefined, options: { readonly since?: string }, command: Command) => {
       const session = await openSession(command)
       const stopped = new AbortController()
-      // A group that is not there has no events: better said at once than waited for.
+      // Fail fast on an unknown group, which would never have events.
       if (group !== undefined) await session.client().get(`/api/v1/groups/${encodeURIComponent(group)}`)
       if (session.settings.durationMs('timeout') !== undefined)
         nodeClock.startTimer(session.followTimeoutMs, () => stopped.abort())
@@ -38,7 +38,7 @@ export function declareWatch(program: Command): void {
       })
       for await (const event of events) session.io.out(`${lineOf(session, event)}\n`)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor watch payments-prod', 'Stream the events of one group'],
       ['konor watch --since 1h30m', 'Print recent events, then stream new ones'],

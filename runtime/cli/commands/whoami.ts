@@ -2,10 +2,10 @@ import type { Command } from 'commander'
 import type { WhoView } from '../../core/contract/request-views.ts'
 import { renderTable } from '../output/print.ts'
 import { openSession } from '../session.ts'
-import { teach } from '../verb.ts'
+import { addExamples } from '../command-help.ts'
 
 export function declareWhoAmI(program: Command): void {
-  const verb = program
+  const subcommand = program
     .command('whoami')
     .summary('show your identity, teams and roles')
     .description(
@@ -23,7 +23,7 @@ export function declareWhoAmI(program: Command): void {
       })
       if (warning !== undefined) session.io.note(warning)
     })
-  teach(verb, {
+  addExamples(subcommand, {
     examples: [
       ['konor whoami', 'Check the current API key or sign-in'],
       ['KONOR_API_KEY=$TOKEN konor whoami', 'Check a token from the identity provider'],
@@ -32,7 +32,7 @@ export function declareWhoAmI(program: Command): void {
   })
 }
 
-/** A list of roles alone would look as if all other paths were closed. */
+/** Without this line, the role list would suggest that all other paths are denied. */
 function openText({ elsewhere, strictAccess }: WhoView): string {
   if (strictAccess === true)
     return 'strict access is on: only operators can access paths outside a Namespace\n'

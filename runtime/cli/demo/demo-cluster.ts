@@ -25,7 +25,7 @@ const READY_TRIES_MAX = 300
 const READY_POLL_MS = 100
 const GRACE_MS = 5_000
 
-/** What a sample process last said of itself. */
+/** The latest report of a sample process. */
 export interface DemoReading {
   readonly node: string
   readonly process: string
@@ -40,20 +40,20 @@ export interface DemoCluster {
   readonly client: Client
   readonly url: string
   readonly adminKeyFile: string
-  /** The socket of the first agent, for `konor read`. */
+  /** The first agent's socket, for `konor read`. */
   readonly socket: string
-  /** Latest sighting by `NODE/PROCESS`. */
-  readonly sightings: ReadonlyMap<string, DemoReading>
-  /** Every refusal so far. */
+  /** Latest reading by `NODE/PROCESS`. */
+  readonly readings: ReadonlyMap<string, DemoReading>
+  /** All rejections so far. */
   readonly refusals: readonly DemoReading[]
-  /** Throws when a process ended that should not have. */
+  /** Throws if a process exited unexpectedly. */
   check(): void
   stop(): Promise<void>
 }
 
-/** A central, three agents and two sample processes on each: separate operating system processes, on loopback. */
-export async function startDemoCluster(onSighting: () => void): Promise<DemoCluster> {
-  const host = new DemoHost(await createDemoDirectory(), onSighting)
+/** Starts a central, three agents and two sample processes per agent, as separate OS processes on loopback. */
+export async function startDemoCluster(onReading: () => void): Promise<DemoCluster> {
+  const host = new DemoHost(await createDemoDirectory(), onReading)
   try {
     await host.startCentral()
     await host.startAgents()
@@ -66,7 +66,7 @@ export async function startDemoCluster(onSighting: () => void): Promise<DemoClus
 }
 
 class DemoHost implements DemoCluster {
-  readonly sightings = new Map<string, DemoReading>()
+  readonly readings = new Map<string, DemoReading>()
   readonly refusals: DemoReading[] = []
   readonly #directory: DemoDirectory
   readonly #onSighting: () => void
@@ -74,9 +74,9 @@ class DemoHost implements DemoCluster {
   #client: Client | undefined
   #url = ''
 
-  constructor(directory: DemoDirectory, onSighting: () => void) {
+  constructor(directory: DemoDirectory, onReading: () => void) {
     this.#directory = directory
-    this.#onSighting = onSighting
+    this.#onSighting = onReading
   }
 
   get url(): string {
@@ -106,7 +106,7 @@ class DemoHost implements DemoCluster {
   }
 
   async stop(): Promise<void> {
-    // Processes first, central last, as one would.
+    // Stop in reverse order: processes first, central last.
     for (const one of this.#processes.splice(0).toReversed()) await one.stop(GRACE_MS)
     await this.#directory.remove()
   }
@@ -115,8 +115,15 @@ class DemoHost implements DemoCluster {
     const [http, link] = [await freePort(HTTP_PORT), await freePort(LINK_PORT)]
     this.#url = `http://127.0.0.1:${http}`
     const data = join(this.#directory.path, 'central')
-    const doors = ['--http', `127.0.0.1:${http}`, '--link', `127.0.0.1:${link}`, '--gossip', '127.0.0.1:0']
-    this.#processes.push(this.#konor('central', ['up', '--data', data, ...doors]))
+    const listeners = [
+      '--http',
+      `127.0.0.1:${http}`,
+      '--link',
+      `127.0.0.1:${link}`,
+      '--gossip',
+      '127.0.0.1:0',
+    ]
+    this.#processes.push(this.#konor('central', ['up', '--data', data, ...listeners]))
     await this.#until('central is ready', () => isReady(this.#url))
     this.#client = createClient({
       url: this.#url,
@@ -146,7 +153,7 @@ class DemoHost implements DemoCluster {
   async startSamples(): Promise<void> {
     for (const node of AGENTS) for (const name of PROCESSES) this.#processes.push(this.#sample(node, name))
     const expected = AGENTS.length * PROCESSES.length
-    await this.#until('every process has its configuration', () => this.sightings.size === expected)
+    await this.#until('every process has its configuration', () => this.readings.size === expected)
   }
 
   #konor(name: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): DemoProcess {
@@ -161,9 +168,9 @@ class DemoHost implements DemoCluster {
       env: { KONOR_SOCKET: this.#socketOf(node) },
       holds: this.#directory.hold,
       onLine: line => {
-        const sighting: DemoReading = { ...(JSON.parse(line) as Omit<DemoReading, 'node'>), node }
-        this.sightings.set(`${node}/${name}`, sighting)
-        if (sighting.event === 'refused') this.refusals.push(sighting)
+        const reading: DemoReading = { ...(JSON.parse(line) as Omit<DemoReading, 'node'>), node }
+        this.readings.set(`${node}/${name}`, reading)
+        if (reading.event === 'refused') this.refusals.push(reading)
         this.#onSighting()
       },
     })
@@ -183,7 +190,7 @@ class DemoHost implements DemoCluster {
   }
 }
 
-/** The first manifests: two layers, a policy, and an offer. */
+/** The initial manifests: two layers, a policy and an offer. */
 function demoManifests(values: Readonly<Record<string, unknown>>): string {
   return [
     {
@@ -222,7 +229,7 @@ async function allOperating(client: Client): Promise<boolean> {
   return nodes.filter(node => node.lifecycle === 'operating').length === AGENTS.length
 }
 
-/** The usual port when it is free, so that the printed address is the one in the documentation; else any. */
+/** Prefers the default port, so that the printed address matches the documentation. Falls back to any free port. */
 function freePort(wanted: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer()
@@ -238,21 +245,21 @@ function freePort(wanted: number): Promise<number> {
   })
 }
 
-/** A temporary directory that is removed when the last process that holds it has ended, however each of them ends. */
+/** A temporary directory that is removed after its last holder exits, for any reason. */
 export interface DemoDirectory {
   readonly path: string
-  /** Hand this to each process that works in the directory. */
+  /** Pass this to each process that uses the directory. */
   readonly hold: Writable
-  /** Lets go of it, and waits until it is gone. */
+  /** Releases the directory and waits until it is removed. */
   remove(): Promise<void>
 }
 
-// Its standard input ends when nobody holds the other side any more.
+// The remover's standard input closes when the last holder closes the other end.
 const REMOVER = `process.stdin.on('close', () => fs.rmSync(process.argv[1], { recursive: true, force: true })).resume()`
 
 async function createDemoDirectory(): Promise<DemoDirectory> {
   const path = await mkdtemp(join(tmpdir(), 'konor-demo-'))
-  // In a session of its own: what a terminal sends to its programs when it closes does not reach it.
+  // Runs in its own session, so that it does not get the terminal's hangup signal.
   const remover = spawn(process.execPath, ['-e', REMOVER, path], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],

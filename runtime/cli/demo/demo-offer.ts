@@ -1,4 +1,4 @@
-/** What the demo orders, and the entry with its address. */
+/** The offer that the demo deploys, its path, and the entry with its address. */
 export const DEMO_OFFER = 'postgres'
 export const DEMO_DEPLOYMENT = '/teams/payments/db'
 export const DEMO_ADDRESS = 'database'
@@ -13,7 +13,7 @@ echo "$KONOR_WITH_SIZE" >"$KONOR_STATE"`,
   outputs: `printf '{ "${DEMO_ADDRESS}": "%s.%s.example:5432" }' "$KONOR_WITH_SIZE" "$KONOR_NAME"`,
 }
 
-/** An offer for the engine `script` that needs no cloud: all that it makes is a line in its state. */
+/** An offer for the `script` engine that needs no cloud. It only writes a line to its state. */
 export function demoOffer(runners: string): object {
   const files = Object.entries(PROGRAMS).map(([name, text]) => [`database/${name}`, `#!/bin/sh\n${text}\n`])
   const size = {

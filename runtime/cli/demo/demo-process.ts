@@ -3,36 +3,36 @@ import process from 'node:process'
 import type { Writable } from 'node:stream'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** Lines of a child's output that are kept for the message when it ends before its time. */
+/** Number of output lines retained for the error message if a child exits early. */
 const LINES_KEPT_MAX = 20
 
-/** A separate operating system process of the demo. */
+/** A child process of the demo. */
 export interface DemoProcess {
   readonly name: string
   readonly pid: number
   readonly running: boolean
-  /** The last lines it wrote, for people. */
+  /** Its last output lines, for error messages. */
   readonly tail: readonly string[]
-  /** Asks it to end (SIGTERM), and makes it (SIGKILL) when it takes longer than `graceMs`. */
+  /** Sends SIGTERM, and SIGKILL after `graceMs`. */
   stop(graceMs: number): Promise<void>
 }
 
 export interface DemoProcessOptions {
   readonly name: string
-  /** The program and its arguments, run by this very Node. */
+  /** The script and its arguments. The current Node executable runs it. */
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  /** What the process keeps open as long as it lives. */
+  /** A stream that the process keeps open until it exits. */
   readonly holds: Writable
   onLine(line: string): void
 }
 
-/** Each program loads this first: it ends when the demo does, also when the demo is killed. */
+/** Preloaded in each child, so that it exits with the demo, even if the demo is killed. */
 const END_WITH_DEMO = new URL('./end-with-demo.js', import.meta.url).href
 
 export function startDemoProcess({ name, args, env, holds, onLine }: DemoProcessOptions): DemoProcess {
   const child = spawn(process.execPath, ['--import', END_WITH_DEMO, ...args], {
-    // Of our own environment only what a program needs to run: a KONOR_ variable of the user's is not the demo's.
+    // The user's `KONOR_` variables must not affect the demo.
     env: { ...ownEnvironment(), ...env },
     stdio: ['pipe', 'pipe', 'pipe', holds],
   })

@@ -1,14 +1,14 @@
 import type { Socket } from 'node:net'
 import process from 'node:process'
 
-// Loaded before each program of the demo. The demo holds the other end of its standard input, and the system closes
-// that when the demo ends, in whatever way.
+// Preloaded in each child of the demo. The demo holds the other end of standard input, which the OS closes when the
+// demo exits for any reason.
 
 const GRACE_MS = 5_000
 
 const demo = process.stdin as unknown as Socket
 demo.on('error', end).on('close', end).resume()
-// Listening for the end of the demo must not keep a program running that is done.
+// Watching the demo must not keep a finished process running.
 demo.unref()
 
 function end(): void {

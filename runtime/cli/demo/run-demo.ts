@@ -21,31 +21,31 @@ const WAIT_SECONDS = 30
 
 export interface DemoOptions {
   readonly io: CliIo
-  /** Ends after the story instead of going on until interrupted. */
+  /** Exits after the scenario instead of running until interrupted. */
   readonly once: boolean
-  /** Resolves when the user wants it to end. */
+  /** Resolves when the user interrupts the demo. */
   readonly interrupted: Promise<void>
 }
 
 /**
- * The first thing that anybody runs: a change that rolls to one node and then to all three, a bad one that the
- * first refuses, so that no other ever hears of it, and an order whose address reaches every process.
- * Throws `KONOR_CLI_DEMO_FAILED` when the story goes another way.
+ * Runs the introductory demo: a change that rolls out to one node and then all three, a bad change that the first node
+ * rejects before it reaches the others, and a deployment whose address reaches every process. Throws
+ * `KONOR_CLI_DEMO_FAILED` if a step has another outcome.
  */
 export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<void> {
   let changed = false
-  say(io, 'Starting one central, three agents and two sample processes per agent, all on loopback …')
+  printLine(io, 'Starting one central, three agents and two sample processes per agent, all on loopback …')
   const cluster = await startDemoCluster(() => {
     changed = true
   })
   try {
-    if (!once) await invite(cluster, io)
-    const story = tell(cluster, io)
-    if (once) return await story
-    const ended = await Promise.race([story.then(() => false), interrupted.then(() => true)])
+    if (!once) await printSignInLink(cluster, io)
+    const scenario = runScenario(cluster, io)
+    if (once) return await scenario
+    const ended = await Promise.race([scenario.then(() => false), interrupted.then(() => true)])
     if (ended) return
     explain(cluster, io)
-    await invite(cluster, io)
+    await printSignInLink(cluster, io)
     await watch(cluster, io, takeChanged, interrupted)
   } finally {
     io.note('Stopping the demo and removing its data …')
@@ -59,62 +59,65 @@ export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<v
   }
 }
 
-/** A link into the group that the story is about. Each works once: the first may be used when the story is over. */
-async function invite({ client }: DemoCluster, io: CliIo): Promise<void> {
+/** Prints a sign-in link to the demo's group. Links are single-use, so the demo prints another after the scenario. */
+async function printSignInLink({ client }: DemoCluster, io: CliIo): Promise<void> {
   const { url } = await signInLink(client, `/groups/${DEMO_GROUP}`)
-  say(io, `\nopen this: ${io.paint('cyan', url)}`)
+  printLine(io, `\nopen this: ${io.paint('cyan', url)}`)
 }
 
-async function tell(cluster: DemoCluster, io: CliIo): Promise<void> {
-  say(
+async function runScenario(cluster: DemoCluster, io: CliIo): Promise<void> {
+  printLine(
     io,
     `\n${io.paint('bold', '1. The cluster is up.')} Each process reads its configuration from the agent on its node:`,
   )
   show(cluster, io)
 
-  say(io, `\n${io.paint('bold', '2. Roll out a change.')}  konor config set /teams/payments rate-limit=250`)
+  printLine(
+    io,
+    `\n${io.paint('bold', '2. Roll out a change.')}  konor config set /teams/payments rate-limit=250`,
+  )
   const good = await put(cluster, 'rate-limit', 250)
   await settled(cluster, values => values['rate-limit'] === 250)
-  say(
+  printLine(
     io,
     `   job ${good.id} ${good.state}: the change baked on one node for two seconds, then reached all nodes. Every process acknowledged it.`,
   )
   show(cluster, io)
   expect(good.state === 'succeeded', 'the good change should have succeeded')
 
-  say(
+  printLine(
     io,
     `\n${io.paint('bold', '3. Roll out a bad change.')}  konor config set /teams/payments payment-provider=broken`,
   )
   const bad = await put(cluster, 'payment-provider', 'broken')
   await settled(cluster, values => values['payment-provider'] === 'acme')
-  say(io, `   job ${bad.id} ${bad.state}: ${bad.reason ?? ''}`)
+  printLine(io, `   job ${bad.id} ${bad.state}: ${bad.reason ?? ''}`)
   const group = await cluster.client.get<GroupView>(`/api/v1/groups/${DEMO_GROUP}`)
   for (const { node, process, reason } of cluster.refusals)
-    say(io, `   ${io.paint('red', 'x')} ${node}/${process} rejected revision 3: ${reason ?? ''}`)
+    printLine(io, `   ${io.paint('red', 'x')} ${node}/${process} rejected revision 3: ${reason ?? ''}`)
   const refusing = new Set(cluster.refusals.map(({ node }) => node))
-  say(io, `   Only ${[...refusing].join(' and ')} received the bad change.`)
-  say(
+  printLine(io, `   Only ${[...refusing].join(' and ')} received the bad change.`)
+  printLine(
     io,
     `   Central rolled it back automatically. Revision ${group.committed?.revision} restores the previous values:`,
   )
   show(cluster, io)
-  for (const held of group.held) say(io, `   ${heldText(held)}`)
+  for (const held of group.held) printLine(io, `   ${heldText(held)}`)
   expect(bad.state === 'failed', 'the bad change should have failed')
 
-  await order(cluster, io)
+  await deployDatabase(cluster, io)
 }
 
-async function order(cluster: DemoCluster, io: CliIo): Promise<void> {
+async function deployDatabase(cluster: DemoCluster, io: CliIo): Promise<void> {
   const line = `konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=small --for ${DEMO_GROUP}`
-  say(io, `\n${io.paint('bold', '4. Deploy a database.')}  ${line}`)
+  printLine(io, `\n${io.paint('bold', '4. Deploy a database.')}  ${line}`)
   const wanted = { path: DEMO_DEPLOYMENT, uses: DEMO_OFFER, with: { size: 'small' }, for: [DEMO_GROUP] }
   const job = await cluster.client.write<JobView>('POST', '/api/v1/apply', {
     body: jsonBody(deploymentDocument(wanted)),
     headers: { prefer: `wait=${WAIT_SECONDS}` },
   })
   expect(job.state === 'succeeded', 'the deployment should have succeeded')
-  say(
+  printLine(
     io,
     `   job ${job.id} ${job.state}: a script on ${DEMO_RUNNER} created a mock database. Its address rolls out like any other change.`,
   )
@@ -130,21 +133,21 @@ async function put(cluster: DemoCluster, key: string, value: string | number): P
       headers: { prefer: `wait=${WAIT_SECONDS}` },
     })
   } catch (thrown) {
-    // A job that failed is answered as a problem; the job itself says why.
+    // A failed job returns a problem response. The job itself has the reason.
     const [latest] = await cluster.client.list<JobView>('/api/v1/jobs')
     if (latest?.state === 'failed') return latest
     throw thrown
   }
 }
 
-/** Until every process runs what it should. */
+/** Waits until the values of every process satisfy `holds`. */
 async function settled(
   cluster: DemoCluster,
   holds: (values: Readonly<Record<string, unknown>>) => boolean,
 ): Promise<void> {
   for (let tries = 0; tries < SETTLE_TRIES_MAX; tries++) {
     cluster.check()
-    if ([...cluster.sightings.values()].every(({ values }) => holds(values))) return
+    if ([...cluster.readings.values()].every(({ values }) => holds(values))) return
     await sleep(SETTLE_POLL_MS)
   }
   throw new KonorError(
@@ -154,7 +157,7 @@ async function settled(
 }
 
 function explain(cluster: DemoCluster, io: CliIo): void {
-  say(
+  printLine(
     io,
     `
 ${io.paint('bold', 'The demo goes on running.')} The API is at ${cluster.url}/api/v1 (health: ${cluster.url}/health/ready). Try these commands in another terminal:
@@ -175,7 +178,7 @@ Press Ctrl-C to stop the demo and remove its data.`,
   )
 }
 
-/** Draws the board again whenever a process says something new, until the user has seen enough. */
+/** Redraws the table whenever a process reports a change, until the user interrupts. */
 async function watch(
   cluster: DemoCluster,
   io: CliIo,
@@ -191,17 +194,17 @@ async function watch(
     if (ended) return
     cluster.check()
     if (takeChanged()) {
-      say(io, '')
+      printLine(io, '')
       show(cluster, io)
     }
   }
 }
 
 function show(cluster: DemoCluster, io: CliIo): void {
-  io.out(drawBoard(cluster.sightings.values(), io))
+  io.out(drawProcessTable(cluster.readings.values(), io))
 }
 
-function say(io: CliIo, line: string): void {
+function printLine(io: CliIo, line: string): void {
   io.out(`${line}\n`)
 }
 
@@ -209,9 +212,9 @@ function expect(holds: boolean, message: string): void {
   if (!holds) throw new KonorError('KONOR_CLI_DEMO_FAILED', message)
 }
 
-/** One frame of what the demo shows: every process with the revision and the value it really runs. */
-function drawBoard(sightings: Iterable<DemoReading>, io: CliIo): string {
-  const rows = [...sightings].sort((a, b) => key(a).localeCompare(key(b)))
+/** Renders one frame: every process with the revision and values that it actually runs. */
+function drawProcessTable(readings: Iterable<DemoReading>, io: CliIo): string {
+  const rows = [...readings].sort((a, b) => key(a).localeCompare(key(b)))
   const lines = rows.map(({ node, process, revision, event, stale, values }) => {
     const provider = String(values['payment-provider'] ?? '-')
     const limit = String(values['rate-limit'] ?? '-')
@@ -224,7 +227,7 @@ function drawBoard(sightings: Iterable<DemoReading>, io: CliIo): string {
   return `${lines.join('\n')}\n`
 }
 
-/** Shape, word and colour: each alone is enough. */
+/** Symbol, label and color each identify the state independently. */
 function mark(event: string, io: CliIo): string {
   if (event === 'refused') return io.paint('red', 'x rejected')
   if (event === 'applied') return io.paint('green', '* applied')

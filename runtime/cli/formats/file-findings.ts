@@ -1,13 +1,13 @@
 import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** Faults of one file that are told; more are counted. */
-const FAULTS_TOLD_MAX = 20
-/** Keys that one note names; more are counted. */
+/** Maximum number of errors reported per file. The rest are only counted. */
+const FAULTS_REPORTED_MAX = 20
+/** Maximum number of keys listed per note. The rest are only counted. */
 const KEYS_NAMED_MAX = 10
 
 /**
- * What there is to say of a file besides its values: lines that cannot be taken without a guess, and keys that other
- * readers of the format may take for something else. It names keys and lines, never a value: that may be a secret.
+ * Collects a file's errors and warnings: ambiguous lines, and keys that other parsers of the format may read
+ * differently. It names keys and lines, but never values, which may be secrets.
  */
 export class FileFindings {
   readonly #file: string
@@ -19,13 +19,13 @@ export class FileFindings {
     this.#file = file
   }
 
-  /** A line that is not taken: the reason, and what to write instead. */
+  /** Rejects a line. The message gives the reason and the fix. */
   refuse(line: number, message: string): void {
     this.#faultCount++
-    if (this.#faults.length < FAULTS_TOLD_MAX) this.#faults.push({ file: this.#file, line, message })
+    if (this.#faults.length < FAULTS_REPORTED_MAX) this.#faults.push({ file: this.#file, line, message })
   }
 
-  /** A key that is taken whole, though `why`. */
+  /** Records a warning for a key that is still imported. */
   note(key: string, why: string): void {
     const keys = this.#notes.get(why) ?? new Set()
     this.#notes.set(why, keys.add(key))
@@ -35,7 +35,7 @@ export class FileFindings {
     return this.#faultCount > 0
   }
 
-  /** A line for each reason, with its keys in front. */
+  /** One line per reason, prefixed with its keys. */
   get notes(): readonly string[] {
     return [...this.#notes].map(([why, found]) => {
       const keys = [...found]
@@ -44,7 +44,7 @@ export class FileFindings {
     })
   }
 
-  /** `KONOR_CLI_FILE_UNREADABLE` with every fault, when there is one. */
+  /** Throws `KONOR_CLI_FILE_UNREADABLE` with all errors, if there are any. */
   throwFaults(format: string): void {
     const [first] = this.#faults
     if (first === undefined) return
@@ -57,7 +57,7 @@ export class FileFindings {
   }
 }
 
-/** The line of a place in a text, from 1. Asked for rising places it goes through the text once. */
+/** Returns a function that maps an offset to its 1-based line. For increasing offsets, it scans the text only once. */
 export function lineFinder(text: string): (offset: number) => number {
   let line = 1
   let at = 0

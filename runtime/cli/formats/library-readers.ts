@@ -1,14 +1,14 @@
 import type { ParseError } from 'jsonc-parser'
 import type { Pair } from 'dot-properties'
-import { hintAtSpaces } from '../../core/manifest/as-typed.ts'
+import { whitespaceHint } from '../../core/manifest/normalize-source.ts'
 import { readForeignYaml } from '../../core/manifest/read-documents.ts'
 import { stepsOf } from '../../core/manifest/json-pointer.ts'
 import { type FileFindings, lineFinder } from './file-findings.ts'
 
-/** The one document of a YAML file, by the rules that manifests have for values. */
+/** Parses a single-document YAML file with the value rules of manifests. */
 export function readYaml(text: string, findings: FileFindings): unknown {
   const documents = readForeignYaml({ file: '', text }, (line, { message }) =>
-    findings.refuse(line, message + hintAtSpaces(text)),
+    findings.refuse(line, message + whitespaceHint(text)),
   )
   const [first, second] = documents
   if (second !== undefined)
@@ -20,20 +20,21 @@ export function readYaml(text: string, findings: FileFindings): unknown {
   return first?.value
 }
 
-/** JSON with comments and a comma too many, as editors and .NET allow them. */
+/** Parses JSON with comments and trailing commas, as editors and .NET allow. */
 export async function readJson(text: string, findings: FileFindings): Promise<unknown> {
   const { parseTree, printParseErrorCode } = await import('jsonc-parser')
   const errors: ParseError[] = []
   const tree = parseTree(text, errors, { allowTrailingComma: true })
   const [first] = errors
   const lineAt = lineFinder(text)
-  // What follows the first is mostly its echo.
-  if (first !== undefined) findings.refuse(lineAt(first.offset), wordsOf(printParseErrorCode(first.error)))
+  // Later errors mostly follow from the first.
+  if (first !== undefined)
+    findings.refuse(lineAt(first.offset), parseErrorText(printParseErrorCode(first.error)))
   return tree && first === undefined ? valueOf(tree, { text, lineAt, findings }, '') : undefined
 }
 
-/** `CommaExpected`: `comma expected`. */
-function wordsOf(code: string): string {
+/** Converts `CommaExpected` to `comma expected`. */
+function parseErrorText(code: string): string {
   if (code === 'InvalidSymbol') return 'expected a double-quoted string, a number, true, false or null'
   if (code === 'EndOfFileExpected')
     return 'a second value starts here: import each value from its own file into its own path'
@@ -70,13 +71,16 @@ function valueOf(node: JsonNode, reading: Reading, at: string): unknown {
   return Object.fromEntries(members)
 }
 
-/** A date, a time or both, and before it what may look like one: comments, texts, bare keys. */
+/** Captures a date, a time or both. The other alternatives consume lookalikes in comments, strings and bare keys. */
 const TIMES =
   /#.*|"""(?:[^\\]|\\[^])*?"""+|'''[^]*?'''+|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(\d{4}-\d\d-\d\d(?:[Tt ]\d\d:\d\d[\d:.]*(?:[Zz]|[+-]\d\d:\d\d)?)?|\d\d:\d\d[\d:.]*)(?![\w-])|[\w-]+/g
-/** Begins a time on its way through the parser, which would round it and give it another form. */
+/** Prefix that protects a time from the parser, which would round and reformat it. */
 const TIME_MARK = '\u0000time '
 
-/** The tables of a TOML file. A time is the text that stands there: JSON has none, and not every text is a time. */
+/**
+ * Parses a TOML file. Times keep their source text, because JSON has no time type. The prefix distinguishes them from
+ * strings.
+ */
 export async function readToml(text: string, findings: FileFindings): Promise<unknown> {
   const { parse, TomlError } = await import('smol-toml')
   const marked = text.replaceAll(TIMES, (token, time?: string) =>
@@ -112,10 +116,10 @@ function plainTable(value: unknown, at: string, findings: FileFindings): unknown
   return Object.fromEntries(members)
 }
 
-/** An escape that Java refuses: its parser here would take the `u` for a letter. */
+/** An escape that Java rejects. The parser used here would read the `u` as a letter. */
 const BROKEN_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![0-9a-fA-F]{4})/
 
-/** The entries of a `.properties` file as Java reads them: of a key that stands twice it takes the last. */
+/** Parses a `.properties` file as Java does. The last value of a duplicate key wins. */
 export async function readProperties(text: string, findings: FileFindings): Promise<Record<string, string>> {
   const { parseLines } = await import('dot-properties')
   const lineAt = lineFinder(text)

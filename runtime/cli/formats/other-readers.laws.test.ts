@@ -9,11 +9,11 @@ import { keysReadDifferently, renderEntries } from '../../../agent/run/render-en
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 import { FILE_FORMATS, type FileFormat, readValues } from './read-values.ts'
-import { keysReadBackOtherwise } from './read-back.ts'
+import { keysLostInRoundTrip } from './round-trip.ts'
 
 const FILES = process.env['KONOR_TEST'] === 'full' ? 2_000 : 60
 
-/** Lines as people have them, each with a trap for one reader or another. */
+/** Realistic lines. Each one trips up at least one parser. */
 const LINES: Readonly<Record<FileFormat, readonly string[]>> = {
   env: [
     'A=1\nB=two words # c\nexport C="x y"\nD=\'it\'\nE="a\\nb"\nF=$HOME\nG=\nH=1.10\nI=\'C:\\data\\\'',
@@ -46,7 +46,7 @@ function fileIn(format: FileFormat): fc.Arbitrary<string> {
   return some.map(lines => (format === 'json' ? `{${lines.join(',\n')}}` : `${lines.join('\n')}\n`))
 }
 
-/** What `config export` writes of generated files, each after it was read: those with a refused line are left out. */
+/** Reads generated files and returns what `config export` writes for each. Skips files with a rejected line. */
 async function exported(format: FileFormat): Promise<readonly { values: Entries; text: string }[]> {
   const files: { values: Entries; text: string }[] = []
   for (const file of fc.sample(fileIn(format), { numRuns: FILES, seed: 7 })) {
@@ -56,18 +56,18 @@ async function exported(format: FileFormat): Promise<readonly { values: Entries;
   return files
 }
 
-test('import, export and import again gives the same, for each format', async t => {
+test('import, export and import round-trips in every format', async t => {
   for (const format of FILE_FORMATS) {
     const files = await exported(format)
     t.true(files.length > FILES / 2, `${format}: only ${files.length} files were read`)
     for (const { values, text } of files) {
       t.deepEqual(await readValues(text, format, format), values, text)
-      t.deepEqual(await keysReadBackOtherwise(values, text, format), [])
+      t.deepEqual(await keysLostInRoundTrip(values, text, format), [])
     }
   }
 })
 
-test('Node, dotenv and a reader of YAML 1.1 take an exported file for the same', async t => {
+test('Node, dotenv and a YAML 1.1 parser read the same values from an exported file', async t => {
   for (const { values, text } of await exported('env')) {
     const ours = await readValues(text, 'env', '.env', { asText: true })
     const unsure = new Set(keysReadDifferently(values, 'env'))
@@ -78,7 +78,10 @@ test('Node, dotenv and a reader of YAML 1.1 take an exported file for the same',
     t.deepEqual(parseYaml(text, { version: '1.1' }), values, text)
 })
 
-/** Reads `[[format, text], …]`, and answers what each text holds; null where this Python has no reader for it. */
+/**
+ * Reads `[[format, text], …]` and returns the values of each text, or null if this Python has no parser for the
+ * format.
+ */
 const PYTHON = `
 import configparser, importlib, json, sys
 def ini(text):
@@ -112,8 +115,8 @@ declare('Python takes an exported file for the same', async t => {
 })
 
 /**
- * Text over several lines, or with blanks around it, no line of an `.ini` holds for Python: it stands there as JSON. A
- * key ends at its colon there.
+ * For Python, an `.ini` line cannot hold multi-line text or surrounding whitespace, so such text is written as JSON.
+ * Python also ends a key at its colon.
  */
 function same(t: ExecutionContext, theirs: unknown, ours: unknown, text: string): void {
   if (typeof ours === 'string' && theirs === JSON.stringify(ours)) t.regex(ours, /^\s|\n|\s$/, text)

@@ -1,8 +1,8 @@
 import { type FileFindings, lineFinder } from './file-findings.ts'
 
 /**
- * A line that says something: name, text in single or in double quotes, and what is left of the line. Node and Docker
- * Compose take `NAME: value`, too.
+ * Matches a line with content. Captures the name, single-quoted text, double-quoted text and the rest of the line.
+ * Node and Docker Compose also accept `NAME: value`.
  */
 const LINE =
   /^[^\S\n]*(?!#)(?=\S)(?:(?:export[^\S\n]+)?([^\s=#'"`:]+)[^\S\n]*(?:=|:(?=[^\S\n]))[^\S\n]*(?:'([^']*)'|"((?:[^"\\]|\\[^])*)")?)?(.*)$/gm
@@ -13,9 +13,9 @@ const NOTES = {
 } as const
 
 /**
- * The variables of a `.env` file. Node's and Python's dotenv, Docker Compose, `node --env-file` and shells agree on
- * most of it; a line that one of them would cut, or pass over without a word, is refused. Of a name that stands twice
- * all of them take the last.
+ * Parses a `.env` file. Node's and Python's dotenv, Docker Compose, `node --env-file` and shells mostly agree. A line
+ * that any of them would truncate or silently skip is rejected. As in all of them, the last value of a duplicate name
+ * wins.
  */
 export function readEnv(text: string, findings: FileFindings): Record<string, string> {
   const variables = new Map<string, { readonly line: number; readonly value: string }>()
@@ -42,7 +42,7 @@ export function readEnv(text: string, findings: FileFindings): Record<string, st
   return Object.fromEntries([...variables].map(([name, { value }]) => [name, value]))
 }
 
-/** What is wrong with a value that stands without quotes. */
+/** Returns the problem with an unquoted value, if any. */
 function faultOf(name: string, rest: string): string | undefined {
   if (/^["'`]/.test(rest)) return `${name} has an unclosed quote: put the value in '…'`
   const [value = ''] = rest.split(/\s#/, 1)
@@ -57,7 +57,7 @@ function faultBehind(name: string, rest: string): string | undefined {
     : `${name} has text after its closing quote: quote the whole value`
 }
 
-/** Line breaks as every reader but shells has them, the rest as shells do. */
+/** Unescapes line breaks as all parsers except shells do, and other characters as shells do. */
 function unescaped(_escape: string, character: string): string {
   return { n: '\n', r: '\r' }[character] ?? character
 }

@@ -1,13 +1,13 @@
-import { textOfIniValue, WHOLE_VALUES } from '../../../agent/run/render-entries.ts'
+import { textOfIniValue, VERBATIM_VALUES_HEADER } from '../../../agent/run/render-entries.ts'
 import type { FileFindings } from './file-findings.ts'
 
-/** How the comments of an `.ini` file stand: also behind a value, or on lines of their own alone. */
+/** Where an `.ini` file has comments: also after values (`inline`), or only on separate lines (`lines`). */
 export const INI_COMMENTS = ['inline', 'lines'] as const
 export type IniComments = (typeof INI_COMMENTS)[number]
 
 type Texts = Map<string, { readonly line: number; text: string | string[] }>
 
-/** A key whose value the next lines may go on with. */
+/** A key whose value may continue on the next lines. */
 interface OpenKey {
   readonly key: string
   readonly line: number
@@ -18,7 +18,7 @@ interface OpenKey {
 /** A switch such as `skip-networking`, with an optional comment. */
 const BARE_KEY = /^(\w[\w.-]*)(?:\s+[#;].*)?$/
 
-/** What Python, PHP and Windows would each read otherwise. */
+/** Warnings for syntax that Python, PHP and Windows read differently. */
 const NOTES = {
   colon: "the colon is imported as part of the key, but Python's configparser ends the key there",
   quotes: "imported without its quotes, which Python's configparser would keep",
@@ -31,24 +31,24 @@ const NOTES = {
 } as const
 
 /**
- * The keys of an `.ini` file, with a map for each section. There is no standard: what Python's `configparser`, PHP,
- * Windows, Git and npm agree on is read, what they only spell otherwise is noted, and a line where one would have
- * another value than the next is refused. Keys under `DEFAULT`, which is no section for Python, stand with those that
- * have none.
+ * Parses an `.ini` file into a map per section. The format has no standard, so this accepts what Python's
+ * `configparser`, PHP, Windows, Git and npm agree on. It warns about differences in notation, and rejects lines where
+ * they would read different values. Keys under `DEFAULT`, which Python does not treat as a section, become top-level
+ * keys.
  */
 export function readIni(
   text: string,
   findings: FileFindings,
   comments?: IniComments,
 ): Record<string, unknown> {
-  const reader = new IniReader(findings, text.startsWith(WHOLE_VALUES), comments)
+  const reader = new IniReader(findings, text.startsWith(VERBATIM_VALUES_HEADER), comments)
   for (const [index, line] of text.split('\n').entries()) reader.take(line, index + 1)
   return reader.end()
 }
 
 class IniReader {
   readonly #findings: FileFindings
-  /** Written by `iniText`: every value is all that stands behind the first `=`. */
+  /** Whether `iniText` wrote the file. Each value is then everything after the first `=`. */
   readonly #isOurs: boolean
   readonly #comments: IniComments | undefined
   readonly #own: Texts = new Map()
@@ -68,10 +68,10 @@ class IniReader {
     if (content === '') this.#emptyLines++
     if (content === '' || /^[#;]/.test(content)) return
     const indent = line.length - line.trimStart().length
-    if (!this.#goesOn(content, indent, at)) {
+    if (!this.#isContinuation(content, indent, at)) {
       this.#close()
       const name = (this.#isOurs ? /^\[(.+)\]$/ : /^\[(.+?)\]\s*(?:[#;].*)?$/).exec(content)?.[1]
-      if (name === undefined) this.#begin(content, indent, at)
+      if (name === undefined) this.#startKey(content, indent, at)
       else this.#enter(name, at)
     }
     this.#emptyLines = 0
@@ -89,8 +89,8 @@ class IniReader {
     return Object.fromEntries<unknown>([...valuesOf(this.#own), ...sections])
   }
 
-  /** For Python a line further in than its key belongs to the value; for others it is a key like any other. */
-  #goesOn(content: string, indent: number, at: number): boolean {
+  /** Python reads a line that is indented deeper than its key as a continuation. Other parsers read it as a new key. */
+  #isContinuation(content: string, indent: number, at: number): boolean {
     const open = this.#open
     if (open === undefined || indent <= open.indent || this.#isOurs) return false
     const hasBegun = open.lines.length > 1 || open.lines[0] === ''
@@ -118,7 +118,7 @@ class IniReader {
     this.#texts = section.texts
   }
 
-  #begin(content: string, indent: number, at: number): void {
+  #startKey(content: string, indent: number, at: number): void {
     const bare = BARE_KEY.exec(content)?.[1]
     if (bare !== undefined) {
       this.#findings.note(bare, NOTES.bare)
@@ -136,7 +136,7 @@ class IniReader {
     this.#open = { key, line: at, indent, lines: [content.slice(end + 1).trim()] }
   }
 
-  /** Python takes a colon, too. In `Logging:Level = x`, as .NET has it, it belongs to the key. */
+  /** Python also ends a key at a colon. In .NET's `Logging:Level = x`, the colon is part of the key. */
   #endOfKey(content: string): number {
     const equals = content.indexOf('=')
     const colon = content.indexOf(':')
@@ -179,7 +179,7 @@ class IniReader {
     return text
   }
 
-  /** The text in the quotes around a value, undefined when there are none. */
+  /** Returns the text inside a value's quotes, or undefined if it is unquoted. */
   #inQuotes(key: string, value: string, line: number): string | undefined {
     const [, double, escaped, single] =
       /^(?:"([^"]*)"|"((?:[^"\\]|\\.)*)"|'([^']*)')(?:\s*[#;].*)?$/.exec(value) ?? []
@@ -188,7 +188,7 @@ class IniReader {
     this.#findings.note(key, NOTES.quotes)
     const isEscaped = single === undefined && /\\["\\bfnrtu]/.test(text)
     if (!isEscaped) return text
-    // Git and npm write line breaks so, as `konor config export` does.
+    // Git, npm and `konor config export` write line breaks this way.
     const broken = /^([A-Za-z]:|\\)/.test(text) ? value : textOfIniValue(`"${text}"`)
     if (broken.includes('\n')) this.#findings.note(key, NOTES.breaks)
     else

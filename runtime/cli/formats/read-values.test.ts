@@ -8,12 +8,12 @@ import {
   type ReadingOptions,
   readValues,
 } from './read-values.ts'
-import { keysReadBackOtherwise, treesAsText, withDots } from './read-back.ts'
+import { keysLostInRoundTrip, treesAsText, flattenToDottedKeys } from './round-trip.ts'
 
 const read = (text: string, file: string, options: ReadingOptions = {}) =>
   readValues(text, formatOf(file, undefined), file, options)
 
-test('the files of other programs are read as those read them', async t => {
+test('reads each format as its native parsers do', async t => {
   t.deepEqual(
     await read(
       'export PORT=8080\nVERSION=1.10\nPIN=0042\nON=true\nM="a\nb==\nc"\nJ={"a": 1}\n',
@@ -49,7 +49,7 @@ test('the files of other programs are read as those read them', async t => {
   t.deepEqual(await read('[a]\nport=1\nname="x y"\n', 'c.ini'), { a: { port: 1, name: 'x y' } })
 })
 
-test('what cannot be read is named with its line, and nothing is left out in silence', async t => {
+test('reports unreadable input with its line and never skips it silently', async t => {
   for (const [text, file, words] of [
     ['A=1\nmy/key=2\n', '.env', /line 2: my\/key/],
     ['A=1 # one\nPASSWORD=abc#def\n', '.env', /line 2: some parsers cut the value of PASSWORD/],
@@ -63,17 +63,22 @@ test('what cannot be read is named with its line, and nothing is left out in sil
   t.throws(() => formatOf('settings.txt', undefined), { message: /--as env/ })
 })
 
-test('a tree becomes keys with dots, and every format gives back what it was given', async t => {
+test('flattens a tree to dotted keys, and round-trips values in every format', async t => {
   const tree = { a: { b: { c: 1 }, list: [1] }, s: { $secret: 'vault://x' }, empty: {} }
-  t.deepEqual(withDots(tree), { 'a.b.c': 1, 'a.list': [1], s: { $secret: 'vault://x' }, empty: {} })
+  t.deepEqual(flattenToDottedKeys(tree), {
+    'a.b.c': 1,
+    'a.list': [1],
+    s: { $secret: 'vault://x' },
+    empty: {},
+  })
   t.deepEqual(treesAsText({ a: { b: 1 }, list: [1] }), { a: '{"b":1}', list: [1] })
-  t.throws(() => withDots({ a: { b: 1 }, 'a.b': 2 }), { code: 'KONOR_CLI_USAGE' })
+  t.throws(() => flattenToDottedKeys({ a: { b: 1 }, 'a.b': 2 }), { code: 'KONOR_CLI_USAGE' })
   const values = { text: '1.10', port: 8080, on: true, odd: 'a=b, "c" é' }
   for (const format of FILE_FORMATS.filter(one => one !== 'env'))
     t.deepEqual(await readValues(renderEntries(values, format), format, format), values, format)
 })
 
-test('a tree that is far too deep is refused with the bound, in each format that has trees', async t => {
+test('rejects excessive nesting and names the limit, in every nested format', async t => {
   const [open, close] = ['['.repeat(20_000), ']'.repeat(20_000)]
   for (const [name, text] of [
     ['a.json', `{"a":${open}${close}}`],
@@ -83,12 +88,12 @@ test('a tree that is far too deep is refused with the bound, in each format that
     await t.throwsAsync(read(text, name, {}), { code: 'KONOR_CLI_FILE_UNREADABLE', message: /256|nesting/ })
 })
 
-test('a variable in two spellings is one key, unless they say different things', async t => {
+test('two spellings of a variable are one key unless their values differ', async t => {
   t.deepEqual(await read('http_proxy=a\nHTTP_PROXY=a\nPORT=1\n', '.env', {}), { http_proxy: 'a', PORT: 1 })
   t.deepEqual(await read('http_proxy=a\nHTTP_PROXY=b\n', '.env', {}), { http_proxy: 'a', HTTP_PROXY: 'b' })
 })
 
-test('variables of a .env refer to one another, as load_dotenv reads them', async t => {
+test('expands references between .env variables as load_dotenv does', async t => {
   const text =
     'PORT=${BASE}\nBASE=80\nURL="http://${HOST:-web}:${PORT}/${HOME}"\nME=a${ME}\nNONE=\nX=[${NONE}]\n'
   const values = await read(text, '.env', { isExpanded: true })
@@ -105,7 +110,7 @@ test('variables of a .env refer to one another, as load_dotenv reads them', asyn
   await t.throwsAsync(read(doubling, '.env', { isExpanded: true }), { code: 'KONOR_CLI_FILE_UNREADABLE' })
 })
 
-test('what a file of texts cannot say is known when it is written', async t => {
+test('detects on export which values a text-only format cannot represent', async t => {
   const values = {
     port: 8080,
     zip: '10115',
@@ -115,7 +120,7 @@ test('what a file of texts cannot say is known when it is written', async t => {
     version: '1.10',
   }
   const back = async (format: FileFormat) =>
-    keysReadBackOtherwise(values, renderEntries(values, format), format)
+    keysLostInRoundTrip(values, renderEntries(values, format), format)
   t.deepEqual(await back('ini'), ['zip', 'none', 'tree.a'])
   t.deepEqual(await back('properties'), ['zip', 'hosts', 'none', 'tree.a'])
   t.deepEqual(await back('env'), ['zip', 'hosts', 'none', 'tree.a', 'tree.b'])

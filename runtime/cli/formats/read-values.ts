@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { asTyped, fenceProblem } from '../../core/manifest/as-typed.ts'
+import { normalizeSource, fenceProblem } from '../../core/manifest/normalize-source.ts'
 import { SYNTAX_DEPTH_MAX, VALUE_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { typedValue } from '../typed-entries.ts'
 import { FileFindings } from './file-findings.ts'
@@ -9,25 +9,24 @@ import { readEnv } from './read-env.ts'
 import { type IniComments, readIni } from './read-ini.ts'
 import { readJson, readProperties, readToml, readYaml } from './library-readers.ts'
 
-/** Key → value, as a file of another program holds them. */
+/** The keys and values of another program's configuration file. */
 export type Values = Readonly<Record<string, unknown>>
 
 export interface ReadingOptions {
-  /** Every value as text, also where it reads as a number. */
+  /** Reads every value as a string, even if it looks like a number. */
   readonly asText?: boolean
-  /** Of a `.env` file: `${NAME}` replaced by what the file defines. */
+  /** For `.env` files: expands `${NAME}` with the file's own variables. */
   readonly isExpanded?: boolean
-  /** Of an `.ini` file: where its comments stand. */
+  /** For `.ini` files: where comments may appear. */
   readonly comments?: IniComments
-  /** Hears of keys that other readers of the format may take for something else. */
+  /** Receives warnings about keys that other parsers of the format may read differently. */
   readonly note?: (text: string) => void
 }
 
 /**
- * The values in a text, as JSON, as the usual readers of its format take them. What JSON has no number for (a large
- * account number, a date) is the text that stands there. Formats that know text alone have numbers and truth values
- * where `config set` would take them, unless `asText`. Throws `KONOR_CLI_FILE_UNREADABLE` with each line that cannot be
- * taken without a guess.
+ * Parses text into JSON values, as the format's common parsers do. Values that JSON cannot represent, such as a large
+ * account number or a date, keep their source text. Unless `asText` is set, text-only formats get numbers and booleans
+ * where `config set` would. Throws `KONOR_CLI_FILE_UNREADABLE` with every ambiguous line.
  */
 export async function readValues(
   text: string,
@@ -35,9 +34,9 @@ export async function readValues(
   file: string,
   options: ReadingOptions = {},
 ): Promise<Values> {
-  if (text.trim() === '') throw withoutKeys(file, 'is empty')
+  if (text.trim() === '') throw noKeysError(file, 'is empty')
   const findings = new FileFindings(file)
-  const lines = asTyped({ file, text: text.replaceAll('\r\n', '\n') }).text
+  const lines = normalizeSource({ file, text: text.replaceAll('\r\n', '\n') }).text
   const found = await read(format, lines, findings, options)
   // A .properties reader accepts any line. In the other formats a fence may be part of a multi-line value.
   if (findings.hasFaults || format === 'properties') refuseFence(lines, file, format)
@@ -51,10 +50,10 @@ export async function readValues(
   for (const note of findings.notes) options.note?.(note)
   if (typeof found === 'object' && found !== null && !Array.isArray(found) && Object.keys(found).length > 0)
     return found as Values
-  throw withoutKeys(file, 'contains no keys with values')
+  throw noKeysError(file, 'contains no keys with values')
 }
 
-/** Reports a Markdown fence instead of the faults that it causes. */
+/** Reports a Markdown fence instead of the errors that it causes. */
 function refuseFence(text: string, file: string, format: FileFormat): void {
   const fence = fenceProblem(text)
   if (fence === undefined) return
@@ -63,7 +62,7 @@ function refuseFence(text: string, file: string, format: FileFormat): void {
   findings.throwFaults(format)
 }
 
-/** Readers recurse: a tree that is far too deep ends them, and is no fault of the program. */
+/** Marks a stack overflow in a recursive parser. The cause is the input's depth, not a bug. */
 const TOO_DEEP = Symbol('too deep')
 
 async function read(format: FileFormat, ...of: Parameters<Reader>): Promise<unknown> {
@@ -80,7 +79,7 @@ function isTooDeep(value: unknown, left: number = SYNTAX_DEPTH_MAX): boolean {
   return left === 0 || Object.values(value).some(one => isTooDeep(one, left - 1))
 }
 
-function withoutKeys(file: string, what: string): KonorError {
+function noKeysError(file: string, what: string): KonorError {
   return new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} ${what}`, {
     help: 'Nothing was imported. Check that this is the right file and that you saved it. Keys must be at the top level, not in a list.',
   })
@@ -97,7 +96,7 @@ const READERS: Readonly<Record<FileFormat, Reader>> = {
     const expanded = options.isExpanded === true ? expandReferences(variables) : variables
     for (const key of keysWithReferences(expanded))
       findings.note(key, `\${…} is imported literally; ${options.isExpanded === true ? NOT_DEFINED : HOW}`)
-    return typed(withoutTwins(expanded), options)
+    return typed(withoutCaseDuplicates(expanded), options)
   },
   async properties(text, findings, options) {
     return typed(await readProperties(text, findings), options)
@@ -107,7 +106,10 @@ const READERS: Readonly<Record<FileFormat, Reader>> = {
 const NOT_DEFINED = 'the file does not define that variable'
 const HOW = 'use --expand to substitute the variables that the file defines'
 
-/** Texts as what they read as. Quotes of a `.env` say nothing of a type: programs get all of it as text. */
+/**
+ * Converts strings to the types that they look like. Quotes in a `.env` file imply no type, because processes receive
+ * only strings.
+ */
 function typed(
   value: unknown,
   { asText = false }: ReadingOptions,
@@ -120,13 +122,13 @@ function typed(
   return Object.fromEntries(members)
 }
 
-/** A number or a truth value; JSON within a text stays text, or its spaces would be lost. */
+/** Converts only numbers and booleans. Embedded JSON stays a string, to preserve its whitespace. */
 function scalarIn(text: string): unknown {
   const value = /^["[{]/.test(text) ? text : typedValue(text)
   return typeof value === 'number' || typeof value === 'boolean' ? value : text
 }
 
-/** A list as `config export` writes it: an `.ini` file may have one. */
+/** Also parses a list in the form that `config export` writes to an `.ini` file. */
 function listIn(text: string): unknown {
   if (!/^\[.*\]$/.test(text)) return scalarIn(text)
   try {
@@ -137,8 +139,8 @@ function listIn(text: string): unknown {
   }
 }
 
-/** Programs get `http_proxy` as HTTP_PROXY, too, and an exported file has both: that is one key. */
-function withoutTwins(values: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+/** Processes also receive `http_proxy` as HTTP_PROXY, so an exported file has both. They count as one key. */
+function withoutCaseDuplicates(values: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   const twins = new Map(
     Object.entries(values).flatMap(([key, value]) =>
       variableName(key) === key ? [] : [[variableName(key), value]],
@@ -147,14 +149,14 @@ function withoutTwins(values: Readonly<Record<string, string>>): Readonly<Record
   return Object.fromEntries(Object.entries(values).filter(([key, value]) => twins.get(key) !== value))
 }
 
-/** How files of other programs hold their configuration. */
+/** Configuration file formats of other programs. */
 export const FILE_FORMATS = ['env', 'json', 'yaml', 'toml', 'properties', 'ini'] as const
 export type FileFormat = (typeof FILE_FORMATS)[number]
 
-/** Formats whose values are all text. */
+/** Formats whose values are all strings. */
 export const TEXT_FORMATS: readonly FileFormat[] = ['env', 'properties', 'ini']
 
-const ENDINGS: readonly (readonly [ending: RegExp, format: FileFormat])[] = [
+const EXTENSIONS: readonly (readonly [ending: RegExp, format: FileFormat])[] = [
   [/^\.env(\.|$)|\.env$/i, 'env'],
   [/\.jsonc?$/i, 'json'],
   [/\.ya?ml$/i, 'yaml'],
@@ -163,11 +165,11 @@ const ENDINGS: readonly (readonly [ending: RegExp, format: FileFormat])[] = [
   [/\.(ini|cfg|cnf)$/i, 'ini'],
 ]
 
-/** The format of a file by its name, unless `--as` says it. */
+/** Detects a file's format from its name, unless `--as` sets it. */
 export function formatOf(file: string, named: string | undefined): FileFormat {
   const found =
     named === undefined
-      ? ENDINGS.find(([ending]) => ending.test(basename(file)))?.[1]
+      ? EXTENSIONS.find(([ending]) => ending.test(basename(file)))?.[1]
       : FILE_FORMATS.find(format => format === named)
   if (found !== undefined) return found
   const what =
@@ -175,14 +177,14 @@ export function formatOf(file: string, named: string | undefined): FileFormat {
   throw new KonorError('KONOR_CLI_USAGE', `${what}; use --as ${FILE_FORMATS.join(' | ')}`)
 }
 
-/** `${NAME}`, and `${NAME:-default}`. */
+/** Matches `${NAME}` and `${NAME:-default}`. */
 const REFERENCE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/g
-/** Text put in place, in all. A few lines that name one another would otherwise fill any memory. */
+/** Limit on the total expanded text. A few lines that reference each other could otherwise exhaust memory. */
 const EXPANDED_LENGTH_MAX = 1024 * 1024
 
 /**
- * The variables of a `.env` file with their references to one another put in place, as `load_dotenv()` of Python and
- * others do. What the file does not define stays as it is, unless it comes with a default.
+ * Expands references between the variables of a `.env` file, as Python's `load_dotenv()` does. A reference to an
+ * undefined variable stays literal unless it has a default.
  */
 function expandReferences(variables: Readonly<Record<string, string>>): Record<string, string> {
   let length = 0
@@ -205,7 +207,7 @@ function expandReferences(variables: Readonly<Record<string, string>>): Record<s
   return Object.fromEntries(Object.entries(variables).map(([key, text]) => [key, expand(text, [key])]))
 }
 
-/** Keys whose value refers to a variable. */
+/** Returns the keys whose value references a variable. */
 export function keysWithReferences(values: Readonly<Record<string, unknown>>): string[] {
   return Object.keys(values).filter(key => {
     const value = values[key]

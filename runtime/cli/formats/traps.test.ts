@@ -1,7 +1,7 @@
 import test from 'ava'
 import { formatOf, type ReadingOptions, readValues } from './read-values.ts'
 
-/** A file, and its values with what is noted of keys, or the line that is refused with a word of its reason. */
+/** A file and its expected result: values and the keys with warnings, or the rejected line and its reason. */
 type Case = readonly [
   file: string,
   text: string,
@@ -10,7 +10,7 @@ type Case = readonly [
   options?: ReadingOptions,
 ]
 
-async function judge(t: import('ava').ExecutionContext, cases: readonly Case[]): Promise<void> {
+async function checkCases(t: import('ava').ExecutionContext, cases: readonly Case[]): Promise<void> {
   for (const [file, text, expected, noted = '', options = {}] of cases) {
     const notes: string[] = []
     const reading = readValues(text, formatOf(file, undefined), file, {
@@ -27,8 +27,8 @@ async function judge(t: import('ava').ExecutionContext, cases: readonly Case[]):
   }
 }
 
-test('an .ini value is whole or refused: its readers differ in #, ;, quotes, backslashes and indents', t =>
-  judge(t, [
+test('an .ini value with #, ;, quotes, backslashes or indentation is read in full or rejected', t =>
+  checkCases(t, [
     ['a.ini', '[m]\nsecret = rain#drop;7\n', { m: { secret: 'rain#drop;7' } }, 'secret'],
     ['a.ini', 'color = #fff\n', { color: '#fff' }, 'color'],
     ['a.ini', 'port = 8080 ; the port\n', [1, /--comments inline/]],
@@ -43,8 +43,8 @@ test('an .ini value is whole or refused: its readers differ in #, ;, quotes, bac
     ['a.ini', '[DEFAULT]\na = 1\n[a.b]\nc = 1.10\n', { a: 1, 'a.b': { c: '1.10' } }],
   ]))
 
-test('a key of an .ini that stands twice is refused, and a list is a list', t =>
-  judge(t, [
+test('rejects a duplicate .ini key and reads key[] as a list', t =>
+  checkCases(t, [
     ['a.ini', 'to = a\nto = b\n', [2, /also defined on line 1/]],
     ['a.ini', '[a]\nb = 1\n[c]\n[a]\nd = 1\n', [4, /already started on line 1/]],
     ['a.ini', 'a = 1\n[a]\nb = 1\n', [2, /same name as a key/]],
@@ -58,14 +58,14 @@ test('a key of an .ini that stands twice is refused, and a list is a list', t =>
     ['a.ini', 'a = 1\nskip networking\n', [2, /KEY = true/]],
   ]))
 
-test('a name that stands twice in a .env or .properties has its last value, and it is said', t =>
-  judge(t, [
+test('a duplicate name in .env or .properties gets its last value and a warning', t =>
+  checkCases(t, [
     ['.env', 'A=1\nB=2\nexport A=3\n', { A: 3, B: 2 }, 'A'],
     ['a.properties', 'a=1\na:1\nb 2\nb=3 \n', { a: 1, b: '3 ' }, 'b b'],
   ]))
 
-test('a line of a .env that some reader cuts or passes over is refused', t =>
-  judge(t, [
+test('rejects a .env line that some parser truncates or skips', t =>
+  checkCases(t, [
     [
       '.env',
       'A=two words # c\nB=" x\n y"\nC=\'$5\'\nD="a\\nb"\n',
@@ -78,8 +78,8 @@ test('a line of a .env that some reader cuts or passes over is refused', t =>
     ['.env', 'A=pa$word\nB="\\"q\\""\n', { A: 'pa$word', B: '"q"' }, 'A B'],
   ]))
 
-test('YAML is read where 1.1 and 1.2 agree; a text that 1.1 takes for something else stays one, and it is said', t =>
-  judge(t, [
+test('reads YAML where 1.1 and 1.2 agree, and warns about strings that 1.1 reads differently', t =>
+  checkCases(t, [
     ['a.yaml', 'a: 1\nmode: 0644\n', [2, /octal/]],
     [
       'a.yaml',
@@ -105,8 +105,8 @@ test('YAML is read where 1.1 and 1.2 agree; a text that 1.1 takes for something 
     ['a.yaml', 'a: |\n  ```\n  b\n  ```\n', { a: '```\nb\n```\n' }],
   ]))
 
-test('a time of TOML is the text that stands there, to the microsecond', t =>
-  judge(t, [
+test('a TOML time keeps its source text, to the microsecond', t =>
+  checkCases(t, [
     [
       'a.toml',
       'a = 1979-05-27 00:32:00.999999-07:00\nb = 07:32:00\nc = [2024-01-01]\nd = "07:32" # 07:32\n2024-01-01 = 0o17\n',
@@ -123,8 +123,8 @@ test('a time of TOML is the text that stands there, to the microsecond', t =>
     ['a.toml', 'a = 1\na = 2\n', [2, /redefine/]],
   ]))
 
-test('JSON and .properties say which line is wrong, and what to write', t =>
-  judge(t, [
+test('JSON and .properties errors name the line and the fix', t =>
+  checkCases(t, [
     ['a.json', '{ "a": 1,\n"b": NaN }', [2, /false or null/]],
     ['a.json', '{"a": 1}\n{"b": 2}', [2, /second value/]],
     ['a.json', '{ "a": { "b": 1,\n "b": 2 } }', [2, /duplicate key/]],

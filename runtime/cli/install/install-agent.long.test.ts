@@ -6,20 +6,20 @@ import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from '../cluster.test.kit.ts'
 import { PATHS } from './service-steps.ts'
-import { type Joining, joiningOf } from './watch-joining.ts'
+import { type JoinStatus, joinStatusOf } from './join-status.ts'
 
-function until(agent: ChildProgram, pattern: RegExp): Promise<Joining> {
+function until(agent: ChildProgram, pattern: RegExp): Promise<JoinStatus> {
   return pollUntil(
     `the log to say ${pattern}`,
     () => {
-      const joining = joiningOf(agent.stderr, !agent.running)
+      const joining = joinStatusOf(agent.stderr, !agent.running)
       return pattern.test(JSON.stringify(joining)) && joining
     },
     { onTimeout: () => agent.describe() },
   )
 }
 
-test('the log of a real agent tells install that it joined, was refused, ended, or lost central', async t => {
+test("install reads from a real agent's log whether it joined, was rejected, exited or lost central", async t => {
   const { home, up, agent, konor } = await startCluster(t)
   const central = await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -35,7 +35,7 @@ test('the log of a real agent tells install that it joined, was refused, ended, 
   t.like(await until(first, /"unknown"/), { state: 'unknown' })
 })
 
-test('a dry run shows no token, and bad input is refused before the machine is looked at', async t => {
+test('a dry run hides the token, and bad input is rejected before the machine is inspected', async t => {
   const { home, up, konor } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
@@ -45,7 +45,7 @@ test('a dry run shows no token, and bad input is refused before the machine is l
   const wasThere = existsSync(PATHS.dropIn)
 
   const { out, err } = await install('--token', token, '--name', 'n7')
-  // The second is for a checkout in a home folder, which no service could run from.
+  // The second pattern covers a checkout in a home folder, from which no service can run.
   t.regex(out + err, /--name=n7|its unit hides home directories/)
   t.false((out + err).includes(token))
   t.is(existsSync(PATHS.dropIn), wasThere)

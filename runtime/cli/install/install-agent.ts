@@ -1,4 +1,5 @@
-// `konor agent install`, `uninstall` and `copy`: they look at this machine, take the steps, and say what came of it.
+// Implements `konor agent install`, `uninstall` and `copy`. They inspect this machine, run the steps and report the
+// result.
 import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import process from 'node:process'
@@ -11,27 +12,27 @@ import { groupSocketsOf } from '../settings/group-sockets.ts'
 import { DEFAULT_FILE, type Settings } from '../settings/resolve-settings.ts'
 import { isPath, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
-import { ask, describeStep, type Step, takeStep } from './machine.ts'
+import { tryOutput, describeStep, type Step, runStep } from './machine.ts'
 import {
   type Installed,
   installSteps,
   PATHS,
   SERVICE,
   SERVICE_GROUP_SOCKET,
-  stepsBack,
+  rollbackSteps,
   uninstallSteps,
 } from './service-steps.ts'
 import { isSingleFile, shippedUnit } from './single-file.ts'
-import { watchJoining } from './watch-joining.ts'
+import { waitForJoin } from './join-status.ts'
 
 const JOIN_TIMEOUT_MS = 30_000
 const PACKAGED_PROGRAM = '/usr/bin/konor'
-/** `ProtectHome=` and `PrivateTmp=` of the unit. */
+/** Paths hidden by the unit's `ProtectHome=` and `PrivateTmp=`. */
 const HIDDEN_FROM_SERVICE = /^\/(home|root|run\/user|tmp|var\/tmp)\//
-/** The service finds it in the `WorkingDirectory=` of the unit. */
+/** The service finds this file in the unit's `WorkingDirectory=`. */
 const SERVICE_SETTINGS = `/etc/konor/${DEFAULT_FILE}`
-/** Tokens are taken from any source, and a shell has the others set for other verbs. */
-const NOT_MISSED = ['token', 'token-file', 'data', 'socket', 'log-level']
+/** Tokens are accepted from any source. Shells often set the other settings for other commands. */
+const EXEMPT_SETTINGS = ['token', 'token-file', 'data', 'socket', 'log-level']
 const NOT_FOR_SERVICE: Readonly<Record<string, string>> = {
   data: `the service always stores its data in ${PATHS.data}`,
   socket: `the service always uses the socket ${PATHS.socket}`,
@@ -42,7 +43,7 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
   mustReachService(settings, resolve(session.settings.text('config') ?? DEFAULT_FILE))
   const [flags, token] = [flagsOf(settings), await tokenOf(settings)]
   if (!isDryRun) mustBeRootWithSystemd('install')
-  const installed = lookAtMachine()
+  const installed = inspectMachine()
   if (token === undefined && installed.token === undefined && !existsSync(PATHS.data))
     throw new KonorError(
       'KONOR_AGENT_NOT_JOINED',
@@ -57,11 +58,11 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
   }
   const steps = installSteps(wanted, installed)
   if (isDryRun) return showSteps(session, steps)
-  takeSteps(session, steps)
+  runSteps(session, steps)
   session.io.progress('waiting for this node to join')
-  const joining = await watchJoining(session.timeoutMs ?? JOIN_TIMEOUT_MS)
+  const joining = await waitForJoin(session.timeoutMs ?? JOIN_TIMEOUT_MS)
   if (joining.state === 'failed') {
-    if (steps.length > 0) stepsBack(installed).forEach(takeStep)
+    if (steps.length > 0) rollbackSteps(installed).forEach(runStep)
     const now = installed.isActive
       ? 'The agent is running with its previous token and flags.'
       : 'The service is disabled.'
@@ -90,9 +91,9 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
 
 export async function uninstallAgent(session: Session, purge: boolean, isDryRun: boolean): Promise<void> {
   if (!isDryRun) mustBeRootWithSystemd('uninstall')
-  const steps = uninstallSteps(lookAtMachine(), purge)
+  const steps = uninstallSteps(inspectMachine(), purge)
   if (isDryRun) return showSteps(session, steps)
-  takeSteps(session, steps)
+  runSteps(session, steps)
   await session.print({
     data: { service: SERVICE, changed: steps.length > 0 },
     names: [`service/${SERVICE}`],
@@ -109,20 +110,18 @@ export async function uninstallAgent(session: Session, purge: boolean, isDryRun:
   )
 }
 
-/** Copies the single file to `target`, or into it when that is a folder. */
+/** Copies the single-file executable to `target`, or into it if it is a folder. */
 export function copyProgram(session: Session, target: string): void {
   if (!isSingleFile())
     throw new KonorError('KONOR_CLI_USAGE', 'cannot copy this konor: it is not the single-file executable', {
       help: 'The single-file executable is in the konorkestra-agent image and packages.',
     })
   const isFolder = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true
-  takeSteps(session, [
-    { do: 'copy', from: process.execPath, path: isFolder ? join(target, 'konor') : target },
-  ])
+  runSteps(session, [{ do: 'copy', from: process.execPath, path: isFolder ? join(target, 'konor') : target }])
 }
 
-function mustBeRootWithSystemd(verb: string): void {
-  // As sd_booted(3) tells it.
+function mustBeRootWithSystemd(action: string): void {
+  // The same test as sd_booted(3).
   if (!existsSync('/run/systemd/system'))
     throw new KonorError(
       'KONOR_CLI_INSTALL_FAILED',
@@ -132,17 +131,21 @@ function mustBeRootWithSystemd(verb: string): void {
       },
     )
   if (process.getuid?.() !== 0)
-    throw new KonorError('KONOR_CLI_INSTALL_FAILED', `only root may ${verb} a service; nothing was changed`, {
-      help: 'Run the command again with sudo. --dry-run prints the steps.',
-    })
+    throw new KonorError(
+      'KONOR_CLI_INSTALL_FAILED',
+      `only root may ${action} a service; nothing was changed`,
+      {
+        help: 'Run the command again with sudo. --dry-run prints the steps.',
+      },
+    )
 }
 
-function lookAtMachine(): Installed {
+function inspectMachine(): Installed {
   const text = (path: string): string | undefined => {
     try {
       return readFileSync(path, 'utf8')
     } catch {
-      // Absent, or not to be read by the user of a dry run.
+      // The file is missing, or the user of a dry run cannot read it.
       return undefined
     }
   }
@@ -151,9 +154,9 @@ function lookAtMachine(): Installed {
     dropIn: text(PATHS.dropIn),
     token: text(PATHS.token),
     hasPackagedUnit: existsSync(PATHS.packagedUnit),
-    hasUser: ask('id', SERVICE) !== undefined,
-    isEnabled: ask('systemctl', 'is-enabled', SERVICE) !== undefined,
-    isActive: ask('systemctl', 'is-active', SERVICE) !== undefined,
+    hasUser: tryOutput('id', SERVICE) !== undefined,
+    isEnabled: tryOutput('systemctl', 'is-enabled', SERVICE) !== undefined,
+    isActive: tryOutput('systemctl', 'is-active', SERVICE) !== undefined,
   }
 }
 
@@ -172,7 +175,7 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
     )
   }
   if (execPath === PACKAGED_PROGRAM) return { program: [execPath], copyFrom: undefined }
-  // A copy would hide the konor of a package, or take the place of npm's link: and those may have more verbs.
+  // A copy would shadow a packaged `konor` or replace npm's symlink, and those may have more commands.
   const isLink = existsSync(PATHS.program) && lstatSync(PATHS.program).isSymbolicLink()
   const other = isLink ? PATHS.program : [PACKAGED_PROGRAM].find(existsSync)
   if (other !== undefined)
@@ -184,13 +187,13 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
 }
 
 /**
- * The service sees neither the variables of this shell nor a file other than its own. A node that joined without its
- * name or labels has used up its token.
+ * Rejects settings that the service would not receive: it sees neither this shell's variables nor any other settings
+ * file. A node that joined without its name or labels would have wasted its token.
  */
 function mustReachService(settings: Settings, file: string): void {
   for (const setting of SETTINGS) {
     const { section, name } = setting
-    if (section !== 'agent' || NOT_MISSED.includes(name)) continue
+    if (section !== 'agent' || EXEMPT_SETTINGS.includes(name)) continue
     const origin = settings.origin(name)
     if (origin !== 'variable' && (origin !== 'file' || file === SERVICE_SETTINGS)) continue
     const place = origin === 'file' ? `${name} in ${file}` : variableOf(setting)
@@ -200,7 +203,7 @@ function mustReachService(settings: Settings, file: string): void {
   }
 }
 
-/** The settings that were given as flags, for the command line of the service. Tokens are not among them. */
+/** Returns the settings that were passed as flags, for the service's command line. Excludes tokens. */
 function flagsOf(settings: Settings): readonly string[] {
   socketAccess(settings)
   mustBeServiceSockets(settings)
@@ -232,7 +235,7 @@ async function tokenOf(settings: Settings): Promise<string | undefined> {
     files,
     () => {},
     async read => {
-      // This error has `withTokensOf` name the file that is missing.
+      // This error makes `withTokensOf` name the missing file.
       if (read.length < files.length)
         throw new KonorError('KONOR_AGENT_NOT_JOINED', 'a token file is missing')
       return [...settings.list('token'), ...read]
@@ -249,11 +252,11 @@ async function tokenOf(settings: Settings): Promise<string | undefined> {
   return `${token.trim()}\n`
 }
 
-function takeSteps({ io }: Session, steps: readonly Step[]): void {
+function runSteps({ io }: Session, steps: readonly Step[]): void {
   if (steps.length === 0) io.note('nothing to change')
   for (const step of steps) {
     io.note(describeStep(step))
-    takeStep(step)
+    runStep(step)
   }
 }
 

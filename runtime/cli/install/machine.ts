@@ -3,11 +3,11 @@ import { chmodSync, copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync }
 import { dirname } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** Longer than the unit lets an agent take to stop. */
+/** Exceeds the unit's stop timeout for the agent. */
 const PROGRAM_TIMEOUT_MS = 90_000
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 
-/** One change of the machine. A list of them is what `--dry-run` shows, and what is done without it. */
+/** One change to the machine. `--dry-run` prints the steps instead of running them. */
 export type Step =
   | { readonly do: 'write'; readonly path: string; readonly text: string; readonly isSecret?: true }
   | { readonly do: 'copy'; readonly from: string; readonly path: string }
@@ -21,8 +21,8 @@ export function describeStep(step: Step): string {
   return `${step.do.padEnd(7)} ${step.path}${mode}`
 }
 
-/** Throws `KONOR_CLI_INSTALL_FAILED`, with the step and what the system said. */
-export function takeStep(step: Step): void {
+/** Throws `KONOR_CLI_INSTALL_FAILED` with the step and the system's error. */
+export function runStep(step: Step): void {
   try {
     if (step.do === 'run') mustRun(step.line)
     else if (step.do === 'remove') rmSync(step.path, { recursive: true, force: true })
@@ -38,8 +38,8 @@ export function takeStep(step: Step): void {
   }
 }
 
-/** What a program prints; undefined when it is missing or fails. */
-export function ask(file: string, ...args: string[]): string | undefined {
+/** Returns a program's output, or undefined if it is missing or fails. */
+export function tryOutput(file: string, ...args: string[]): string | undefined {
   const { status, stdout } = run([file, ...args])
   return status === 0 ? stdout.trim() : undefined
 }
@@ -53,9 +53,11 @@ function run([file, ...args]: readonly [string, ...string[]]) {
   return spawnSync(file, args, { encoding: 'utf8', timeout: PROGRAM_TIMEOUT_MS, maxBuffer: OUTPUT_BYTES_MAX })
 }
 
-/** By a rename: no reader sees half a file, and a program that runs from the old one goes on. */
+/**
+ * Replaces a file by atomic rename. Readers never see a partial file, and a process that runs the old file continues.
+ */
 function replace(path: string, mode: number, write: (fresh: string) => void): void {
-  // The agent's user must get into the folder, whatever the umask of this shell is.
+  // The agent's user must be able to enter the folder, regardless of this shell's umask.
   const made = mkdirSync(dirname(path), { recursive: true })
   if (made !== undefined) chmodSync(made, 0o755)
   const fresh = `${path}.new`

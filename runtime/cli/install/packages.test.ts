@@ -12,7 +12,7 @@ const onDebian = findProgram('dpkg') === undefined ? testWithout('The package te
 const NOTHING = { unit: undefined, dropIn: undefined, token: undefined }
 const FRESH = { ...NOTHING, hasPackagedUnit: false, hasUser: true, isEnabled: false, isActive: false }
 
-/** A root folder with the files that `konor agent install` writes for this program. */
+/** Creates a root folder with the files that `konor agent install` writes for this program. */
 function machineWith(t: ExecutionContext, program: readonly string[]) {
   const root = tempDir(t)
   const put = (path: string, text: string): void => {

@@ -4,7 +4,7 @@ import {
   type Installed,
   installSteps,
   PATHS,
-  stepsBack,
+  rollbackSteps,
   uninstallSteps,
   type Wanted,
 } from './service-steps.ts'
@@ -28,7 +28,7 @@ const WANTED: Wanted = {
   flags: ['--name=n7', '--socket-group=www-data'],
 }
 
-/** The machine after these steps. */
+/** Returns the machine's state after these steps. */
 function after(before: Installed, steps: readonly Step[]): Installed {
   const text = (file: 'unit' | 'dropIn' | 'token'): string | undefined => {
     const last = steps.findLast(step => step.do !== 'run' && step.path === PATHS[file])
@@ -42,7 +42,7 @@ function after(before: Installed, steps: readonly Step[]): Installed {
 
 const INSTALLED = after(BARE, installSteps(WANTED, BARE))
 
-test('the token goes into one secret file, and into no unit, command line or description', t => {
+test('the token appears in one secret file and in no unit, command line or description', t => {
   const steps = installSteps(WANTED, BARE)
   t.deepEqual(
     steps.filter(step => JSON.stringify(step).includes('the-secret')),
@@ -51,28 +51,28 @@ test('the token goes into one secret file, and into no unit, command line or des
   t.false(steps.map(describeStep).join('').includes('the-secret'))
 })
 
-test('the unit that is installed is the one of the documents', t => {
+test('the installed unit is the one in the documentation', t => {
   t.true(INSTALLED.unit?.endsWith(shippedUnit()))
   for (const path of [PATHS.data, PATHS.socket, PATHS.token]) t.true(INSTALLED.dropIn?.includes(path), path)
 })
 
-test('a second install does nothing, also when token and flags are left out', t => {
+test('a second install does nothing, even without the token and flags', t => {
   t.deepEqual(installSteps(WANTED, INSTALLED), [])
   t.deepEqual(installSteps({ ...WANTED, token: undefined, flags: [] }, INSTALLED), [])
 })
 
-test('an install after an upgrade restarts the agent with the flags that it had', t => {
+test('an install after an upgrade restarts the agent with its previous flags', t => {
   const steps = installSteps({ ...WANTED, version: '1.1.0', flags: [] }, INSTALLED)
   t.regex(steps.map(describeStep).join('\n'), /restart konor-agent$/)
   t.regex(after(INSTALLED, steps).dropIn ?? '', /--name=n7 .*\nSupplementaryGroups=www-data\n$/)
 })
 
-test('a flag reaches the agent as it was given, whatever systemd would replace in it', t => {
+test("a flag reaches the agent unchanged despite systemd's substitutions", t => {
   const { dropIn } = after(BARE, installSteps({ ...WANTED, flags: ['--label=a=5% "$b"\nUser=root'] }, BARE))
   t.true(dropIn?.endsWith(String.raw`  "--label=a=5%% \"$$b\"\nUser=root"` + '\n'))
 })
 
-test('a unit that a package or a person brought is neither written nor removed', t => {
+test('a unit from a package or a user is neither overwritten nor removed', t => {
   for (const before of [
     { ...BARE, hasPackagedUnit: true },
     { ...BARE, unit: '[Unit]\n' },
@@ -83,16 +83,16 @@ test('a unit that a package or a person brought is neither written nor removed',
   }
 })
 
-test('an install that failed leaves a running agent as it was, and a new one off', t => {
+test('a failed install restores a running agent and disables a new one', t => {
   const failed = after(
     INSTALLED,
     installSteps({ ...WANTED, token: 'other\n', flags: ['--name=x'] }, INSTALLED),
   )
-  t.deepEqual(after(failed, stepsBack(INSTALLED)), INSTALLED)
-  t.like(after(INSTALLED, stepsBack(BARE)), { token: undefined, isEnabled: false })
+  t.deepEqual(after(failed, rollbackSteps(INSTALLED)), INSTALLED)
+  t.like(after(INSTALLED, rollbackSteps(BARE)), { token: undefined, isEnabled: false })
 })
 
-test('uninstall takes back all but the user, and the data only when it is asked to', t => {
+test('uninstall removes everything except the user, and removes the data only on request', t => {
   const removed = after(INSTALLED, uninstallSteps(INSTALLED, false))
   t.deepEqual(removed, { ...BARE, hasUser: true })
   t.deepEqual(uninstallSteps(removed, false), [])
@@ -100,7 +100,7 @@ test('uninstall takes back all but the user, and the data only when it is asked 
   t.true(JSON.stringify(uninstallSteps(INSTALLED, true)).includes(PATHS.data))
 })
 
-test('the service joins the owners of group sockets, and gets their folders', t => {
+test("the service joins the Unix groups that own group sockets and gets the sockets' folders", t => {
   const flags = [
     '--group-socket=bank=/run/konor/bank/konor.sock',
     '--group-socket=shop=/run/konor/shop.sock',

@@ -1,11 +1,11 @@
-// What makes the agent a service of systemd, and what takes that back. Nothing here touches the machine.
+// Computes the steps that install and uninstall the agent as a systemd service. This module has no side effects.
 import type { Step } from './machine.ts'
 
 export const SERVICE = 'konor-agent'
 export const PATHS = {
   unit: `/etc/systemd/system/${SERVICE}.service`,
   packagedUnit: `/usr/lib/systemd/system/${SERVICE}.service`,
-  // `systemctl edit` writes override.conf, which is read later and so wins.
+  // `systemctl edit` writes override.conf, which is read later and takes precedence.
   dropIn: `/etc/systemd/system/${SERVICE}.service.d/10-install.conf`,
   token: '/etc/konor/token',
   data: `/var/lib/${SERVICE}`,
@@ -14,13 +14,13 @@ export const PATHS = {
   program: '/usr/local/bin/konor',
 } as const
 
-/** A `--group-socket` in the runtime directory, or in one folder there. Captures that folder. */
+/** Matches a `--group-socket` in the runtime directory or one folder below it. Captures that folder. */
 export const SERVICE_GROUP_SOCKET = /^[^=]+=\/run\/konor\/(?:(\w[\w.-]*)\/)?\w[\w.-]*$/
 
 const MARK =
   '# Written by `konor agent install`, which overwrites it on each run. To customize it, run `systemctl edit konor-agent`.'
 
-/** What the machine has now. The texts of files that are absent are undefined. */
+/** The machine's current state. The text of a missing file is undefined. */
 export interface Installed {
   readonly unit: string | undefined
   readonly dropIn: string | undefined
@@ -34,17 +34,17 @@ export interface Installed {
 export interface Wanted {
   /** The text of `docs/install/konor-agent.service`. */
   readonly shippedUnit: string
-  /** What starts `konor`: the single file, or Node and the script. */
+  /** The command that starts `konor`: the single-file executable, or Node and the script. */
   readonly program: readonly string[]
-  /** The single file, when `program` is not a copy of it yet. */
+  /** Path of the single-file executable, if `program` is not yet a copy of it. */
   readonly copyFrom: string | undefined
   readonly version: string
   readonly token: string | undefined
-  /** Flags of the agent, each as `--name=value`. Without any, those of the run before stay. */
+  /** Agent flags, each as `--name=value`. If empty, the previous flags are retained. */
   readonly flags: readonly string[]
 }
 
-/** The steps from `installed` to `wanted`: none when the service runs as it is wanted. */
+/** Returns the steps from `installed` to `wanted`, or none if the service is already in the desired state. */
 export function installSteps(wanted: Wanted, installed: Installed): readonly Step[] {
   const steps: Step[] = []
   const write = (path: string, text: string, before: string | undefined): void => {
@@ -55,7 +55,7 @@ export function installSteps(wanted: Wanted, installed: Installed): readonly Ste
     steps.push({ do: 'run', line: ['useradd', ...options, SERVICE] })
   }
   if (wanted.copyFrom !== undefined) steps.push({ do: 'copy', from: wanted.copyFrom, path: PATHS.program })
-  // The unit of a package is upgraded with that package, and one that a person wrote is theirs.
+  // Never overwrite a packaged unit, which its package upgrades, or a unit that a user wrote.
   if (installed.hasPackagedUnit) steps.push(...withoutOwnUnit(installed))
   else if (installed.unit === undefined || isOurs(installed.unit))
     write(PATHS.unit, `${MARK}\n${wanted.shippedUnit}`, installed.unit)
@@ -65,8 +65,11 @@ export function installSteps(wanted: Wanted, installed: Installed): readonly Ste
   return [...steps, systemctl('daemon-reload'), systemctl('enable', SERVICE), systemctl('restart', SERVICE)]
 }
 
-/** After a start that failed: an agent that ran before runs again as it did, and any other is not started at boot. */
-export function stepsBack({ isActive, dropIn, token }: Installed): readonly Step[] {
+/**
+ * Returns the steps that roll back a failed start. An agent that was running restarts with its previous settings. Any
+ * other agent is disabled.
+ */
+export function rollbackSteps({ isActive, dropIn, token }: Installed): readonly Step[] {
   const restored: readonly Step[] = [
     ...(token === undefined ? [{ do: 'remove', path: PATHS.token } as const] : tokenSteps(token)),
     dropIn === undefined
@@ -77,7 +80,7 @@ export function stepsBack({ isActive, dropIn, token }: Installed): readonly Step
   return [...restored, isActive ? systemctl('restart', SERVICE) : systemctl('disable', '--now', SERVICE)]
 }
 
-/** The data stays unless `purge`: it has the key of the node, with which a later install needs no token. */
+/** Retains the data unless `purge` is set. It contains the node's key, so a later install needs no token. */
 export function uninstallSteps(installed: Installed, purge: boolean): readonly Step[] {
   const remove = (path: string): Step => ({ do: 'remove', path })
   const files = [
@@ -85,7 +88,7 @@ export function uninstallSteps(installed: Installed, purge: boolean): readonly S
     ...(installed.dropIn === undefined ? [] : [remove(PATHS.dropIn)]),
     ...(installed.token === undefined ? [] : [remove(PATHS.token)]),
   ]
-  // An agent that is about to be restarted is not active, and has to be stopped all the same.
+  // An agent that is waiting to restart is not active, but must still be stopped.
   const isKnown = installed.isActive || installed.isEnabled || installed.unit !== undefined
   return [
     ...(isKnown ? [systemctl('disable', '--now', SERVICE)] : []),
@@ -94,17 +97,20 @@ export function uninstallSteps(installed: Installed, purge: boolean): readonly S
   ]
 }
 
-/** It names the version, so that a run after an upgrade finds a difference and restarts the agent. */
+/** The drop-in includes the version, so that an install after an upgrade detects a change and restarts the agent. */
 function dropInOf({ shippedUnit, program, version, flags }: Wanted, before = ''): string {
   const [, shipped = ''] = /^ExecStart=konor (.*)$/m.exec(shippedUnit) ?? []
   const head = `${MARK}\n# Version ${version}\n[Service]\nExecStart=\nExecStart=${program.map(quoted).join(' ')} ${shipped}`
-  // The flags begin on a line of their own, by which a later run finds them.
+  // The flags start on their own line, so that a later install can find them.
   const kept = before.includes(' \\\n') ? before.slice(before.indexOf(' \\\n')) : '\n'
   if (flags.length === 0) return head + kept
   return `${head} \\\n  ${flags.map(quoted).join(' ')}\n${socketSettings(flags)}`
 }
 
-/** Only a member of a Unix group may give a socket to it. A socket's folder must exist before the agent starts. */
+/**
+ * Only a member of a Unix group can assign a socket to that group. A socket's folder must exist before the agent
+ * starts.
+ */
 function socketSettings(flags: readonly string[]): string {
   const valuesOf = (name: string): string[] =>
     flags.filter(flag => flag.startsWith(`--${name}=`)).map(flag => flag.slice(`--${name}=`.length))
@@ -116,7 +122,9 @@ function socketSettings(flags: readonly string[]): string {
   ].join('')
 }
 
-/** One word of a command line in a unit, where `%` and `$` would be replaced (systemd.service(5), "Command lines"). */
+/**
+ * Quotes one argument for a unit file, where systemd would expand `%` and `$` (systemd.service(5), "Command lines").
+ */
 function quoted(word: string): string {
   if (/^[\w/.,:=@+-]+$/.test(word)) return word
   return JSON.stringify(word).replaceAll(/[%$]/g, '$&$&')

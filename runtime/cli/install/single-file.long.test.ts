@@ -27,22 +27,23 @@ const canBuild = process.platform === 'linux' && findProgram('strip') !== undefi
     const [download, single] = [join(home, 'dist', `konor-linux-${process.arch}`), join(home, 'konor')]
     t.true(statSync(download).size < DOWNLOAD_BYTES_MAX)
     const env = { PATH: home, XDG_CACHE_HOME: home, KONOR_SOCKET: join(home, 'n1.sock') }
-    const told = async (file: string, ...args: string[]) => (await run(file, args, { env, cwd: home })).stdout
-    await told(download, 'agent', 'copy', single)
+    const outputOf = async (file: string, ...args: string[]) =>
+      (await run(file, args, { env, cwd: home })).stdout
+    await outputOf(download, 'agent', 'copy', single)
 
     await up()
     await konor(['apply', '-f', 'payments.yaml', '--wait'])
     const token = (await konor(['token', 'create', 'payments'])).out.trim()
     const flags = ['--data', 'n1', '--gossip', '127.0.0.1:0', '--metrics', '127.0.0.1:0', '--token', token]
     const agent = new ChildProgram(t, single, ['agent', ...flags], { env, cwd: home })
-    const read = () => told(single, 'read', 'payments', 'region')
+    const read = () => outputOf(single, 'read', 'payments', 'region')
     t.is(await pollUntil('the group to be served', read, { onTimeout: () => agent.describe() }), 'eu\n')
     t.is(
-      await told(single, 'run', '--group', 'payments', '--', '/bin/sh', '-c', 'echo $RATE_LIMIT'),
+      await outputOf(single, 'run', '--group', 'payments', '--', '/bin/sh', '-c', 'echo $RATE_LIMIT'),
       '1000\n',
     )
-    t.regex(await told(single, 'agent', 'install', '--help'), /--dry-run/)
-    await t.throwsAsync(told(single, 'agent', '--data', 'n2', '--engine', 'helm'), {
+    t.regex(await outputOf(single, 'agent', 'install', '--help'), /--dry-run/)
+    await t.throwsAsync(outputOf(single, 'agent', '--data', 'n2', '--engine', 'helm'), {
       message: /the single-file binary does not include this engine/,
     })
   },

@@ -1,4 +1,4 @@
-// What differs when `konor` is the single file that `npm run package` makes: Node with the agent's script inside it.
+// Support for the single-file executable that `npm run package` builds: Node with the agent's script embedded.
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
 
@@ -8,7 +8,7 @@ interface Embedded {
 }
 
 function embedded(): Embedded | undefined {
-  // Node 22 has this function from 22.3 on.
+  // Available since Node 22.3.
   const sea = process.getBuiltinModule?.('node:sea') as Embedded | undefined
   return sea?.isSea() === true ? sea : undefined
 }
@@ -17,7 +17,7 @@ export function isSingleFile(): boolean {
   return embedded() !== undefined
 }
 
-/** The unit of the agent as `docs/install` has it. It is written there alone, and the single file has a copy. */
+/** Returns the agent's unit file. `docs/install` has the only source, and the single-file executable embeds a copy. */
 export function shippedUnit(): string {
   return (
     embedded()?.getAsset('konor-agent.service', 'utf8') ??

@@ -1,51 +1,51 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { renderAppEnv, renderEntries } from '../../../agent/run/render-entries.ts'
 import { connectClient, type SocketClient } from '../../../agent/sdk/connect.ts'
-import type { GroupProblem, GroupReading, GroupValues } from '../../konta/look.ts'
+import type { GroupProblem, GroupReading, GroupValues } from '../../konta/fetch-repositories.ts'
 
-/** How long the agent waits for a change when it has not said so: it was there before konta was. */
-const USUAL_DEADLINE_MS = 60_000
-/** How long before that a change is turned down that something passing still holds up. */
+/** The acknowledgement deadline to assume if the agent sent none, because the change predates konta's connection. */
+const DEFAULT_DEADLINE_MS = 60_000
+/** A change that is still blocked by a transient problem is rejected this long before the deadline. */
 const MARGIN_MS = 5_000
-/** Then the next pass tries it again. */
+/** Delay before the next sync retries a blocked change. */
 const PAUSE_MS = 5_000
 
-/** A change that some group waits to hear of. */
-interface Awaited {
-  /** Whether a pass has read values since. */
+/** A change whose acknowledgement a group is waiting for. */
+interface PendingChange {
+  /** Whether a sync has read the values since the change. */
   isRead: boolean
-  /** What held it up in the last pass, and may pass. */
+  /** The transient problem that blocked the change in the last sync. */
   delay?: string
-  /** Whether its time is over. */
+  /** Whether its deadline has passed. */
   isLate: boolean
   end(problem: string | undefined): void
 }
 
 interface Followed {
   readonly client: SocketClient
-  readonly awaited: Awaited[]
-  /** Whether somebody asked for its values since a whole pass ended. */
+  readonly awaited: PendingChange[]
+  /** Whether its values were read since the last full sync finished. */
   isNeeded: boolean
 }
 
 export interface FollowOptions {
-  /** The agent's socket; left out: the usual place. */
+  /** The agent's socket. Defaults to the standard path. */
   readonly socket?: string
-  /** There is something new to read. */
+  /** Called when there are new values to read. */
   onChanged(): void
-  /** Default: on the clock of this machine, and the process does not stay for it. */
+  /** Defaults to a system timer that does not keep the process alive. */
   startTimer?(delayMs: number, fire: () => void): void
 }
 
 /**
- * Groups whose values applications run with. To its agent this is a process like any other: a change has been applied
- * when the applications run with it and are healthy, and is turned down when they are not.
+ * Follows the groups whose values the applications use. The agent treats konta as an ordinary process. konta
+ * acknowledges a change when the applications run with it and are healthy, and rejects it otherwise.
  */
 export class FollowedGroups implements GroupValues {
   readonly #options: FollowOptions
   readonly #groups = new Map<string, Promise<Followed>>()
   readonly #known = new Map<string, Followed>()
-  /** Whether the next pass is rung for already. */
+  /** Whether the next sync is already scheduled. */
   #isPausing = false
   readonly #startTimer: NonNullable<FollowOptions['startTimer']>
 
@@ -61,7 +61,7 @@ export class FollowedGroups implements GroupValues {
     try {
       followed = await following
     } catch (thrown) {
-      // Asked again with the next pass: the node may join the group meanwhile.
+      // Retry in the next sync, because the node may have joined the group by then.
       this.#groups.delete(group)
       if (isKonorError(thrown)) return undefined
       throw thrown
@@ -92,9 +92,10 @@ export class FollowedGroups implements GroupValues {
         }
         one.end(problem?.reason)
       }
-      // It may have been turned down, as by an application that runs by now.
+      // The change may have been rejected earlier, for example for an application that now runs.
       if (isNeeded && problem === undefined) client.appliedAfterAll()
-      // The agent would wait for its word on each change, and no application here runs with them.
+      // Unsubscribe if no application uses the group. Otherwise the agent would wait for an acknowledgement of each
+      // change.
       if (isNeeded || !isAll) continue
       this.#known.delete(group)
       this.#groups.delete(group)
@@ -113,10 +114,10 @@ export class FollowedGroups implements GroupValues {
   }
 
   async #follow(group: string): Promise<Followed> {
-    const awaited: Awaited[] = []
-    const takeEffect = (deadlineMs = USUAL_DEADLINE_MS): Promise<void> =>
+    const awaited: PendingChange[] = []
+    const takeEffect = (deadlineMs = DEFAULT_DEADLINE_MS): Promise<void> =>
       new Promise((resolve, reject) => {
-        const one: Awaited = {
+        const one: PendingChange = {
           isRead: false,
           isLate: false,
           end: problem => (problem === undefined ? resolve() : reject(new Error(problem))),
@@ -127,11 +128,12 @@ export class FollowedGroups implements GroupValues {
           if (one.delay !== undefined) one.end(one.delay)
         }
         this.#startTimer(Math.max(deadlineMs - MARGIN_MS, deadlineMs / 2), late)
-        // The pass that made this connection reads it in a moment.
+        // The sync that opened this connection is about to read the change.
         setTimeout(() => one.isRead || this.#options.onChanged())
       })
     const { socket } = this.#options
-    // Whether values are right shows when applications run with them: a candidate would wait for the pass under way.
+    // Skip validation of candidates. Only running applications can validate values, and a candidate would wait for the
+    // current sync.
     const common = { group, process: 'konta', prepare: false }
     const options = { ...common, ...(socket === undefined ? {} : { socket }) }
     const client = await connectClient(options, { onStart: () => takeEffect(), warn: () => undefined })

@@ -14,7 +14,7 @@ import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { type CommandResult, runCommand } from '../../lib/ports/node/run-command.ts'
 import { signedHeaders } from '../../lib/webhook/delivery.ts'
 
-/** What needs containers is in `runtime/konta/containers.long.test.ts`: here Docker never answers. */
+/** Docker is always unreachable here. Tests that need containers are in `runtime/konta/containers.long.test.ts`. */
 const NO_DOCKER = { DOCKER_HOST: 'unix:///nowhere/docker.sock' }
 
 function konta(t: ExecutionContext, settings: string, env: Readonly<Record<string, string>> = {}) {
@@ -37,7 +37,7 @@ function konta(t: ExecutionContext, settings: string, env: Readonly<Record<strin
   }
 }
 
-test('a webhook wakes it when it is signed and for its branch; SIGHUP reads its secret anew', async t => {
+test('a signed webhook for the branch triggers a sync, and SIGHUP reloads the secret', async t => {
   const repository = tempDir(t)
   execFileSync('git', ['init', '--quiet', '-b', 'main', repository])
   const secret = join(tempDir(t), 'secret')
@@ -70,7 +70,7 @@ test('a webhook wakes it when it is signed and for its branch; SIGHUP reads its 
   t.is(await post('main', 'c'), 202)
   await pollUntil('it looked again', async () => (await passes()) === '2')
   t.is(await post('main', 'c'), 202, 'somebody had it delivered again')
-  // As GitLab signs, and longer than what is kept of a body.
+  // Uses GitLab's signature scheme and a body that exceeds the retained size.
   const body = JSON.stringify({ ref: 'refs/heads/main', commits: 'x'.repeat(3_000_000) })
   const postSigned = async (key: string): Promise<number> => {
     const headers = signedHeaders([key], 'id', body, Date.now())
@@ -88,7 +88,7 @@ test('a webhook wakes it when it is signed and for its branch; SIGHUP reads its 
   t.deepEqual([await post('main', 'e'), await post('main', 'f', 'renewed')], [401, 202])
 })
 
-test('the token goes to its host alone, and is in no error and no file', async t => {
+test('the token is sent only to its host and appears in no error or file', async t => {
   const asked: (string | undefined)[] = []
   const server = createServer((request, response) => {
     asked.push(request.headers.authorization)
@@ -109,7 +109,7 @@ test('the token goes to its host alone, and is in no error and no file', async t
   for (const text of [stdout, stderr, ...texts]) t.false(text.includes('very-secret') || text.includes(basic))
 })
 
-test('a service is not installed without the secrets that this shell alone has', async t => {
+test('install fails if secrets are set only in the current shell', async t => {
   const secret = join(tempDir(t), 'secret')
   writeFileSync(secret, 'hush')
   const install = (settings: string, env = {}) => konta(t, settings, env).run('install', '--unit', '-')
@@ -122,7 +122,7 @@ test('a service is not installed without the secrets that this shell alone has',
   t.regex(kept.stdout, /^ExecStart=.* watch /m, kept.stderr)
 })
 
-test('a repository that does not answer is told by the status, too', async t => {
+test('status reports an unreachable repository', async t => {
   const { run } = konta(t, 'repository: { url: /nowhere }\n')
   t.is((await run('run')).code, 6)
   const { code, stderr } = await run('status')
@@ -130,7 +130,7 @@ test('a repository that does not answer is told by the status, too', async t => 
   t.regex(stderr, /repository not followed since \d.*: cannot access \/nowhere: /)
 })
 
-test('where a group says which commit may run, the difference is to that one', async t => {
+test('diff compares against the commit that a group pins', async t => {
   const repository = tempDir(t)
   const git = (...args: readonly string[]): string =>
     execFileSync('git', ['-C', repository, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args], {
@@ -151,7 +151,7 @@ test('where a group says which commit may run, the difference is to that one', a
   t.is(code, 1, 'there is a difference')
 })
 
-test('everything that is wrong with the settings is told at once', async t => {
+test('reports all problems in the settings at once', async t => {
   const { run } = konta(
     t,
     `repository: { branch: "..", intervall: 5 }
@@ -172,10 +172,10 @@ logging: { level: loud }
     t.true(stderr.includes(part), `${part} in ${stderr}`)
 })
 
-test('a webhook of the settings hears once that the repository cannot be read', async t => {
-  const heard: string[] = []
+test('a configured webhook is notified once about an unreadable repository', async t => {
+  const received: string[] = []
   const server = createServer((request, response) => {
-    request.on('data', (body: Buffer) => heard.push(body.toString())).on('end', () => response.end())
+    request.on('data', (body: Buffer) => received.push(body.toString())).on('end', () => response.end())
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())
@@ -183,8 +183,8 @@ test('a webhook of the settings hears once that the repository cannot be read', 
   const repository = `repository: { url: ${tempDir(t)} }\n`
   const { run } = konta(t, `${repository}notify: [{ url: "http://127.0.0.1:${port}/", form: slack }]\n`)
   for (let time = 0; time < 2; time++) t.is((await run('run')).code, 6)
-  t.is(heard.length, 1)
-  t.regex(heard[0] ?? '', /"text":".*cannot access/)
+  t.is(received.length, 1)
+  t.regex(received[0] ?? '', /"text":".*cannot access/)
   const { stderr } = await konta(t, `${repository}notify: [{ url: nowhere }]\n`).run('run')
   t.regex(stderr, /notify\[0\]\.url: expected https/)
 })

@@ -1,13 +1,13 @@
 import test from 'ava'
-import { createSay } from './program.ts'
+import { createLog } from './program.ts'
 
-test('lines below the level are left out, and JSON has the level of each', t => {
+test('omits lines below the log level, and includes the level in JSON lines', t => {
   const lines: string[] = []
   const write = (line: string): void => void lines.push(line)
   for (const format of ['text', 'json'] as const) {
-    const say = createSay({ level: 'warn', format }, write)
-    say('web: deploying')
-    say('web: failed', 'error')
+    const log = createLog({ level: 'warn', format }, write)
+    log('web: deploying')
+    log('web: failed', 'error')
   }
   const [text, json = ''] = lines
   t.is(lines.length, 2)

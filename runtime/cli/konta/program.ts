@@ -9,32 +9,29 @@ import { SignalledReloads } from '../settings/reloads.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { printableText } from '../../lib/ports/printable-text.ts'
 import type { AppAction, AppReport } from '../../network/links/protocol.ts'
-import { lookAtRepositories } from '../../konta/look.ts'
+import { fetchRepositories } from '../../konta/fetch-repositories.ts'
 import type { Step } from '../../konta/plan-pass.ts'
 import { type PassReport, type PassRequest, runPass } from '../../konta/run-pass.ts'
-import { LOG_LEVELS, type LogSettings, type Say } from '../../konta/settings.ts'
+import { LOG_LEVELS, type LogSettings, type Log } from '../../konta/settings.ts'
 import type { HistoryEntry } from '../../konta/state.ts'
 import { readState } from '../../konta/state-file.ts'
 import { readStatus } from '../../konta/status.ts'
-import { steerApp, takeAsked } from '../../konta/steer-app.ts'
-import { Bell, LEAVE_MS, watchRepository } from '../../konta/watch.ts'
+import { controlApp, applyQueuedRequests } from '../../konta/control-app.ts'
+import { SyncTrigger, LEAVE_MS, watchRepository } from '../../konta/watch.ts'
 import { readSettings, reloadedSettings } from './read-settings.ts'
-import { refuseSecretsOfShell, unitOf } from './service-unit.ts'
+import { refuseShellOnlySecrets, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
-import { descriptionOf } from '../verb.ts'
+import { descriptionOf } from '../command-help.ts'
 
-/**
- * A command that steers an application waits for a pass under way, which may wait for another one to become
- * healthy.
- */
-const PATIENCE_MS = 10 * 60_000
+/** A control command waits for the current sync, which may itself wait for another application to become healthy. */
+const SYNC_WAIT_MS = 10 * 60_000
 
 interface Common {
   readonly config: string
   readonly data: string
 }
 
-/** The command tree of `konta`. */
+/** Builds the `konta` command tree. */
 export function createKonta(): Command {
   const program = new Command('konta')
     .description(
@@ -45,7 +42,7 @@ export function createKonta(): Command {
     .addHelpText('after', '\nTo get started, run konta run --dry-run, then konta run, then konta install.')
   declarePasses(program)
   declareReads(program)
-  declareSteering(program)
+  declareControls(program)
   for (const command of program.commands)
     command
       .option('--config <file>', 'configuration file', '/etc/konta/config.yaml')
@@ -73,8 +70,8 @@ function declarePasses(program: Command): void {
       const { notRead, ...report } = await passOnce(options, { only, dryRun, prune })
       if (notRead !== undefined) throw notRead
       if (json) out(`${JSON.stringify(report, null, 2)}\n`)
-      else out(sentenceOf(report, dryRun))
-      if (dryRun && report.steps.some(isSomething)) throw new ExitWith(1)
+      else out(summaryText(report, dryRun))
+      if (dryRun && report.steps.some(isChange)) throw new ExitWith(1)
       if (report.failed.length > 0)
         throw new KonorError('KONOR_APPS_FAILED', `failed to sync ${report.failed.join(', ')}`)
     })
@@ -91,13 +88,13 @@ function declarePasses(program: Command): void {
           setTimeout(() => process.exit(), LEAVE_MS).unref()
         })
       const listen = options.listen === undefined ? {} : { listen: addressOf(options.listen) }
-      const bell = new Bell()
-      const values = new FollowedGroups({ onChanged: () => bell.ring() })
-      const settings = await reloadedSettings(options.config, process.env, reloads, () => bell.ring())
-      const say: Say = (line, level) => createSay(settings().logging, note)(line, level)
-      reloads.begin(say)
-      const request = { settings, version: programVersion(), dataDir: options.data, only: [], say }
-      await watchRepository({ ...request, ...listen, values, bell, signal: ended.signal })
+      const trigger = new SyncTrigger()
+      const values = new FollowedGroups({ onChanged: () => trigger.fire() })
+      const settings = await reloadedSettings(options.config, process.env, reloads, () => trigger.fire())
+      const log: Log = (line, level) => createLog(settings().logging, note)(line, level)
+      reloads.start(log)
+      const request = { settings, version: programVersion(), dataDir: options.data, only: [], log }
+      await watchRepository({ ...request, ...listen, values, trigger, signal: ended.signal })
       await values.close()
     })
   program
@@ -109,7 +106,7 @@ function declarePasses(program: Command): void {
       '/etc/systemd/system/konta.service',
     )
     .action(async ({ config, data, unit }: Common & { readonly unit: string }) => {
-      await refuseSecretsOfShell(config, process.env)
+      await refuseShellOnlySecrets(config, process.env)
       if (unit === '-') return out(unitOf(config, data))
       await writeFile(unit, unitOf(config, data))
       return note(`wrote ${unit}; start it with: systemctl daemon-reload && systemctl enable --now konta`)
@@ -166,9 +163,9 @@ function declareReads(program: Command): void {
       const settings = await readSettings(config, process.env)
       const values = new FollowedGroups({ onChanged: () => undefined })
       try {
-        const looked = await lookAtRepositories(settings, data, { values, known: Object.keys(before) })
-        const wanted = looked.apps.find(({ name }) => name === app)
-        const [notRead] = looked.unread.values()
+        const fetched = await fetchRepositories(settings, data, { values, known: Object.keys(before) })
+        const wanted = fetched.apps.find(({ name }) => name === app)
+        const [notRead] = fetched.unread.values()
         if (wanted === undefined && notRead !== undefined) throw notRead
         if (wanted === undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `application ${app} not found`)
         const difference = await wanted.source.difference(
@@ -183,61 +180,61 @@ function declareReads(program: Command): void {
     })
 }
 
-function declareSteering(program: Command): void {
-  const steer = (action: AppAction | 'resume', summary: string) =>
+function declareControls(program: Command): void {
+  const declareControl = (action: AppAction | 'resume', summary: string) =>
     program
       .command(action)
       .summary(summary)
       .argument('<app>', 'application name')
       .action(async (app: string, options: Common & { readonly to?: string }) => {
         const { to } = options
-        await steerApp(options.data, { app, action, ...(to === undefined ? {} : { to }) })
-        const pass = passOnce(options, { only: [app], patienceMs: PATIENCE_MS })
-        const { notRead, ...report } = await pass.catch(tellKept)
-        // A release that is here needs no repository.
+        await controlApp(options.data, { app, action, ...(to === undefined ? {} : { to }) })
+        const pass = passOnce(options, { only: [app], lockWaitMs: SYNC_WAIT_MS })
+        const { notRead, ...report } = await pass.catch(throwQueued)
+        // A release that is stored locally needs no repository.
         if (notRead !== undefined && action !== 'rollback' && action !== 'resume') throw notRead
         const { pin = null, pausedAt } = (await readState(options.data)).apps[app] ?? {}
         if (pausedAt) return out(`${app} is paused; this takes effect after konta resume ${app}\n`)
         out(
           pin === null
-            ? sentenceOf(report, false)
+            ? summaryText(report, false)
             : `${app} is pinned to ${pin.commit.slice(0, 12)} until konta unpin ${app}\n`,
         )
         if (report.failed.includes(app))
           throw new KonorError('KONOR_APPS_FAILED', `${app} did not become healthy`)
         return undefined
       })
-  steer('rollback', 'roll back to a healthy release and pin it').option(
+  declareControl('rollback', 'roll back to a healthy release and pin it').option(
     '--to <commit>',
     'release from `konta history APP` (default: the previous release)',
   )
-  steer('unpin', 'resume deploying from the repository')
-  steer('retry', 'retry a release that did not become healthy')
+  declareControl('unpin', 'resume deploying from the repository')
+  declareControl('retry', 'retry a release that did not become healthy')
   program
     .command('pause')
     .summary('stop syncing an application until it is resumed')
     .argument('<app>', 'application name')
     .action(async (app: string, { data }: Common) => {
-      await steerApp(data, { app, action: 'pause' })
-      await takeAsked(data, PATIENCE_MS).catch(tellKept)
+      await controlApp(data, { app, action: 'pause' })
+      await applyQueuedRequests(data, SYNC_WAIT_MS).catch(throwQueued)
       out(`${app} is paused until konta resume ${app}\n`)
     })
-  steer('resume', 'resume syncing a paused application')
+  declareControl('resume', 'resume syncing a paused application')
 }
 
-/** The command has been noted, although another pass goes on for longer than it waits. */
-function tellKept(thrown: unknown): never {
+/** Reports that the request is queued, even though the wait for another sync timed out. */
+function throwQueued(thrown: unknown): never {
   if (!isKonorError(thrown, 'KONOR_APPS_BUSY')) throw thrown
   throw new KonorError(thrown.code, `${thrown.message}: your request is queued for the next sync`)
 }
 
 async function passOnce(
   options: Common,
-  asked: Pick<PassRequest, 'only' | 'dryRun' | 'prune' | 'patienceMs'>,
+  overrides: Pick<PassRequest, 'only' | 'dryRun' | 'prune' | 'lockWaitMs'>,
 ): Promise<PassReport> {
   const values = new FollowedGroups({ onChanged: () => undefined })
   try {
-    return await runPass({ ...(await requestOf(options)), ...asked, values })
+    return await runPass({ ...(await requestOf(options)), ...overrides, values })
   } finally {
     await values.close()
   }
@@ -250,25 +247,25 @@ async function requestOf({ config, data }: Common): Promise<PassRequest> {
     version: programVersion(),
     dataDir: data,
     only: [],
-    say: createSay(settings.logging, note),
+    log: createLog(settings.logging, note),
   }
 }
 
-/** Whether a step is worth a word: most applications stay as they are. */
-function isSomething({ do: what }: Step): boolean {
+/** Whether a step changes anything. Most applications are unchanged. */
+function isChange({ do: what }: Step): boolean {
   return what !== 'keep' && what !== 'leave'
 }
 
-function sentenceOf({ commit, steps, failed }: PassReport, isDry: boolean): string {
-  const moving = steps.filter(isSomething)
+function summaryText({ commit, steps, failed }: PassReport, isDry: boolean): string {
+  const changes = steps.filter(isChange)
   if (isDry)
-    return moving.length === 0
+    return changes.length === 0
       ? 'nothing to do\n'
-      : moving.map(step => `${step.app}: ${step.do}, ${step.reason}\n`).join('')
+      : changes.map(step => `${step.app}: ${step.do}, ${step.reason}\n`).join('')
   const removed = steps.filter(step => step.do === 'remove' && !failed.includes(step.app)).length
   const all = steps.length - removed
-  const well = all - failed.length
-  return `${commit.slice(0, 12)}: ${well} of ${all} applications in sync${removed === 0 ? '' : `, ${removed} removed`}\n`
+  const synced = all - failed.length
+  return `${commit.slice(0, 12)}: ${synced} of ${all} applications in sync${removed === 0 ? '' : `, ${removed} removed`}\n`
 }
 
 function addressOf(text: string): { readonly host: string; readonly port: number } {
@@ -285,8 +282,8 @@ function note(text: string): void {
   process.stderr.write(`${printableText(text)}\n`)
 }
 
-/** The log as `logging` in konta.yaml wants it. */
-export function createSay({ level, format }: LogSettings, write: (line: string) => void): Say {
+/** Creates a logger that follows the `logging` settings in konta.yaml. */
+export function createLog({ level, format }: LogSettings, write: (line: string) => void): Log {
   return (message, of = 'info') => {
     if (LOG_LEVELS.indexOf(of) < LOG_LEVELS.indexOf(level)) return
     write(

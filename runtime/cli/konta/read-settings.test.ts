@@ -5,7 +5,7 @@ import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { reloadedSettings } from './read-settings.ts'
 
-test('a token that is renewed in its file is taken without a reload, and stays while the file is away', async t => {
+test('picks up a rotated token file without a reload, and retains the token while the file is missing', async t => {
   const [file, token] = [join(tempDir(t), 'konta.yaml'), join(tempDir(t), 'token')]
   writeFileSync(file, `repository: { url: /repository, token_file: ${token} }\n`)
   writeFileSync(token, 'first\n')

@@ -42,7 +42,7 @@ const KNOWN = {
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** Reads the settings; everything that is wrong is named at once. */
+/** Reads the settings and reports all problems at once. */
 export async function readSettings(file: string, env: Environment): Promise<KontaSettings> {
   const { parse } = await import('yaml')
   if (!existsSync(file))
@@ -56,35 +56,35 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
   } catch (cause) {
     throw invalid(file, [`invalid YAML: ${(cause as Error).message}`])
   }
-  const reading = new Reading()
-  const root = reading.map(found, '', KNOWN.root)
-  const deploy = reading.map(root['deploy'] ?? {}, 'deploy', KNOWN.deploy)
-  const secrets = reading.map(root['secrets'] ?? {}, 'secrets', ['age_key_file'])
-  const webhook = reading.map(root['webhook'] ?? {}, 'webhook', ['secret_file'])
-  const logging = reading.map(root['logging'] ?? {}, 'logging', KNOWN.logging)
-  if (!reading.flag(deploy, 'deploy', 'atomic'))
-    reading.problems.push('deploy.atomic: releases are always atomic; remove this setting')
-  if ((root['version'] ?? 'v1') !== 'v1') reading.problems.push('version: expected v1')
-  const several = repositoriesIn(root, reading)
+  const reader = new FieldReader()
+  const root = reader.map(found, '', KNOWN.root)
+  const deploy = reader.map(root['deploy'] ?? {}, 'deploy', KNOWN.deploy)
+  const secrets = reader.map(root['secrets'] ?? {}, 'secrets', ['age_key_file'])
+  const webhook = reader.map(root['webhook'] ?? {}, 'webhook', ['secret_file'])
+  const logging = reader.map(root['logging'] ?? {}, 'logging', KNOWN.logging)
+  if (!reader.flag(deploy, 'deploy', 'atomic'))
+    reader.problems.push('deploy.atomic: releases are always atomic; remove this setting')
+  if ((root['version'] ?? 'v1') !== 'v1') reader.problems.push('version: expected v1')
+  const several = repositoriesIn(root, reader)
   const settings = {
-    repositories: several.map(([fields, place]) => repositoryIn(fields, place, reading, env)),
-    intervalMs: Math.min(...several.map(([fields, place]) => reading.time(fields, place, 'interval', '2m'))),
-    healthTimeoutMs: reading.time(deploy, 'deploy', 'health_timeout', '2m'),
-    buildTimeoutMs: reading.time(deploy, 'deploy', 'build_timeout', '1h'),
-    jobTimeoutMs: reading.time(deploy, 'deploy', 'job_timeout', '1h'),
-    followTags: reading.flag({ follow_tags: deploy['follow_tags'] ?? false }, 'deploy', 'follow_tags'),
-    notify: receiversIn(root['notify'] ?? [], reading),
-    heal: reading.flag(deploy, 'deploy', 'heal'),
-    removeOrphans: reading.flag(deploy, 'deploy', 'remove_orphans'),
+    repositories: several.map(([fields, place]) => repositoryIn(fields, place, reader, env)),
+    intervalMs: Math.min(...several.map(([fields, place]) => reader.time(fields, place, 'interval', '2m'))),
+    healthTimeoutMs: reader.time(deploy, 'deploy', 'health_timeout', '2m'),
+    buildTimeoutMs: reader.time(deploy, 'deploy', 'build_timeout', '1h'),
+    jobTimeoutMs: reader.time(deploy, 'deploy', 'job_timeout', '1h'),
+    followTags: reader.flag({ follow_tags: deploy['follow_tags'] ?? false }, 'deploy', 'follow_tags'),
+    notify: receiversIn(root['notify'] ?? [], reader),
+    heal: reader.flag(deploy, 'deploy', 'heal'),
+    removeOrphans: reader.flag(deploy, 'deploy', 'remove_orphans'),
     logging: {
-      level: reading.choice({ level: 'info', ...logging }, 'logging', 'level', LOG_LEVELS),
-      format: reading.choice(logging, 'logging', 'format', LOG_FORMATS),
+      level: reader.choice({ level: 'info', ...logging }, 'logging', 'level', LOG_LEVELS),
+      format: reader.choice(logging, 'logging', 'format', LOG_FORMATS),
     },
-    hooks: hooksIn(reading.map(root['hooks'] ?? {}, 'hooks', HOOK_NAMES), reading),
+    hooks: hooksIn(reader.map(root['hooks'] ?? {}, 'hooks', HOOK_NAMES), reader),
   }
-  refuseTwins(settings.repositories, reading)
-  const ageKeyFile = reading.text(secrets, 'secrets', 'age_key_file')
-  if (reading.problems.length > 0) throw invalid(file, reading.problems)
+  refuseDuplicateNames(settings.repositories, reader)
+  const ageKeyFile = reader.text(secrets, 'secrets', 'age_key_file')
+  if (reader.problems.length > 0) throw invalid(file, reader.problems)
   const secret = env['KONTA_WEBHOOK_SECRET'] ?? secretIn(webhook, 'secret_file')
   return {
     ...settings,
@@ -94,8 +94,8 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
 }
 
 /**
- * The settings as they were at the start, or at the last reload that found them good. New ones call `onChanged`.
- * Tokens are as their files have them now.
+ * Returns a getter for the settings from startup or the last valid reload. A reload that changes them calls
+ * `onChanged`. The getter re-reads token files on each call.
  */
 export async function reloadedSettings(
   file: string,
@@ -117,7 +117,7 @@ export async function reloadedSettings(
   }
 }
 
-/** A file that is missing or empty is being written, perhaps: the token of until now stays. */
+/** Retains the previous token if the file is missing or empty, because a write may be in progress. */
 function withRenewedToken(repository: RepositorySettings): RepositorySettings {
   try {
     const token = secretIn({ token_file: repository.tokenFile }, 'token_file') ?? ''
@@ -127,50 +127,55 @@ function withRenewedToken(repository: RepositorySettings): RepositorySettings {
   }
 }
 
-function repositoriesIn(root: Fields, reading: Reading): readonly (readonly [Fields, string])[] {
+function repositoriesIn(root: Fields, reader: FieldReader): readonly (readonly [Fields, string])[] {
   const several = root['repositories']
   if (several === undefined)
-    return [[reading.map(root['repository'] ?? {}, 'repository', REPOSITORY), 'repository']]
+    return [[reader.map(root['repository'] ?? {}, 'repository', REPOSITORY), 'repository']]
   if (root['repository'] !== undefined)
-    reading.problems.push('repository: cannot be combined with repositories; move it into that list')
+    reader.problems.push('repository: cannot be combined with repositories; move it into that list')
   if (!Array.isArray(several) || several.length === 0) {
-    reading.problems.push('repositories: expected a list')
+    reader.problems.push('repositories: expected a list')
     return []
   }
   return several.map((one: unknown, index) => {
     const place = `repositories[${index}]`
-    return [reading.map(one, place, REPOSITORY), place]
+    return [reader.map(one, place, REPOSITORY), place]
   })
 }
 
-function repositoryIn(fields: Fields, place: string, reading: Reading, env: Environment): RepositorySettings {
-  const { problems } = reading
-  const { url, ...own } = withoutPassword(reading.text(fields, place, 'url'))
+function repositoryIn(
+  fields: Fields,
+  place: string,
+  reader: FieldReader,
+  env: Environment,
+): RepositorySettings {
+  const { problems } = reader
+  const { url, ...own } = withoutPassword(reader.text(fields, place, 'url'))
   if (url === '') problems.push(`${place}.url: expected a Git repository URL`)
-  // What begins with a dash would be taken for an option by git.
+  // Git would parse a leading dash as an option.
   if (url.startsWith('-')) problems.push(`${place}.url: must not start with -`)
-  const branch = reading.text(fields, place, 'branch', 'main')
+  const branch = reader.text(fields, place, 'branch', 'main')
   if (!/^[\w][\w./-]*$/.test(branch) || branch.includes('..'))
     problems.push(`${place}.branch: expected a branch name`)
-  const path = reading.text(fields, place, 'path').replace(/^[/.]+|\/+$/g, '')
+  const path = reader.text(fields, place, 'path').replace(/^[/.]+|\/+$/g, '')
   if (path.split('/').includes('..')) problems.push(`${place}.path: expected a folder in the repository`)
   const from = fields['commit_from']
-  const entry = reading.map(from ?? {}, `${place}.commit_from`, ['group', 'key'])
+  const entry = reader.map(from ?? {}, `${place}.commit_from`, ['group', 'key'])
   const commitFrom = {
-    group: reading.text(entry, `${place}.commit_from`, 'group'),
-    key: reading.text(entry, `${place}.commit_from`, 'key', 'commit'),
+    group: reader.text(entry, `${place}.commit_from`, 'group'),
+    key: reader.text(entry, `${place}.commit_from`, 'key', 'commit'),
   }
   if (from !== undefined && commitFrom.group === '')
     problems.push(`${place}.commit_from.group: expected a group name`)
-  // With several repositories each has its own: a token is for one host.
+  // A token is valid for one host, so with several repositories each needs its own.
   const given = place === 'repository' ? env['KONTA_TOKEN'] : undefined
   const token =
     given ??
     (problems.length > 0 ? undefined : secretIn(fields, 'token_file')) ??
-    reading.text(fields, place, 'token')
+    reader.text(fields, place, 'token')
   const tokenFile = fields['token_file']
   return {
-    name: reading.text(fields, place, 'name', place === 'repository' ? '' : `${url} ${path}`.trim()),
+    name: reader.text(fields, place, 'name', place === 'repository' ? '' : `${url} ${path}`.trim()),
     url,
     branch,
     path,
@@ -181,7 +186,7 @@ function repositoryIn(fields: Fields, place: string, reading: Reading, env: Envi
   }
 }
 
-/** An address is in process lists, names and errors; what opens it must not be. */
+/** Moves credentials out of the URL, because URLs appear in process lists, names and errors. */
 function withoutPassword(text: string): Pick<RepositorySettings, 'url' | 'user' | 'token'> {
   if (!/^https?:/i.test(text) || !URL.canParse(text)) return { url: text }
   const url = new URL(text)
@@ -192,7 +197,7 @@ function withoutPassword(text: string): Pick<RepositorySettings, 'url' | 'user' 
   return { url: url.href, ...(user === '' ? {} : { user }), ...(token === '' ? {} : { token }) }
 }
 
-/** Git takes a password with a bare `%` as it is. */
+/** Git accepts a password with a bare `%` literally. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text)
@@ -201,13 +206,13 @@ function decoded(text: string): string {
   }
 }
 
-function refuseTwins(repositories: readonly RepositorySettings[], { problems }: Reading): void {
+function refuseDuplicateNames(repositories: readonly RepositorySettings[], { problems }: FieldReader): void {
   const names = repositories.map(({ name }) => name)
-  const twin = names.find((name, index) => names.indexOf(name) !== index)
-  if (twin !== undefined) problems.push(`repositories: duplicate name ${twin}`)
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index)
+  if (duplicate !== undefined) problems.push(`repositories: duplicate name ${duplicate}`)
 }
 
-function hooksIn(hooks: Fields, { problems }: Reading): KontaSettings['hooks'] {
+function hooksIn(hooks: Fields, { problems }: FieldReader): KontaSettings['hooks'] {
   const named: Partial<Record<HookName, string>> = {}
   for (const name of HOOK_NAMES) {
     const file = hooks[name]
@@ -218,20 +223,20 @@ function hooksIn(hooks: Fields, { problems }: Reading): KontaSettings['hooks'] {
   return named
 }
 
-function receiversIn(list: unknown, reading: Reading): readonly Receiver[] {
-  const { problems } = reading
+function receiversIn(list: unknown, reader: FieldReader): readonly Receiver[] {
+  const { problems } = reader
   if (!Array.isArray(list) || list.length > WEBHOOKS_MAX) {
     problems.push(`notify: expected a list of at most ${WEBHOOKS_MAX} webhooks`)
     return []
   }
   return list.flatMap((one: unknown, index) => {
     const place = `notify[${index}]`
-    const fields = reading.map(one, place, ['url', 'url_file', 'form', 'secret_file'])
-    const form = reading.choice(fields, place, 'form', ['json', 'slack', 'teams'] as const)
+    const fields = reader.map(one, place, ['url', 'url_file', 'form', 'secret_file'])
+    const form = reader.choice(fields, place, 'form', ['json', 'slack', 'teams'] as const)
     const secrets = secretIn(fields, 'secret_file')?.split(/\s*\n\s*/) ?? []
     if (secrets.some(({ length }) => length < WEBHOOK_SECRET_LENGTH_MIN))
       problems.push(`${place}.secret_file: expected ${WEBHOOK_SECRET_LENGTH_MIN} characters or more`)
-    const url = webhookUrl(secretIn(fields, 'url_file') ?? reading.text(fields, place, 'url'))
+    const url = webhookUrl(secretIn(fields, 'url_file') ?? reader.text(fields, place, 'url'))
     if (typeof url !== 'string') return [{ id: webhookOf(url.href).id, url: url.href, form, secrets }]
     problems.push(`${place}.url: ${url}`)
     return []
@@ -254,11 +259,11 @@ const DAY_MS = 86_400_000
 
 export type Fields = Readonly<Record<string, unknown>>
 
-/** Reads fields that a person wrote. What is wrong is collected, so that all of it is told at once. */
-export class Reading {
+/** Reads user-written fields and collects the problems, so that all are reported at once. */
+export class FieldReader {
   readonly problems: string[] = []
 
-  /** The fields of a map; one that nobody knows may be misspelt, so it is a problem. */
+  /** Returns the fields of a map. An unknown field is a problem, because it may be a typo. */
   map(value: unknown, place: string, known: readonly string[]): Fields {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
       this.problems.push(`${place === '' ? 'the file' : place}: expected a map`)
@@ -279,7 +284,7 @@ export class Reading {
     return fallback
   }
 
-  /** One of several words; the first of them where nothing is said. */
+  /** Reads one of several values. Defaults to the first. */
   choice<Word extends string>(fields: Fields, place: string, name: string, words: readonly Word[]): Word {
     const value = fields[name] ?? words[0]
     if (words.every(word => word !== value))
@@ -287,14 +292,14 @@ export class Reading {
     return value as Word
   }
 
-  /** True where nothing is said. */
+  /** Defaults to true. */
   flag(fields: Fields, place: string, name: string): boolean {
     const value = fields[name] ?? true
     if (typeof value !== 'boolean') this.problems.push(`${place}.${name}: expected true or false`)
     return value !== false
   }
 
-  /** Milliseconds of a duration, or of a number of seconds. */
+  /** Reads a duration or a number of seconds, and returns milliseconds. */
   time(fields: Fields, place: string, name: string, fallback: string): number {
     const value = fields[name] ?? fallback
     const ms = typeof value === 'number' ? value * 1_000 : parseDuration(String(value))

@@ -17,8 +17,10 @@ const SECRETS = [
   },
 ] as const
 
-/** The service starts without the variables of this shell, and everybody may read a unit: secrets belong in files. */
-export async function refuseSecretsOfShell(config: string, env: Environment): Promise<void> {
+/**
+ * Secrets must be in files, because the service does not inherit this shell's variables and units are world-readable.
+ */
+export async function refuseShellOnlySecrets(config: string, env: Environment): Promise<void> {
   const unset = Object.fromEntries(SECRETS.map(({ variable }) => [variable, undefined]))
   const [here, there] = [await readSettings(config, env), await readSettings(config, { ...env, ...unset })]
   const errors = SECRETS.filter(
@@ -34,7 +36,7 @@ export async function refuseSecretsOfShell(config: string, env: Environment): Pr
   })
 }
 
-/** The unit by which systemd runs `konta watch`. */
+/** Returns the systemd unit that runs `konta watch`. */
 export function unitOf(config: string, data: string): string {
   const node = process.execPath
   const script = process.argv[1] ?? ''

@@ -24,7 +24,7 @@ async function withProvider(t: ExecutionContext) {
   const flags = ['--oidc-issuer', provider.issuer, '--oidc-client-id', CLIENT.clientId]
   await up('central', [...flags, '--oidc-cli-client-id', TERMINAL_CLIENT_ID])
   await admin(['apply', '-f', '-', '--wait'], { input: TEAM })
-  // No key of a central on this machine is found there.
+  // This folder has no key of a local central.
   const env = { KONOR_DATA: join(home, 'none') }
   const konor = (...args: readonly string[]) => runKonor(home, args, { env })
   const logins = join(home, '.config', 'konor', 'logins')
@@ -37,7 +37,7 @@ async function withProvider(t: ExecutionContext) {
   return { provider, home, url, key, konor, file, letExpire }
 }
 
-test('a person signs in by a code, stays signed in under many commands at once, and signs out', async t => {
+test('a user signs in with a device code, stays signed in across concurrent commands, and signs out', async t => {
   const { provider, url, konor, file, letExpire } = await withProvider(t)
   t.regex((await konor('whoami', '--url', url)).err, /konor login/)
   const login = await konor('login', 'prod', '--url', url, '-v')
@@ -60,7 +60,7 @@ test('a person signs in by a code, stays signed in under many commands at once, 
   t.like(await konor('whoami'), { code: 5 })
 })
 
-test('a sign-in that was declined, fits no team or has ended says so', async t => {
+test('reports a sign-in that was declined, matches no team or has expired', async t => {
   const { provider, url, konor, letExpire } = await withProvider(t)
   await konor('login', '--url', url)
   provider.as = undefined
@@ -73,7 +73,7 @@ test('a sign-in that was declined, fits no team or has ended says so', async t =
   t.regex((await konor('whoami')).err, /KONOR_CLI_LOGIN[^]*konor login/)
 })
 
-test('a sign-in takes the place of no key that a script uses', async t => {
+test('a sign-in does not override a key that a script uses', async t => {
   const { home, url, key, konor } = await withProvider(t)
   await konor('login', 'prod', '--url', url)
   const script = await runKonor(home, ['whoami', '--context', 'prod'], { env: { KONOR_API_KEY: key() } })
@@ -85,7 +85,7 @@ test('a sign-in takes the place of no key that a script uses', async t => {
   t.regex((await konor('whoami', '--context', 'ci')).out, /^key\//)
 })
 
-test('a browser comes back to loopback, where a call of another page ends nothing', async t => {
+test('the browser redirects to loopback, and a request from another page does not abort the sign-in', async t => {
   const { home, url, konor } = await withProvider(t)
   const env = { HOME: home, XDG_CONFIG_HOME: undefined, DISPLAY: undefined, WAYLAND_DISPLAY: undefined }
   const login = spawnKonor(t, ['login', '--browser', '--url', url], { cwd: home, env })

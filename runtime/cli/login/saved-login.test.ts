@@ -7,7 +7,7 @@ import { loginOf, SavedLogin } from './saved-login.ts'
 
 const CENTRAL = 'https://konor.example:7600'
 
-test('commands at once renew a sign-in once, and it belongs to one central', async t => {
+test('concurrent commands refresh a sign-in only once, and a sign-in belongs to one central', async t => {
   const at = await TestOidcProvider.start(t)
   at.as = { sub: '1' }
   const provider = { issuer: at.issuer, clientId: TERMINAL_CLIENT_ID, scopes: ['openid'] }
@@ -24,7 +24,7 @@ test('commands at once renew a sign-in once, and it belongs to one central', asy
   t.is(new Set(tokens).size, 1)
   t.not(tokens[0], login.token)
   t.is(at.refreshes, 1)
-  t.false(saved('http://konor.example:7600').isThere)
+  t.false(saved('http://konor.example:7600').exists)
 
   await saved().save({ ...login, renewAtMs: 0 })
   t.is(await saved().token(), login.token, 'a token that cannot be renewed serves until its end')

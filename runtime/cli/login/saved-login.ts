@@ -9,24 +9,27 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { contextsFile } from '../settings/default-paths.ts'
 import { sleep } from '../sleep.ts'
 
-/** A token is renewed so long before its end, or after half its life where that is later. */
+/** A token is refreshed this long before it expires, or at half its lifetime if that is later. */
 const RENEW_BEFORE_MS = 60_000
-/** Another command holds the lock for two answers of the provider at most. */
+/** Another command holds the lock for at most two provider requests. */
 const LOCK_WAIT_MS_MAX = 30_000
 const LOCK_RETRY_MS = 50
 
-/** What `konor login` keeps. The provider is kept too, so that no central can send the refresh token elsewhere. */
+/**
+ * The data that `konor login` stores. It includes the provider, so that no central can redirect the refresh token
+ * elsewhere.
+ */
 export interface Login {
   readonly url: string
   readonly provider: TerminalClient
   readonly token: string
   readonly refreshToken?: string | undefined
-  /** Both by the clock of this machine. */
+  /** Both times use this machine's clock. */
   readonly renewAtMs: number
   readonly endsAtMs: number
 }
 
-/** The same text for all spellings of one address, or of one list of them. */
+/** Normalizes a central's URL, or a list of URLs. */
 export function centralOf(url: string): string {
   const each = url.split(',').map(one => (URL.parse(one.trim())?.href ?? one).replace(/\/+$/, ''))
   return each.toSorted().join(',')
@@ -40,8 +43,8 @@ export function loginOf(url: string, provider: TerminalClient, tokens: Tokens): 
 }
 
 /**
- * The sign-in of this user at one central, in a file beside the contexts. It is found by the address alone, so a token
- * never goes to another central, whatever a context is changed to.
+ * This user's sign-in at one central, stored next to the contexts file. It is keyed only by URL, so a token never goes
+ * to another central, even if a context changes.
  */
 export class SavedLogin {
   readonly #url: string
@@ -53,15 +56,15 @@ export class SavedLogin {
     this.#file = join(dirname(contextsFile(environment)), 'logins', name, 'tokens.json')
   }
 
-  get isThere(): boolean {
+  get exists(): boolean {
     return existsSync(this.#file)
   }
 
-  /** A token that is good now. Throws `KONOR_CLI_LOGIN`, `KONOR_API_PROVIDER_AWAY`. */
+  /** Returns a valid token. Throws `KONOR_CLI_LOGIN` or `KONOR_API_PROVIDER_AWAY`. */
   async token(): Promise<string> {
     const saved = this.#read()
     if (nodeClock.wallMs() < saved.renewAtMs) return saved.token
-    // A refresh token may be good only once, and a provider that sees it twice ends the whole sign-in.
+    // A refresh token may be single-use, and a provider that detects reuse revokes the whole session.
     return this.#locked(async () => {
       const newest = this.#read()
       const isRenewed = newest.renewAtMs !== saved.renewAtMs && nodeClock.wallMs() < newest.endsAtMs
@@ -73,7 +76,7 @@ export class SavedLogin {
     return this.#locked(async () => this.#write(login))
   }
 
-  /** Answers what was kept; undefined when that could not be read. */
+  /** Returns the removed login, or undefined if it was unreadable. */
   remove(): Promise<Login | undefined> {
     return this.#locked(async () => {
       const login = this.#parsed()
@@ -118,7 +121,7 @@ export class SavedLogin {
       const isWhole = /^[\w.-]+$/.test(login.token) && URL.canParse(login.provider.issuer)
       return isWhole && login.url === this.#url ? login : undefined
     } catch {
-      // The error of the parser is dropped: it quotes the file.
+      // Discard the parser's error, because it quotes the file.
       return undefined
     }
   }

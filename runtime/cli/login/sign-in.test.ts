@@ -33,10 +33,10 @@ function byDevice(
   choices: SignInChoices = {},
 ): Promise<Tokens> {
   return signIn(terminal, {
-    way: 'device',
+    flow: 'device',
     port: 0,
     timeoutMs: 120_000,
-    say: line => void lines.push(line),
+    print: line => void lines.push(line),
     ...choices,
   })
 }

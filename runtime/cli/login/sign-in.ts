@@ -12,27 +12,27 @@ import {
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { hasBrowser, openBrowser } from '../open-inspector.ts'
 
-/** How providers refuse `offline_access` to a user or a client. Keycloak uses the first. */
+/** The errors with which providers deny `offline_access` to a user or client. Keycloak uses the first. */
 const OFFLINE_REFUSALS: readonly unknown[] = ['not_allowed', 'invalid_scope']
 
 export interface SignInOptions extends SignInChoices {
-  /** Left out: the browser where this machine has one, else a code for another device. */
-  readonly way: 'device' | 'browser' | undefined
-  /** Where the browser comes back; 0 takes a free one. */
+  /** Defaults to the browser if this machine has one, and otherwise to the device flow. */
+  readonly flow: 'device' | 'browser' | undefined
+  /** Loopback port for the browser's redirect. 0 picks a free port. */
   readonly port: number
   readonly timeoutMs: number
-  /** Tells the person what to do. */
-  readonly say: (text: string) => void
+  /** Prints instructions for the user. */
+  readonly print: (text: string) => void
 }
 
-/** Lets a person sign in at the provider. Throws as `TerminalSignIn`, and `KONOR_CLI_TIMED_OUT`. */
+/** Signs a user in at the provider. Throws the errors of `TerminalSignIn`, and `KONOR_CLI_TIMED_OUT`. */
 export async function signIn(terminal: TerminalClient, options: SignInOptions): Promise<Tokens> {
   const provider = await TerminalSignIn.discover(terminal, nodeClock, options)
   try {
     return await signInOnce(provider, terminal, options)
   } catch (thrown) {
-    if (!provider.asksOfflineAccess || !OFFLINE_REFUSALS.includes(oauthErrorOf(thrown))) throw thrown
-    options.say(
+    if (!provider.requestsOfflineAccess || !OFFLINE_REFUSALS.includes(oauthErrorOf(thrown))) throw thrown
+    options.print(
       'the provider denied offline access: sign in again without it (--no-offline-access skips this step)',
     )
     return signIn(terminal, { ...options, offlineAccess: false })
@@ -44,15 +44,15 @@ async function signInOnce(
   terminal: TerminalClient,
   options: SignInOptions,
 ): Promise<Tokens> {
-  const { way = provider.hasDeviceFlow && !hasBrowser() ? 'device' : 'browser', say } = options
+  const { flow = provider.hasDeviceFlow && !hasBrowser() ? 'device' : 'browser', print } = options
   const { host } = new URL(terminal.issuer)
-  if (way === 'device' && !provider.hasDeviceFlow)
+  if (flow === 'device' && !provider.hasDeviceFlow)
     throw new KonorError('KONOR_CLI_USAGE', `${host} does not support the device flow: use --browser`)
   const signal = AbortSignal.timeout(options.timeoutMs)
   try {
-    if (way === 'browser') return await byBrowser(provider, options, signal)
+    if (flow === 'browser') return await byBrowser(provider, options, signal)
     const { url, code, finish } = await provider.byDevice()
-    say(`open this address on any device, and confirm the code ${code}:\n  ${url}`)
+    print(`open this address on any device, and confirm the code ${code}:\n  ${url}`)
     return await finish(signal)
   } catch (thrown) {
     if (!signal.aborted) throw thrown
@@ -62,7 +62,7 @@ async function signInOnce(
 
 async function byBrowser(
   provider: TerminalSignIn,
-  { port, say }: SignInOptions,
+  { port, print }: SignInOptions,
   signal: AbortSignal,
 ): Promise<Tokens> {
   const server = createServer()
@@ -73,8 +73,8 @@ async function byBrowser(
     const returnTo = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`
     const { url, state, finish } = await provider.byBrowser(returnTo)
     signal.throwIfAborted()
-    const answer = comingBack(server, state, signal)
-    say(`open this address in a browser on this machine:\n  ${url}`)
+    const answer = waitForCallback(server, state, signal)
+    print(`open this address in a browser on this machine:\n  ${url}`)
     void openBrowser(url)
     return await finish(await answer)
   } finally {
@@ -83,8 +83,11 @@ async function byBrowser(
   }
 }
 
-/** The query of the request that belongs to this sign-in. Any page can call loopback, and such a call ends nothing. */
-function comingBack(server: Server, state: string, signal: AbortSignal): Promise<string> {
+/**
+ * Waits for this sign-in's callback and returns its query. Any web page can call loopback, so other requests are
+ * ignored.
+ */
+function waitForCallback(server: Server, state: string, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
     signal.addEventListener('abort', () => reject(new Error('sign-in timed out')))
     server.on('request', (request, response) => {

@@ -8,7 +8,7 @@ import { ChartSchema } from './chart-schema.ts'
 import { type DerivedForm, described, invalidFile, readJsonFile, readModuleFile } from './derived-form.ts'
 import { isSmallEnough } from './form-size.ts'
 
-/** Levels of JSON in the form, tried in turn until the form fits into an offer. */
+/** JSON nesting limits, tried in order until the form fits in an offer. */
 const DEPTHS = [22, 14, 10, 8, 6, 4, 2]
 /** Maps whose keys in `values.yaml` are examples, not a complete list. */
 const FREE_FORM = /(annotations|labels|selector|resources|securityContext|env|envVars)$/i

@@ -4,7 +4,7 @@ import { checkValueSchema } from '../../core/manifest/value-schema.ts'
 import { described, fits, isPortable, withDefault } from './derived-form.ts'
 import { asDraft2020, localTarget } from './schema-drafts.ts'
 
-/** Schemas that one conversion visits. References are expanded, which can multiply them. */
+/** Maximum number of schemas that one conversion visits. Expanding references can multiply them. */
 const SCHEMAS_MAX = 20_000
 
 const PLAIN_KEYWORDS =
@@ -15,11 +15,11 @@ const SECRET_NAME =
 /** `existingSecretKey` names a key in a Secret, and holds no secret itself. */
 const SECRET_REFERENCE = /^existing/i
 
-/** A place in the chart's values. */
-interface Place {
-  /** Dotted, with `*` for any key or index. */
+/** A location in the chart's values. */
+interface ValueLocation {
+  /** Dotted path, with `*` for any key or index. */
   readonly path: string
-  /** What `values.yaml` has there. */
+  /** The value that `values.yaml` has at this path. */
   readonly value: unknown
   /** The schemas that enclose this one. */
   readonly above: readonly Schema[]
@@ -28,28 +28,28 @@ interface Place {
 }
 
 /**
- * Converts a chart's values schema to a form. Helm checks the order merged over `values.yaml`, but a form checks the
- * order alone. The conversion therefore relaxes each constraint that `values.yaml` may satisfy, and Helm still checks
- * the whole schema during the plan.
+ * Converts a chart's values schema to a form. Helm validates a deployment's inputs merged over `values.yaml`, but a
+ * form validates only the inputs. The conversion therefore relaxes each constraint that `values.yaml` may satisfy.
+ * Helm still checks the full schema during the plan.
  */
 export class ChartSchema {
-  /** Paths of the password fields that were left out. */
+  /** Paths of the omitted password fields. */
   readonly secrets = new Set<string>()
-  /** Paths that take any value, because of a remote or recursive `$ref`. */
+  /** Paths that accept any value, because of a remote or recursive `$ref`. */
   readonly unresolved = new Set<string>()
-  /** Whether the form ends above the deepest fields. */
+  /** Whether the deepest fields were truncated. */
   isCut = false
   readonly #root: Schema
   readonly #usable = new Map<string, boolean>()
   #visited = 0
-  /** Counts relaxed constraints. `not`, `if` and `oneOf` change their meaning around a relaxed one. */
+  /** Counts relaxed constraints. `not`, `if` and `oneOf` change their meaning if they contain one. */
   #relaxed = 0
 
   constructor(root: Schema) {
     this.#root = root
   }
 
-  /** The form with at most `room` levels of JSON. Undefined when it has too many schemas. */
+  /** Returns the form with at most `room` levels of JSON, or undefined if it has too many schemas. */
   form(values: Schema, room: number): Schema | undefined {
     this.#visited = 0
     this.isCut = false
@@ -57,7 +57,7 @@ export class ChartSchema {
     return this.#visited > SCHEMAS_MAX ? undefined : (form as Schema)
   }
 
-  #convert(given: unknown, place: Place): Schema | boolean {
+  #convert(given: unknown, place: ValueLocation): Schema | boolean {
     if (!isSchema(given)) return given !== false
     if (++this.#visited > SCHEMAS_MAX) return {}
     const resolved = this.#resolve(given, place)
@@ -81,11 +81,11 @@ export class ChartSchema {
     return this.#withChartDefault({ ...result, ...this.#branches(schema, here) }, place)
   }
 
-  /** Follows `$ref`. Undefined for a reference that leaves the file or leads back to an enclosing schema. */
+  /** Follows `$ref`. Returns undefined for a remote or recursive reference. */
   #resolve(
     given: Schema,
-    { above }: Pick<Place, 'above'>,
-  ): { schema: Schema; above: Place['above'] } | undefined {
+    { above }: Pick<ValueLocation, 'above'>,
+  ): { schema: Schema; above: ValueLocation['above'] } | undefined {
     if (above.includes(given)) return undefined
     const { $ref, ...own } = asDraft2020(given)
     const here = { above: [...above, given] }
@@ -98,7 +98,7 @@ export class ChartSchema {
     return { schema: { ...found.schema, ...own, ...properties }, above: found.above }
   }
 
-  /** Drops keywords that central would refuse, such as an unknown format or a pattern in Go's syntax. */
+  /** Drops keywords that central would reject, such as an unknown format or a pattern in Go's syntax. */
   #plainKeywords(schema: Schema): Schema {
     const present = PLAIN_KEYWORDS.filter(name => name in schema).map(name => [name, schema[name]] as const)
     const kept = present.filter(([name, value]) => value !== 'password' || name !== 'format')
@@ -116,7 +116,7 @@ export class ChartSchema {
     return isUsable
   }
 
-  #object(schema: Schema, place: Place): Schema {
+  #object(schema: Schema, place: ValueLocation): Schema {
     const values = isSchema(place.value) ? place.value : {}
     const listed = entriesOf(schema['properties']).map(([name, field]) => {
       const value = Object.hasOwn(values, name) ? values[name] : undefined
@@ -138,7 +138,7 @@ export class ChartSchema {
       name,
       namesIn(all).filter(isNeeded),
     ])
-    // An object that lists only passwords must not turn into an object that takes any field.
+    // An object that lists only passwords must not turn into an object that accepts any field.
     const isEmptied = listed.length > 0 && kept.length === 0
     return {
       ...(properties.size > 0 && { properties: Object.fromEntries(properties) }),
@@ -149,14 +149,14 @@ export class ChartSchema {
     }
   }
 
-  #otherFields(schema: Schema, place: Place): Schema {
+  #otherFields(schema: Schema, place: ValueLocation): Schema {
     const any = { ...place, path: pathOf(place, '*'), value: undefined }
     const patterns = entriesOf(schema['patternProperties'])
     if (!patterns.every(([pattern]) => this.#isUsable({ pattern }))) return { additionalProperties: true }
     const others = ['additionalProperties', 'unevaluatedProperties', 'propertyNames'].filter(
       name => name in schema,
     )
-    // A map whose entries `values.yaml` has begun: an order may give only a part of such an entry.
+    // If `values.yaml` has entries in this map, the inputs may supply only part of an entry.
     const isSupplied = isSchema(place.value) && Object.keys(place.value).length > 0
     const convert = (part: unknown): unknown => {
       const result = this.#convert(part, any)
@@ -173,7 +173,7 @@ export class ChartSchema {
   }
 
   /** Helm replaces a list as a whole, so `values.yaml` supplies nothing within it. */
-  #array({ items, prefixItems }: Schema, place: Place): Schema {
+  #array({ items, prefixItems }: Schema, place: ValueLocation): Schema {
     const item = { ...place, path: pathOf(place, '*'), value: undefined }
     const isTuple = Array.isArray(prefixItems) && prefixItems.length > 0
     return {
@@ -182,10 +182,10 @@ export class ChartSchema {
     }
   }
 
-  #branches(schema: Schema, place: Place): Schema {
+  #branches(schema: Schema, place: ValueLocation): Schema {
     const convert = (part: unknown): unknown => this.#convert(part, place)
     const isMerged = isSchema(place.value) && Object.keys(place.value).length > 0
-    /** The converted parts, and whether they accept exactly the orders that Helm would. */
+    /** Returns the converted parts, and whether they accept exactly the inputs that Helm accepts. */
     const exactly = (parts: readonly unknown[]): readonly [readonly unknown[], boolean] => {
       const before = this.#relaxed
       const converted = parts.map(convert)
@@ -215,15 +215,15 @@ export class ChartSchema {
   }
 
   /**
-   * Defaults come from `values.yaml` alone. Helm ignores those of the schema, but central would add them to each order.
-   * A list of objects may hold passwords.
+   * Defaults come only from `values.yaml`. Helm ignores the schema's defaults, but central would add them to each
+   * deployment. A list of objects may contain passwords.
    */
-  #withChartDefault(schema: Schema, { value }: Place): Schema {
+  #withChartDefault(schema: Schema, { value }: ValueLocation): Schema {
     const isPlain = value !== null && [value].flat().every(one => typeof one !== 'object')
     return isPlain ? withDefault(schema, value) : schema
   }
 
-  #isSecret(name: string, field: unknown, place: Place): boolean {
+  #isSecret(name: string, field: unknown, place: ValueLocation): boolean {
     const schema = (isSchema(field) ? this.#resolve(field, place)?.schema : undefined) ?? {}
     const variants = [
       schema,
@@ -246,7 +246,7 @@ export class ChartSchema {
   }
 }
 
-function pathOf({ path }: Place, name: string): string {
+function pathOf({ path }: ValueLocation, name: string): string {
   return path === '' ? name : `${path}.${name}`
 }
 

@@ -4,21 +4,22 @@ import { OFFER_BYTES_MAX } from '../../platform/offers/kind.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { OUTPUT_KEY } from '../../core/manifest/output-references.ts'
 import { isTooDeep } from '../../core/manifest/read-json.ts'
-import { misfitsOf } from '../../core/manifest/value-schema.ts'
+import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import { readText } from '../text-file.ts'
 
-/** The longest default, as JSON. Central copies defaults into each order, and the engine has its own anyway. */
+/**
+ * Maximum JSON length of a default. Central copies defaults into each deployment, and the engine has its own anyway.
+ */
 const DEFAULT_LENGTH_MAX = 1_024
 
-/** What `konor offer init` finds in a folder. */
+/** The result of scanning a folder with `konor offer init`. */
 export interface DerivedForm {
   readonly form: Schema
   readonly about?: string
-  /** Comment lines for the author of the offer. */
+  /** Comment lines for the offer's author. */
   readonly notes: readonly string[]
 }
 
-/** Reads a file of a module or chart. */
 export function readModuleFile(file: string): string {
   const found = statSync(file, { throwIfNoEntry: false })
   if (found !== undefined && (!found.isFile() || found.size > OFFER_BYTES_MAX))
@@ -59,10 +60,12 @@ export function fits(
   { description: _description, title: _title, ...schema }: Schema,
   value: unknown,
 ): boolean {
-  return misfitsOf({ properties: { value: schema } }, { value: value as null }, {}).length === 0
+  return schemaViolationsOf({ properties: { value: schema } }, { value: value as null }, {}).length === 0
 }
 
-/** False for numbers that lost digits, and for objects that central reads as a reference or as a password field. */
+/**
+ * Returns false for numbers that lost digits, and for objects that central reads as a reference or a password field.
+ */
 export function isPortable(value: unknown): boolean {
   if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER
   if (typeof value === 'string') return value.isWellFormed()
@@ -72,7 +75,7 @@ export function isPortable(value: unknown): boolean {
   return !Object.hasOwn(value, OUTPUT_KEY) && Object.values(value).every(isPortable)
 }
 
-/** A description on one line, as the catalog's table shows it. */
+/** Collapses a description to one line, for the catalog's table. */
 export function described(text: unknown): { readonly description?: string } {
   const description = typeof text === 'string' ? text.replaceAll(/\s+/g, ' ').trim().toWellFormed() : ''
   return description === '' ? {} : { description }

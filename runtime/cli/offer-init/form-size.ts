@@ -10,7 +10,7 @@ export function isSmallEnough(form: Schema): boolean {
   return sizeOf(withoutDescriptions(form)) <= FORM_BYTES_MAX
 }
 
-/** The form itself where an offer can hold it, and otherwise the form without its descriptions. */
+/** Returns the form unchanged if it fits in an offer, and otherwise without its descriptions. */
 export function shrunk(form: Schema): Schema {
   return sizeOf(form) <= FORM_BYTES_MAX ? form : withoutDescriptions(form)
 }

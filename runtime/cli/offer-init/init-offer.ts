@@ -21,7 +21,7 @@ export interface NewOffer {
   readonly text: string
 }
 
-/** An Offer for the module or chart in `folder`. Its path to that folder starts at the current directory. */
+/** Creates an Offer for the module or chart in `folder`. The offer's path is relative to the current directory. */
 export async function initOffer(folder: string, givenName: string | undefined): Promise<NewOffer> {
   if (givenName !== undefined && !isName(givenName))
     throw new KonorError(

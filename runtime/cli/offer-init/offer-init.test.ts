@@ -68,7 +68,7 @@ variable "password" {
 variable "session" { ephemeral = true }
 `
 
-test('a form has the types, defaults and descriptions of the variables, and no secret', async t => {
+test('a form has the types, defaults and descriptions of the variables, and no secrets', async t => {
   const { form, text } = await derived(t, { 'variables.tf': `\uFEFF${VARIABLES.replaceAll('\n', '\r\n')}` })
   t.deepEqual(form, {
     properties: {
@@ -97,7 +97,7 @@ test('a form has the types, defaults and descriptions of the variables, and no s
   t.notRegex(text, /hunter2/)
 })
 
-test('JSON files, override files and OpenTofu files count as they do for the engine', async t => {
+test('treats JSON, override and OpenTofu files as the engine does', async t => {
   const { form } = await derived(t, {
     'a_override.tf': 'variable "a" { default = 2 }',
     'main.tf': 'variable "replaced" {}',
@@ -112,7 +112,7 @@ test('JSON files, override files and OpenTofu files count as they do for the eng
   t.false('required' in form)
 })
 
-test('a chart schema of an older draft becomes a form for what values.yaml leaves open', async t => {
+test('converts an older-draft chart schema to a form that requires only what values.yaml lacks', async t => {
   const schema = {
     $schema: 'http://json-schema.org/draft-04/schema#',
     required: ['replicas', 'host', 'adminPassword'],
@@ -151,7 +151,7 @@ test('a chart schema of an older draft becomes a form for what values.yaml leave
   t.notRegex(text, /hunter2/)
 })
 
-test('a form accepts a partial order that Helm accepts after merging values.yaml', async t => {
+test('a form accepts partial inputs that Helm accepts after merging values.yaml', async t => {
   const store = {
     properties: { kind: { enum: ['disk', 'bucket'] }, size: {}, url: {} },
     oneOf: [{ required: ['size'] }, { required: ['url'] }],
@@ -182,7 +182,7 @@ test('a chart without a schema gets a form from values.yaml, read as Helm reads 
   })
 })
 
-test('a schema whose references multiply is cut to the size of an offer', async t => {
+test('truncates a schema with multiplying references to fit in an offer', async t => {
   const level = (next: number): object => ({
     properties: Object.fromEntries(Array.from('abcdefghij', name => [name, { $ref: `#/$defs/${next}` }])),
   })
@@ -191,7 +191,7 @@ test('a schema whose references multiply is cut to the size of an offer', async 
   t.regex(text, /too large for an offer/)
 })
 
-test('a folder that cannot be read is refused with the place and the cause', async t => {
+test('rejects an unreadable folder with the location and the cause', async t => {
   const cases: readonly (readonly [Files, RegExp])[] = [
     [{ 'a.txt': '' }, /neither a Terraform module nor a Helm chart/],
     [{ 'a.tf': 'variable "a" {\n  type = = \n}' }, /a\.tf:2: invalid HCL/],
@@ -204,7 +204,7 @@ test('a folder that cannot be read is refused with the place and the cause', asy
   for (const [files, message] of cases) await t.throwsAsync(derived(t, files), { message })
 })
 
-test('the program needs no central, and names the folder from the current directory', async t => {
+test('the command needs no central and writes the folder relative to the current directory', async t => {
   const folder = folderWith(t, { 'main.tf': 'variable "a" {}' })
   const { out, err } = await runKonor(join(folder, '..'), ['offer', 'init', `${folder}/`])
   t.like(

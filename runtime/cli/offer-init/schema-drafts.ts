@@ -2,7 +2,7 @@ import { unescape } from 'node:querystring'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
 
-/** Rewrites the keywords of one schema from drafts 4 to 2019-09, and OpenAPI's `nullable`, as 2020-12 has them. */
+/** Converts one schema's keywords from drafts 4 to 2019-09, and OpenAPI's `nullable`, to draft 2020-12. */
 export function asDraft2020(schema: Schema): Schema {
   const { items, additionalItems, dependencies, nullable, type } = schema
   const result: Record<string, unknown> = { ...schema }
@@ -22,7 +22,7 @@ export function asDraft2020(schema: Schema): Schema {
   return Object.fromEntries(Object.entries(result).filter(([, value]) => value !== undefined))
 }
 
-/** The schema that a `$ref` within the same file points to: by JSON pointer, by anchor or by `$id`. */
+/** Resolves a `$ref` within the same file: by JSON pointer, anchor or `$id`. */
 export function localTarget(root: Schema, reference: string): unknown {
   const [base = '', fragment = ''] = reference.split('#')
   const start = base === '' ? root : findSchema(root, one => [base, `${base}#`].includes(idOf(one)))

@@ -122,7 +122,9 @@ async function schemaOf(name: string, variable: Variable): Promise<Schema> {
   return withConverted(schema, variable.default)
 }
 
-/** The list in a validation `contains([…], var.NAME)`. Terraform checks all other validations during the plan. */
+/**
+ * Returns the list in a `contains([…], var.NAME)` validation. Terraform checks all other validations during the plan.
+ */
 async function choicesOf(name: string, { validation }: Variable): Promise<readonly unknown[] | undefined> {
   for (const { condition } of objectsIn(validation)) {
     const [, list, subject] =

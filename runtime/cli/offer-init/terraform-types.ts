@@ -13,7 +13,10 @@ const KEYWORDS: ReadonlyMap<string, Schema> = new Map([
   ['map', { type: 'object' }],
 ])
 
-/** The JSON Schema of a type constraint such as `list(object({ port = optional(number, 80) }))`. Throws on others. */
+/**
+ * Converts a type constraint such as `list(object({ port = optional(number, 80) }))` to JSON Schema. Throws on an
+ * unknown type.
+ */
 export async function schemaOfType(constraint: string): Promise<Schema> {
   const source = Buffer.from(constraint)
   const textOf = ({ range }: { readonly range: Range }): string =>
@@ -60,7 +63,7 @@ export async function schemaOfType(constraint: string): Promise<Schema> {
   return convert(root)
 }
 
-/** The value of an HCL expression. Undefined unless it consists of literals. */
+/** Evaluates an HCL expression. Returns undefined unless it consists of literals. */
 export async function constantOf(expression: string): Promise<unknown> {
   return literalOf((await parse('value', `value = ${expression}\n`))['value'])
 }
@@ -90,7 +93,7 @@ function converted(schema: Schema, value: unknown): unknown {
   if (type === 'boolean' && (value === 'true' || value === 'false')) return value === 'true'
   if (Array.isArray(value)) return isSchema(items) ? value.map(item => converted(items, item)) : value
   if (!isSchema(value)) return value
-  // For Terraform, an optional attribute that is null is the same as one that is absent.
+  // Terraform treats a null optional attribute as absent.
   const entries = Object.entries(value)
     .filter(([name, inner]) => inner !== null || !isSchema(properties) || [required].flat().includes(name))
     .map(([name, inner]) => {

@@ -21,7 +21,7 @@ test('ages get coarser as they grow', t => {
   t.is(ago(760 * day), '2y30d')
 })
 
-test('future times, clock skew and other text', t => {
+test('formats future times, tolerates clock skew and passes other text through', t => {
   t.deepEqual([ago(-3_600), ago(-2)], ['in 60m', '0s'])
   t.deepEqual([ageText('never', NOW_MS), ageText('', NOW_MS)], ['never', ''])
 })

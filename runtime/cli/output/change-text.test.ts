@@ -1,9 +1,9 @@
 import test from 'ava'
-import { linesOf, tellChange } from './change-text.ts'
+import { linesOf, formatChange } from './change-text.ts'
 
 const SEALED = { $sealed: `1.${'k'.repeat(11)}.${'v'.repeat(22)}` }
 
-test('a change in one line: from, to, and what a typing mistake would look like', t => {
+test('formats a change as one line with the old and new value, and exposes likely typos', t => {
   const lines = [
     { key: 'rate-limit', before: 1000, after: 2000 },
     { key: 'pol', after: 5 },
@@ -16,7 +16,7 @@ test('a change in one line: from, to, and what a typing mistake would look like'
     { key: 'password', before: SEALED, after: SEALED, resealed: true },
     { key: 'password', before: SEALED, after: SEALED, resealed: false },
     { key: 'long', before: `${'x'.repeat(99)}a`, after: `${'x'.repeat(99)}b` },
-  ].flatMap(change => linesOf(tellChange(change)))
+  ].flatMap(change => linesOf(formatChange(change)))
   t.deepEqual(lines.slice(0, -1), [
     'rate-limit 1000 → 2000',
     'new key pol: 5',
@@ -32,7 +32,7 @@ test('a change in one line: from, to, and what a typing mistake would look like'
   t.regex(lines.at(-1) ?? '', /^long …x+a → …x+b$/)
 })
 
-test('what looks like a secret is told without its value, and what stands beside it with its own', t => {
+test('redacts values that look like secrets and shows the adjacent values', t => {
   const variable = (value: string) => [{ name: 'DB_PASSWORD', value }]
   const file = (password: string, port: number) => `port=${port}\ndb.password=${password}\nhost=db\n`
   const lines = [
@@ -44,7 +44,7 @@ test('what looks like a secret is told without its value, and what stands beside
     { key: 'db', before: { host: 'a', password: 'hunter1' }, after: { host: 'b', password: 'hunter2' } },
     { key: 'env', before: variable('hunter1'), after: variable('hunter2') },
     { key: 'app.properties', before: file('hunter1', 1), after: file('hunter2', 2) },
-  ].flatMap(change => linesOf(tellChange(change)))
+  ].flatMap(change => linesOf(formatChange(change)))
   t.deepEqual(lines, [
     'new key DB_PASSWORD',
     'DB_PASSWORD changed',
@@ -64,14 +64,14 @@ test('what looks like a secret is told without its value, and what stands beside
   ])
 })
 
-test('what came from a file is told without its value', t => {
+test('omits values that came from a file', t => {
   const lines = [
     { key: 'password', after: 'hunter2' },
     { key: 'password', before: 'hunter1', after: 'hunter2' },
     { key: 'password', before: 'hunter2', after: 'hunter2' },
     { key: 'pin', before: '0042', after: 42 },
     { key: 'password', before: 'hunter1', after: SEALED },
-  ].flatMap(change => linesOf(tellChange({ ...change, isHidden: true })))
+  ].flatMap(change => linesOf(formatChange({ ...change, isHidden: true })))
   t.deepEqual(lines, [
     'new key password',
     'password changed',

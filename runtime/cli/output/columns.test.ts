@@ -3,7 +3,7 @@ import type { JobView } from '../../core/contract/views.ts'
 import { jobColumns } from './columns.ts'
 import { renderTable } from './print.ts'
 
-test('the cell of a wide job names the group that failed, and counts what it leaves out', t => {
+test('the cell of a large job names the failed group and counts the omitted groups', t => {
   const groups = Array.from({ length: 2_000 }, (_, at) => ({
     group: `g${at}`,
     outcome: at === 1_500 ? 'rolled-back' : 'committed',

@@ -13,11 +13,11 @@ import type {
   TokenView,
 } from '../../core/contract/views.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { looksSecret } from '../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 
-/** The columns of what is not declared: first its name, last its time. */
+/** Columns for resources that have no manifest. The name comes first and the time last. */
 
 export const nodeColumns: readonly Column<NodeView>[] = [
   { title: 'NAME', cell: node => node.name },
@@ -137,7 +137,6 @@ export const auditColumns: readonly Column<AuditView>[] = [
   { title: 'MESSAGE', cell: record => record.message },
 ]
 
-/** A key with its value. */
 export interface EntryRow {
   readonly key: string
   readonly value: unknown
@@ -153,9 +152,9 @@ export const entryColumns: readonly Column<EntryRow>[] = [
   },
 ]
 
-/** Entries for a terminal, where others may look on: what looks like a secret is covered. */
-export function coveredEntries(entries: readonly EntryRow[]): readonly EntryRow[] {
-  return entries.map(entry => ({ ...entry, isCovered: looksSecret(entry.key, entry.value) }))
+/** Redacts values that look like secrets, because others may see the terminal. */
+export function redactedEntries(entries: readonly EntryRow[]): readonly EntryRow[] {
+  return entries.map(entry => ({ ...entry, isCovered: isLikelySecret(entry.key, entry.value) }))
 }
 
 /** An older central returns no summary. Neither does the response to a write. */
@@ -174,23 +173,23 @@ function pairs(map: Readonly<Record<string, string>>): string {
     .join(',')
 }
 
-/** `linux/x64`: the rest of what an agent knows of its machine is in `-o json`, and in `konor node health`. */
+/** Returns, for example, `linux/x64`. `-o json` and `konor node health` show the other platform details. */
 function platformText({ os, arch }: Readonly<Record<string, string>>): string {
   return [os, arch].filter(part => part !== undefined).join('/')
 }
 
-/** Groups that the cell of a job names. A wide job would make every line of its table as long as all its names. */
+/** Maximum number of groups in a job's cell. Otherwise one large job would widen every row of the table. */
 const OUTCOMES_NAMED_MAX = 20
 
 type Outcome = GroupOutcome | DeploymentOutcome
 
-/** `web:committed,db:failed`. Of more groups than are named, those that did not commit come first. */
+/** Formats outcomes as `web:committed,db:failed`. If the list is truncated, groups that did not commit come first. */
 function outcomesText(groups: readonly Outcome[]): string {
   const more = groups.length - OUTCOMES_NAMED_MAX
-  const isWell = ({ outcome }: Outcome): number =>
+  const isSuccess = ({ outcome }: Outcome): number =>
     Number(outcome === 'committed' || outcome === 'unchanged' || outcome === 'succeeded')
   const named =
-    more <= 0 ? groups : groups.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, OUTCOMES_NAMED_MAX)
+    more <= 0 ? groups : groups.toSorted((a, b) => isSuccess(a) - isSuccess(b)).slice(0, OUTCOMES_NAMED_MAX)
   const text = named.map(one => `${'group' in one ? one.group : one.path}:${one.outcome}`).join(',')
   return more <= 0 ? text : `${text},+${more}`
 }

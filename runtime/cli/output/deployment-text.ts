@@ -1,7 +1,7 @@
 import {
   CHANGE_ACTIONS,
   type Diagnostic,
-  isLoss,
+  isDestructive,
   noteText,
   type ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
@@ -15,7 +15,7 @@ import {
 } from '../../core/contract/deployment-views.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
 
-/** What an engine would do, in its own words. What was not planned is never shown as unchanged. */
+/** Formats an engine's preview with the engine's own text. A deployment without a plan is never shown as unchanged. */
 export function previewText(preview: EnginePreview): string {
   const name = `deployment${preview.path}`
   if ('unplanned' in preview)
@@ -25,12 +25,14 @@ export function previewText(preview: EnginePreview): string {
   return planText(`${name}: the engine would`, preview) + denied
 }
 
-/** Whether a plan waits for a publisher. An apply that was aborted half way is `paused` too. */
+/**
+ * Whether a plan waits for a publisher's approval. `paused` is not enough, because an aborted apply is also `paused`.
+ */
 export function isAtGate({ state, actions }: DeploymentView): boolean {
   return state === 'paused' && actions.includes('promote')
 }
 
-/** Why a deployment is not ready, and what a person needs to decide how it goes on. */
+/** Explains why a deployment is not ready, with the details that a user needs to decide how to proceed. */
 export function troubleText(view: DeploymentView, plan: EnginePlanView | undefined): string {
   const { waitsFor, held, diagnostics = [], unknown = [] } = view
   return [
@@ -65,19 +67,19 @@ function newestPlanText(view: DeploymentView, plan: EnginePlanView): string {
   return block(`Latest plan: ${countsText(plan)}`, plan.changes.map(changeLine)) + notesText(plan)
 }
 
-/** Enough of its digest for `konor rollout promote --plan`. */
+/** Returns a digest prefix that is long enough for `konor rollout promote --plan`. */
 export function shortDigest({ digest }: EnginePlanView): string {
   return digest?.slice(0, 12) ?? ''
 }
 
-/** The losses come last, where a long plan does not scroll them away. */
+/** Destructive changes come last, so that a long plan does not scroll them out of view. */
 function planText(title: string, plan: EnginePlanView): string {
   const { counts, changes, text } = plan
-  const losses = changes.filter(isLoss).map(changeLine)
+  const losses = changes.filter(isDestructive).map(changeLine)
   const more = counts.replace + counts.destroy - losses.length
-  const said = text.trim() === '' ? changes.map(changeLine) : [text.replace(/^\n+/, '').trimEnd()]
+  const details = text.trim() === '' ? changes.map(changeLine) : [text.replace(/^\n+/, '').trimEnd()]
   return (
-    block(`${title} ${countsText(plan)}`, said) +
+    block(`${title} ${countsText(plan)}`, details) +
     notesText(plan) +
     block('Destructive changes', [...losses, ...(more > 0 ? [`and ${more} more`] : [])])
   )
@@ -102,7 +104,10 @@ function diagnosticLines({ file, line, address, summary, detail }: Diagnostic): 
   return [head, ...(detail ? [indented(detail.trimEnd())] : [])]
 }
 
-/** Lines below a title; nothing without lines. They may be an engine's, so none of them can steer a terminal. */
+/**
+ * Formats lines under a title, or returns nothing without lines. Escapes control characters, because the lines may
+ * come from an engine.
+ */
 export function block(title: string, lines: readonly string[]): string {
   if (lines.length === 0) return ''
   return visibleText(`${title}\n${indented(lines.join('\n').replaceAll('\r\n', '\n'))}\n`)

@@ -11,7 +11,7 @@ import { nodeColumns } from './columns.ts'
 import { renderTable } from './print.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 
-/** Bars in one line of history. */
+/** Maximum number of bars in a sparkline. */
 const BARS_MAX = 60
 
 export const alertColumns: readonly Column<AlertView>[] = [
@@ -25,12 +25,12 @@ export const alertColumns: readonly Column<AlertView>[] = [
   { title: 'RAISED', age: 'AGE', cell: alert => alert.raisedAt },
 ]
 
-/** A node in a list, with how it does where that is known. */
+/** A node in a list, with its health if known. */
 export type NodeRow = NodeView & { readonly health?: VitalsView | undefined }
 
 const HEALTH_COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'HEALTH', cell: ({ health }) => health?.state },
-  { title: 'HOST-TYPE', cell: ({ health }) => health && whereText(health) },
+  { title: 'HOST-TYPE', cell: ({ health }) => health && hostTypeText(health) },
   { title: 'RTT', cell: ({ health }) => msText(health?.roundTripMs ?? health?.centralRoundTripMs) },
   { title: 'LOSS', cell: ({ health }) => percentText(health?.loss) },
   { title: 'LAG', cell: ({ health }) => msText(health?.loopLagP99Ms) },
@@ -39,21 +39,21 @@ const HEALTH_COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'LAST-SEEN', cell: ({ health }) => health?.heardAt },
 ]
 
-/** The wide columns of nodes: what they are, how they do, and last their time. */
+/** Node columns with the wide health columns inserted before the time. */
 export const nodeHealthColumns: readonly Column<NodeRow>[] = [
   ...nodeColumns.slice(0, -1),
   ...HEALTH_COLUMNS.map(column => ({ ...column, wide: true })),
   ...nodeColumns.slice(-1),
 ]
 
-/** How a node does, for a person: what is known now, then one line of history for each measure. */
+/** Renders a node's current health, then one sparkline per metric. */
 export function renderNodeHealth(health: NodeHealthView, io: Pick<CliIo, 'paint'>): string {
   const style = { healthy: 'green', degraded: 'yellow', unknown: 'dim' } as const
   const state = io.paint(style[health.state], health.state)
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['liveness', health.liveness],
     ['version', health.version],
-    ['host type', whereText(health) ?? 'unknown'],
+    ['host type', hostTypeText(health) ?? 'unknown'],
     ['last seen', health.heardAt],
     ['last seen by gossip', health.heardByGossipAt],
     ['last seen by link', health.heardByLinkAt],
@@ -103,8 +103,8 @@ function lagText({ loopLagP99Ms, loopLagMaxMs }: VitalsView): string | undefined
   return loopLagP99Ms === undefined ? undefined : `${msText(loopLagP99Ms)} (max ${worst})`
 }
 
-/** `cloud/aws/docker`, as far as the agent could tell. */
-function whereText({ platform: { kind, provider, container } }: VitalsView): string | undefined {
+/** Returns the parts of `cloud/aws/docker` that the agent detected. */
+function hostTypeText({ platform: { kind, provider, container } }: VitalsView): string | undefined {
   const known = [kind, provider, container].filter(part => part !== 'unknown' && part !== 'none')
   return known.length === 0 ? undefined : known.join('/')
 }
@@ -123,7 +123,7 @@ function mebibytesText(value: number | undefined): string | undefined {
 
 const BARS = '▁▂▃▄▅▆▇█'
 
-/** One bar for each value, from zero to the highest; a gap for one that is absent. */
+/** Draws one bar per value, scaled from zero to the maximum. A missing value leaves a gap. */
 function sparkline(values: readonly (number | undefined)[]): string {
   const highest = Math.max(...values.map(value => value ?? 0))
   return values.map(value => (value === undefined ? ' ' : barOf(value, highest))).join('')

@@ -1,38 +1,38 @@
-import type { GroupView, HeldView, JobView, WentBackView } from '../../core/contract/views.ts'
+import type { GroupView, HeldView, JobView, RolledBackView } from '../../core/contract/views.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../core/contract/reads.ts'
 import type { Body, Client } from '../client/client.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
 
-/** A held path in one line: what nodes go on with, what was declared, and what ends it. */
+/** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
 export function heldText({ path, pinned, head, job }: HeldView): string {
   const what = job === undefined ? 'was rolled back' : `is queued in job ${job}`
   const running = pinned === null ? 'without this path' : `version ${pinned}`
   return `version ${head} of ${path} ${what}; nodes run ${running}${job === undefined ? ' (held)' : ''}`
 }
 
-const ENDS: Readonly<Partial<Record<WentBackView['outcome'], string>>> = {
+const OUTCOME_TEXTS: Readonly<Partial<Record<RolledBackView['outcome'], string>>> = {
   'rolled-back': 'was rolled back',
   aborted: 'was aborted',
 }
 
-/** What became of the newest change for a group that does not run it. */
-export function wentBackText({ job, outcome, revision, reason }: WentBackView): string {
+/** Describes the outcome of the latest change for a group that does not run it. */
+export function rolledBackText({ job, outcome, revision, reason }: RolledBackView): string {
   const what = revision === undefined ? `job ${job}` : `revision ${revision}`
-  return `the latest change (${what}) ${ENDS[outcome] ?? outcome}${reason === undefined ? '' : `: ${reason}`}`
+  return `the latest change (${what}) ${OUTCOME_TEXTS[outcome] ?? outcome}${reason === undefined ? '' : `: ${reason}`}`
 }
 
-/** A set that was just applied, and that a group does not run. */
-interface HeldBack extends HeldView {
+/** A ConfigSet that was just applied but that a group does not run. */
+interface HeldPath extends HeldView {
   readonly group: string
 }
 
 /**
- * Manifests that are declared already change nothing, also where a group went back from them, or waits for them: finds
- * those, since somebody who applies them again expects them to run.
+ * Finds applied ConfigSets that a group has rolled back or still has queued. Applying an unchanged manifest does
+ * nothing, but the user expects it to run.
  */
-export async function findHeld(client: Client, job: JobView, body: Body): Promise<readonly HeldBack[]> {
+export async function findHeld(client: Client, job: JobView, body: Body): Promise<readonly HeldPath[]> {
   const rolling = new Set(
     job.groups.filter(({ outcome }) => outcome !== 'unchanged').map(({ group }) => group),
   )
@@ -47,8 +47,8 @@ export async function findHeld(client: Client, job: JobView, body: Body): Promis
 }
 
 /**
- * Prints the job of an edit. An edit that repeats a queued value has nothing to do itself, so this names the job that
- * delivers the value, and `--wait` follows that job.
+ * Prints the job of an edit. An edit that repeats a queued value is a no-op, so this names the job that delivers the
+ * value, and `--wait` follows that job.
  */
 export async function finishEdit(
   session: Session,
@@ -64,11 +64,11 @@ export async function finishEdit(
     held.filter(one => one.path === edited && one.job !== undefined).map(one => ({ ...one, group: name })),
   )
   if (options.wait === true) await refuseHeld(session, client, queued)
-  else tellHeld(session, queued)
+  else printHeld(session, queued)
   await finishWrite(session, client, job, options)
 }
 
-export function tellHeld({ io }: Pick<Session, 'io'>, held: readonly HeldBack[]): void {
+export function printHeld({ io }: Pick<Session, 'io'>, held: readonly HeldPath[]): void {
   for (const one of held) {
     const { group, path, head, job } = one
     if (job === undefined) {
@@ -79,18 +79,18 @@ export function tellHeld({ io }: Pick<Session, 'io'>, held: readonly HeldBack[])
   }
 }
 
-/** Waits for what is on its way, and throws `KONOR_CLI_ROLLOUT_FAILED` while groups hold back what was applied. */
+/** Waits for queued jobs, then throws `KONOR_CLI_ROLLOUT_FAILED` if a group still holds an applied path. */
 export async function refuseHeld(
   session: Session,
   client: Client,
-  found: readonly HeldBack[],
+  found: readonly HeldPath[],
 ): Promise<void> {
-  const coming = found.filter(({ job }) => job !== undefined)
-  tellHeld(session, coming)
-  for (const id of new Set(coming.flatMap(({ job = [] }) => job)))
+  const queued = found.filter(({ job }) => job !== undefined)
+  printHeld(session, queued)
+  for (const id of new Set(queued.flatMap(({ job = [] }) => job)))
     await untilEnded(session, client, await client.get<JobView>(`/api/v1/jobs/${encodeURIComponent(id)}`))
   session.io.progress(undefined)
-  const now = coming.length === 0 ? [] : await client.list<GroupView>('/api/v1/groups')
+  const now = queued.length === 0 ? [] : await client.list<GroupView>('/api/v1/groups')
   const held = found.filter(
     ({ job, group, path }) =>
       job === undefined ||

@@ -1,13 +1,13 @@
 import type { HistoryView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { tellChange, tellChanges, type ToldChange } from './change-text.ts'
+import { formatChange, formatChanges, type FormattedChange } from './change-text.ts'
 import { renderTable } from './print.ts'
 
 type Io = Pick<CliIo, 'paint' | 'covered'>
 
-/** One change of a version, or a version that changed nothing. */
-interface Row extends ToldChange {
+/** One change in a version, or a version without changes. */
+interface Row extends FormattedChange {
   readonly version: HistoryView
 }
 
@@ -23,7 +23,7 @@ const columns: readonly Column<Row>[] = [
 
 const messageColumn: Column<Row> = { title: 'MESSAGE', cell: ({ version }) => version.message }
 
-/** The versions of a path for a person: who changed which key from what to what, and what became of it. */
+/** Renders a path's versions: the author, the old and new value of each key, and the outcome. */
 export function renderHistory(versions: readonly HistoryView[], isWide: boolean, io: Io): string {
   const rows = versions.flatMap(version => rowsOf(version, isWide, io))
   const shown = versions.some(({ message }) => message !== undefined) ? [...columns, messageColumn] : columns
@@ -35,15 +35,15 @@ function rowsOf(version: HistoryView, isWide: boolean, { paint, covered }: Io): 
   const options = { paint, context: 1 }
   const shown = covered ? changes : changes.map(change => ({ ...change, isHidden: false }))
   const unnamed = changed - changes.length
-  const told = [
+  const formatted = [
     ...(deleted ? [{ line: 'deleted', below: [] }] : []),
-    ...(isWide ? shown.flatMap(change => tellChange(change, options)) : tellChanges(shown, options)),
+    ...(isWide ? shown.flatMap(change => formatChange(change, options)) : formatChanges(shown, options)),
     ...(unnamed > 0 ? [{ line: `and ${unnamed} more keys`, below: [] }] : []),
   ]
-  return (told.length === 0 ? [{ line: '', below: [] }] : told).map(one => ({ version, ...one }))
+  return (formatted.length === 0 ? [{ line: '', below: [] }] : formatted).map(one => ({ version, ...one }))
 }
 
-/** `committed in payments-prod, aborted in ledger`, `failed: …`; empty when the job is forgotten. */
+/** Returns `committed in payments-prod, aborted in ledger` or `failed: …`. Empty if the job has expired. */
 function outcomeText({ outcome }: HistoryView): string {
   if (outcome === undefined) return ''
   const { state, reason, groups } = outcome

@@ -5,21 +5,21 @@ import type { Plan, PlannedGroup } from '../../core/planner/plan.ts'
 import type { Client } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import type { Session } from '../session.ts'
-import { linesOf, tellChanges } from './change-text.ts'
+import { linesOf, formatChanges } from './change-text.ts'
 import { previewText } from './deployment-text.ts'
 
 /**
- * What a plan does, for a person: which versions it declares, and which group comes to which revision, how. Changed
- * policies and fields of groups are no part of a plan, and are told from `diff`.
+ * Renders a plan: the versions that it declares, and each group's new revision and policy. Changes to policies and
+ * group fields are not part of a plan, so they come from `diff`.
  */
 export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string {
   const { heads, documents: planned = [], groups, unchanged } = plan as unknown as Plan
-  // Of a changed selector the plan has only a digest.
+  // The plan has only the digest of a changed selector.
   const documents = planned.filter(({ address }) => !address.startsWith('group/'))
-  const begun = groups.filter(({ base }) => base === null).map(({ group }) => `group/${group}`)
+  const newGroups = groups.filter(({ base }) => base === null).map(({ group }) => `group/${group}`)
   const others = (diff?.documents ?? []).filter(
     ({ address, changes }) =>
-      !documents.some(one => one.address === address) && !(begun.includes(address) && isNew(changes)),
+      !documents.some(one => one.address === address) && !(newGroups.includes(address) && isNew(changes)),
   )
   const staying = unchanged.filter(group => !others.some(({ address }) => address === `group/${group}`))
   const lines = [
@@ -33,7 +33,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
     ...others.flatMap(({ address, changes }) =>
       isNew(changes)
         ? [`${address} is new`]
-        : [`${address} changes:`, ...linesOf(tellChanges(changes)).map(line => `  ${line}`)],
+        : [`${address} changes:`, ...linesOf(formatChanges(changes)).map(line => `  ${line}`)],
     ),
     ...groups.map(groupText),
     ...(diff === undefined ? [] : nodeMoveLines(diff)),
@@ -42,7 +42,10 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
   return [...lines.map(line => `${line}\n`), ...(diff?.deployments ?? []).map(previewText)].join('')
 }
 
-/** Every group has `sets`, and every policy `uses` or a `machine`: only a new one gains that and loses nothing. */
+/**
+ * Every group has `sets`, and every policy has `uses` or `machine`. Only a new resource adds one of them and has no
+ * other kind of change.
+ */
 function isNew(changes: readonly EntryDiff[]): boolean {
   return (
     changes.every(({ op }) => op === 'added') &&
@@ -54,40 +57,40 @@ function groupText({ group, base, generation, policy, changes, held }: PlannedGr
   const counts = Object.entries(changes).filter(([, count]) => count > 0)
   const keys = counts.map(([what, count]) => `${count} ${what}`).join(', ')
   const from = base === null ? 'starts at' : `moves from revision ${base.revision} to`
-  const back = held.map(({ path, pinned }) =>
+  const heldPaths = held.map(({ path, pinned }) =>
     pinned === null ? `${path} is held and not included` : `${path} is held at version ${pinned}`,
   )
   return [
     `group/${group} ${from} revision ${generation.revision} with policy ${policy.name}`,
     keys === '' ? 'no key changes' : `keys: ${keys}`,
-    ...back,
+    ...heldPaths,
   ].join('; ')
 }
 
-/** Nodes that are named of each group. */
+/** Maximum number of nodes listed per group. */
 const NODES_NAMED_MAX = 10
 
-/** Says on standard error what a plan brings to whom: keys, values and nodes. */
-export async function tellPlan(
+/** Prints a plan's effect to standard error: keys, values and affected nodes. */
+export async function printPlanEffects(
   { io }: Pick<Session, 'io'>,
   client: Pick<Client, 'get'>,
   { groups, changed, hidden = [], deployments = [], nodes = [] }: DiffView,
 ): Promise<void> {
-  const moving = groups.filter(({ changes }) => changes.length > 0)
-  // What a deployment gives out is known after its apply.
-  if (moving.length + hidden.length + nodes.length === 0 && (!changed || deployments.length === 0))
+  const changing = groups.filter(({ changes }) => changes.length > 0)
+  // A deployment's outputs are known only after its apply.
+  if (changing.length + hidden.length + nodes.length === 0 && (!changed || deployments.length === 0))
     io.note(changed ? 'no values change for any process' : 'no changes')
-  // Colours follow standard output, and this goes to standard error.
+  // Color support is detected on standard output, but this text goes to standard error.
   const colours = io.watched ? { paint: io.paint } : {}
-  // Groups that layer the same paths get the same, which one reads once.
-  const told = new Map<string, string>()
-  for (const { group, changes } of moving) {
+  // Groups that layer the same paths have the same changes, so print them once.
+  const groupByChanges = new Map<string, string>()
+  for (const { group, changes } of changing) {
     const values = JSON.stringify(changes)
-    const first = told.get(values)
-    told.set(values, first ?? group)
+    const first = groupByChanges.get(values)
+    groupByChanges.set(values, first ?? group)
     const where = await nodesOf(client, group)
     io.note(`${group} (${where}): ${first === undefined ? '' : `same changes as ${first}`}`.trimEnd())
-    if (first === undefined) for (const line of linesOf(tellChanges(changes, colours))) io.note(`  ${line}`)
+    if (first === undefined) for (const line of linesOf(formatChanges(changes, colours))) io.note(`  ${line}`)
   }
   for (const group of hidden)
     io.note(`${group}: changes not shown, because the group includes paths that you cannot read`)

@@ -7,21 +7,21 @@ import { ageText } from './age.ts'
 
 export type OutputFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name' | 'svg' | 'xstate'
 
-/** An answer: what it is as data, and how a person reads it. */
+/** A command's result, as data and as text. */
 export interface Printable {
-  /** The answer as data: an array is a list. */
+  /** The result as data. An array is printed as a list. */
   readonly data: unknown
-  /** `kind/name` of each thing in it, for `-o name`. */
+  /** `kind/name` of each resource, for `-o name`. */
   readonly names: readonly string[]
-  /** For a person; `isCovered` as `CliIo` has it. */
+  /** The human-readable form. `isCovered` is the redaction flag of `CliIo`. */
   readonly text: (isWide: boolean, isCovered: boolean) => string
-  /** As a drawing, where there is one. */
+  /** The result as a diagram, if supported. */
   readonly svg?: () => Promise<string>
-  /** As code for XState, where it is a statechart. */
+  /** The result as XState code, if it is a statechart. */
   readonly xstate?: () => Promise<string>
 }
 
-/** A list of things in columns. */
+/** A list of resources, shown as a table. */
 export function listOf<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
@@ -30,12 +30,12 @@ export function listOf<Row>(
   return { data: rows, names: rows.map(nameOf), text: isWide => renderTable(rows, columns, isWide) }
 }
 
-/** One thing, as a table of one row. */
+/** One resource, shown as a single-row table. */
 export function oneOf<Row>(row: Row, columns: readonly Column<Row>[], name: string): Printable {
   return { data: row, names: [name], text: isWide => renderTable([row], columns, isWide) }
 }
 
-/** Prints an answer on standard output; a list as JSON is `{ items, next }`, as the API has it. */
+/** Prints a result to standard output. A list in JSON is `{ items, next }`, as in the API. */
 export async function print(io: CliIo, format: OutputFormat, printable: Printable): Promise<void> {
   const { data, names, text } = printable
   switch (format) {
@@ -74,9 +74,8 @@ function enveloped(data: unknown): unknown {
 }
 
 /**
- * One row a line, columns aligned, an absent cell as `-`; headings alone when there are no rows.
- *
- * @param below lines that belong to a row and stand below it, as wide as they are
+ * Renders an aligned table. An empty cell shows `-`. Without rows, only the headings are printed.
+ * @param below extra lines under a row, which are not aligned to the columns
  */
 export function renderTable<Row>(
   rows: readonly Row[],
@@ -102,7 +101,7 @@ export function renderTable<Row>(
     .join('')
 }
 
-/** A column as it appears without `-o wide`. */
+/** Returns a column as it appears without `-o wide`. */
 function compact<Row>({ title, cell, age, lengthMax = Infinity }: Column<Row>): Column<Row> {
   const nowMs = nodeClock.wallMs()
   return {
@@ -117,11 +116,11 @@ function compact<Row>({ title, cell, age, lengthMax = Infinity }: Column<Row>): 
 
 function cellText(value: string | number | boolean | null | undefined): string {
   const text = value === null || value === undefined || value === '' ? '-' : String(value)
-  // A cell that breaks the line would lie about where it ends, and colours of its own about how wide it is.
+  // Line breaks and color codes in a cell would break the alignment.
   return visibleText(text).replace(/[\n\t]/g, ' ')
 }
 
-/** A table indented below its title; nothing when it has no rows. */
+/** Renders a table indented under its title, or nothing if it has no rows. */
 export function titledTable<Row>(
   title: string,
   rows: readonly Row[],

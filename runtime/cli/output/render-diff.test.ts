@@ -8,7 +8,7 @@ function changed(key: string, before: unknown, after: unknown): EntryDiff {
   return { key, op: 'changed', before, after } as EntryDiff
 }
 
-/** The lines below the title of the path. */
+/** Returns the lines below the path's title. */
 function rendered(...changes: readonly EntryDiff[]): readonly string[] {
   const text = renderDiff({ changed: true, sets: [{ path: '/web', changes }], groups: [] }, io)
   return text.split('\n').slice(2, -1)
@@ -17,7 +17,7 @@ function rendered(...changes: readonly EntryDiff[]): readonly string[] {
 const server = (port: number, ...more: readonly string[]): string =>
   ['http {', ...'abcdefgh', `  listen ${port};`, ...more, '}', ''].join('\n')
 
-test('a changed file shows its lines that differ, with some around them', t => {
+test('shows the changed lines of a file with context', t => {
   t.deepEqual(rendered(changed('nginx.conf', server(80), server(8080, '  gzip on;'))), [
     '~nginx.conf: 1 line changed, 1 added',
     '@@ -7,5 +7,6 @@',
@@ -31,7 +31,7 @@ test('a changed file shows its lines that differ, with some around them', t => {
   ])
 })
 
-test('a tree shows the paths in it that differ, also where it is JSON in one long line', t => {
+test('shows the changed paths in a tree, even if it is single-line JSON', t => {
   const tree = (timeout: number, more: object = {}) => ({
     routes: { orders: { timeout, hosts: ['a', 'b'] }, 'v1.pay': { timeout: 1 }, ...more },
     notes: 'x'.repeat(200),
@@ -50,7 +50,7 @@ test('a tree shows the paths in it that differ, also where it is JSON in one lon
   ])
 })
 
-test('what nobody sees is told: ends of lines, blanks, characters without a width, letters that look alike', t => {
+test('reports invisible changes: line endings, whitespace, zero-width and look-alike characters', t => {
   t.deepEqual(
     rendered(
       changed('ends', 'a\nb\n', 'a\r\nb\r\n'),
@@ -81,7 +81,7 @@ test('what nobody sees is told: ends of lines, blanks, characters without a widt
   )
 })
 
-test('of a long line each place that differs is shown, and of very much that differs how much', t => {
+test('shows each changed part of a long line, and the size of a very large diff', t => {
   const options = (heap: string, last: string): string =>
     `-Xmx${heap} ${'-Dsome.option=value '.repeat(20)}-Dlast=${last}`
   const shown = rendered(changed('options', options('2g', 'a'), options('4g', 'b')))
@@ -95,7 +95,7 @@ test('of a long line each place that differs is shown, and of very much that dif
   t.is(others.at(-1), '… and 19,000 more changed lines')
 })
 
-test('of a sealed value nothing is shown, nor of what it was before or became', t => {
+test('shows neither a sealed value nor the value before or after it', t => {
   const sealed = { $sealed: `1.${'k'.repeat(11)}.${'v'.repeat(22)}` }
   t.deepEqual(
     rendered(changed('token', 'hunter2', sealed), { key: 'pin', op: 'added', after: sealed } as EntryDiff),
@@ -105,7 +105,7 @@ test('of a sealed value nothing is shown, nor of what it was before or became', 
   t.deepEqual(rendered(typed), ['-limit: 1', '+limit: 2'], 'what the inspector calls another value is shown')
 })
 
-test('what a group gets as it is declared is not shown twice', t => {
+test('does not repeat changes that a group receives as declared', t => {
   const [limit, region] = [changed('limit', 1, 2), changed('region', 'eu', 'us')]
   const diff = (...changes: readonly EntryDiff[]) => ({
     changed: true,

@@ -12,7 +12,7 @@ import { previewText } from './deployment-text.ts'
 
 type Io = Pick<CliIo, 'paint' | 'covered'>
 
-/** A reviewer wants to read all of it, and nobody reads more than this. */
+/** Large enough for a reviewer to read a whole change. */
 const BOUNDS = { lengthMax: 120, widthMax: 240, linesMax: 1_000 }
 
 const MARKS = { added: '+', removed: '-', changed: '~' } as const
@@ -20,25 +20,25 @@ const STYLES = { '+': 'green', '-': 'red', '~': 'yellow' } as const
 
 interface Section {
   readonly title: string
-  /** What the two sides are called; default: the title. */
+  /** Labels of the two sides. Both default to the title. */
   readonly sides?: readonly [string, string]
   readonly changes: readonly EntryDiff[]
-  /** The path that all values come from; others are named. */
+  /** The default source path. Values from other paths are annotated. */
   readonly path?: string
-  /** Whether texts that are new to a group, or gone from it, are shown by their length: they are declared elsewhere. */
+  /** Shows only the length of added and removed texts, because they are declared elsewhere. */
   readonly isBrief?: boolean
 }
 
-/** A diff as people read it: declared sets first, then what changes for the processes of each group. */
+/** Renders a diff: the declared ConfigSets first, then the effective changes for each group's processes. */
 export function renderDiff(diff: DiffView, io: Io): string {
-  const told = new Set(diff.sets.flatMap(({ changes }) => changes.map(fingerprint)))
+  const reported = new Set(diff.sets.flatMap(({ changes }) => changes.map(fingerprint)))
   const parts = [
     ...diff.sets.map(({ path, changes }) => section({ title: `configset${path}`, changes, path }, io)),
     ...(diff.documents ?? []).map(({ address, changes }) =>
       section({ title: address, changes, path: address }, io),
     ),
     ...nodeMoveLines(diff).map(line => `${line}\n`),
-    ...diff.groups.map(({ group, changes }) => groupSection(group, changes, told, io)),
+    ...diff.groups.map(({ group, changes }) => groupSection(group, changes, reported, io)),
     ...(diff.hidden ?? []).map(
       group => `group/${group}: changes not shown, because the group includes paths that you cannot read\n`,
     ),
@@ -49,10 +49,10 @@ export function renderDiff(diff: DiffView, io: Io): string {
   return plans + (diff.changed ? 'only metadata differs\n' : 'no changes\n')
 }
 
-/** Names that a sentence lists; JSON has all. */
+/** Maximum number of names in a sentence. JSON output has all of them. */
 const NAMES_MAX = 10
 
-/** The nodes that a changed selector brings and takes away, a line for each. */
+/** Lists the nodes that a changed selector adds and removes, on one line each. */
 export function nodeMoveLines({ nodes = [] }: DiffView): readonly string[] {
   const line = (group: string, names: readonly string[], what: string): readonly string[] => {
     const count = names.length === 1 ? '1 node' : `${names.length} nodes`
@@ -69,8 +69,8 @@ export function namesText(names: readonly string[]): string {
   return `${names.slice(0, NAMES_MAX).join(', ')}${more}`
 }
 
-/** What taking over changes on the nodes, and of which nodes that is not known. */
-export function renderFleetDiff({ groups, look }: FleetDiffView, io: Io): string {
+/** Renders what a takeover would change on the nodes, and lists the nodes for which that is unknown. */
+export function renderFleetDiff({ groups, look: recovery }: FleetDiffView, io: Io): string {
   const parts = groups.map(({ group, policy, running, changes }) => {
     const title = `group/${group}`
     const sides = [
@@ -81,41 +81,51 @@ export function renderFleetDiff({ groups, look }: FleetDiffView, io: Io): string
       return `${sides[0]}, differs from this central's data; no node has reported its values yet\n`
     return section({ title, sides, changes }, io)
   })
-  if (look === undefined) return parts.join('')
+  if (recovery === undefined) return parts.join('')
   const listed = (names: readonly string[], what: string): string =>
     names.length === 0 ? '' : `${what}: ${namesText(names)}\n`
-  const told = `${look.told} of ${look.told + look.unheard.length + look.tooOld.length} nodes have reported their revisions`
+  const reported = `${recovery.told} of ${recovery.told + recovery.unheard.length + recovery.tooOld.length} nodes have reported their revisions`
   return [
     ...parts,
-    groups.length === 0 && look.told > 0
-      ? `${told}, and none runs a revision that this central lacks\n`
-      : `${told}\n`,
-    listed(look.unheard, 'not reported (agents connect here only while they cannot reach an active central)'),
-    listed(look.tooOld, 'not reported (these agents are too old, and may revert without a rollout)'),
+    groups.length === 0 && recovery.told > 0
+      ? `${reported}, and none runs a revision that this central lacks\n`
+      : `${reported}\n`,
     listed(
-      look.unknownNodes,
+      recovery.unheard,
+      'not reported (agents connect here only while they cannot reach an active central)',
+    ),
+    listed(recovery.tooOld, 'not reported (these agents are too old, and may revert without a rollout)'),
+    listed(
+      recovery.unknownNodes,
       'nodes that joined after the backup (they keep their configuration and need a new token)',
     ),
     listed(
-      look.unknownGroups,
+      recovery.unknownGroups,
       'groups that nodes joined after the backup (they stay unchanged there and need new tokens)',
     ),
   ].join('')
 }
 
-/** What its processes get that was not shown with its ConfigSet: most changes reach them as they are declared. */
-function groupSection(group: string, all: readonly EntryDiff[], told: ReadonlySet<string>, io: Io): string {
-  const changes = all.filter(change => !told.has(fingerprint(change)))
+/**
+ * Renders a group's changes that were not already shown under a ConfigSet. Most changes reach processes as declared.
+ */
+function groupSection(
+  group: string,
+  all: readonly EntryDiff[],
+  reported: ReadonlySet<string>,
+  io: Io,
+): string {
+  const changes = all.filter(change => !reported.has(fingerprint(change)))
   const same = all.length - changes.length
   const title = `group/${group} (effective)`
   const others = section({ title, changes, isBrief: true }, io)
   if (same === 0) return others
   const keys = same === 1 ? '1 key changes' : `${same.toLocaleString('en')} keys change`
-  const sources = sourceLines(all.filter(change => told.has(fingerprint(change))))
+  const sources = sourceLines(all.filter(change => reported.has(fingerprint(change))))
   return `${others}${io.paint('bold', title)}: ${keys} as shown above\n${sources}`
 }
 
-/** Which path supplies each value, because several changed paths can have the same key. */
+/** Lists the path that supplies each value, because several changed paths can have the same key. */
 function sourceLines(changes: readonly EntryDiff[]): string {
   const keysByPath = new Map<string, string[]>()
   for (const { key, from } of changes)
@@ -163,7 +173,7 @@ function partLines(part: DiffPart, key: string, origin: string, paint: Paint): r
     return [`${line(MARKS[op], extentText(text))}${comment}`, ...textDiffLines(text, paint)]
   if (op !== 'changed') return [`${line(MARKS[op], before ?? after)}${comment}`]
   if (before === undefined || after === undefined) return [`${line('~', note)}${comment}`]
-  // Inside of a value one line is enough, and shows where it is.
+  // A change inside a value needs only one line, which includes its location.
   return path === key
     ? [line('-', before), `${line('+', after)}${comment}`]
     : [`${line('~', `${before} → ${after}`)}${comment}`]

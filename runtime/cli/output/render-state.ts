@@ -6,7 +6,7 @@ import { unverifiedRecords } from '../../core/replay/replay.ts'
 import type { StateSummary } from '../../core/replay/state-summary.ts'
 import { titledTable } from './print.ts'
 
-/** What a state holds, for a person: a heading, then a table for each kind of thing that is there. */
+/** Renders a state summary: a heading, then one table per non-empty category. */
 export function renderState(summary: StateSummary, isWide: boolean): string {
   const { seq, timeline, epoch, timeMs, stateHash, checks, counts } = summary
   const base = checks.fromSeq === 0 ? 'the first record' : `the checkpoint at ${checks.fromSeq}`
@@ -25,7 +25,7 @@ export function renderState(summary: StateSummary, isWide: boolean): string {
   ].join('')
 }
 
-/** One actor with all that it knows, for a person. */
+/** Renders one actor with its timers and context. */
 export function renderActor(actor: ActorDetailView): string {
   const { address, machine, state, ended, changedSeq, timers, context } = actor
   const head = `${address} (${explainKind(machine)}) is ${state}${ended ? ', ended' : ''}, changed by record ${changedSeq}\n`

@@ -75,7 +75,7 @@ test('without a terminal, each change prints one line', async t => {
   t.deepEqual(frames, [])
 })
 
-test('the line explains a wait that the counts do not', t => {
+test('the progress line explains a wait that the counts do not show', t => {
   t.is(
     progressText(group(2, 10, { waitsFor: 'baking' }), { names: '', isRoutine: false }),
     'wave 2/3  delivered 10/10  applied 10/10  baking (until 10:42:39 UTC)',

@@ -3,9 +3,9 @@ import { countedNodes, spreadOf } from '../../core/kinds/group/spread.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Client } from '../client/client.ts'
-import { type AwaitedNodes, awaitedNodes, timeOfDay } from './tell-waiting.ts'
+import { type AwaitedNodes, awaitedNodes, timeOfDay } from './waiting-text.ts'
 
-/** Node lists are read less often in large rollouts: this many milliseconds apart for every 100 nodes. */
+/** Large rollouts poll the node list less often: this many milliseconds apart per 100 nodes. */
 const READ_MS_PER_100_NODES = 100
 
 /** Shows the progress of rollouts, one line per wave. A terminal updates the line, and a log gets each change. */
@@ -82,7 +82,7 @@ export class RolloutProgress {
   }
 }
 
-/** `wave 2/3  delivered 10/10  applied 8/10  waiting for web-4, web-7`. */
+/** Returns a line such as `wave 2/3  delivered 10/10  applied 8/10  waiting for web-4, web-7`. */
 export function progressText(group: GroupView, awaited?: AwaitedNodes): string {
   const { rollout, state, reason, frozen } = group
   if (rollout === undefined) return [state, reason ?? frozen].filter(Boolean).join(': ')
@@ -103,7 +103,7 @@ export function progressText(group: GroupView, awaited?: AwaitedNodes): string {
     .join('  ')
 }
 
-/** Leaves out `applied` when no process reads the group, because then nothing acknowledges. */
+/** Omits `applied` if no process reads the group, because nothing acknowledges then. */
 function countsOf(group: GroupView, { revision, wave, counts }: RolloutView): readonly string[] {
   const spread = spreadOf(group)
   const nodes = wave?.nodes ?? countedNodes(group.counts)

@@ -4,7 +4,10 @@ import type { Client } from '../client/client.ts'
 /** The states in which `gradual` and `canary` wait for a bake. */
 const BAKING = /^(baking|watching|rebaking)\b/
 
-/** The warning for a promote that is sent now. Undefined when no bake runs, or the group cannot be read. */
+/**
+ * Returns the warning for a promote that would skip a bake. Undefined if no bake is running or the group cannot be
+ * read.
+ */
 export async function skippedBakeWarning(
   client: Pick<Client, 'get'>,
   name: string,

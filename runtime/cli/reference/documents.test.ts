@@ -5,7 +5,10 @@ import { createKonor } from '../../../simulations/commands/konor.ts'
 
 const ROOT = new URL('../../../../', import.meta.url)
 const UNITS = 'docs/install/'
-/** The manual. The generated CLI reference has synopses, and the records of past decisions may name old flags. */
+/**
+ * The manual. Excludes the generated CLI reference, which has synopses, and records of past decisions, which may name
+ * old flags.
+ */
 const DOCUMENTS = [
   'README.md',
   ...readdirSync(new URL('docs/', ROOT), { recursive: true, encoding: 'utf8' })
@@ -15,8 +18,8 @@ const DOCUMENTS = [
 
 const program = createKonor()
 
-/** What is wrong with a command line, or undefined. */
-function objection(line: string): string | undefined {
+/** Returns the problem with a command line, if any. */
+function problemOf(line: string): string | undefined {
   const words = (line.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []).slice(1)
   let command: Command = program
   let values = 0
@@ -31,22 +34,22 @@ function objection(line: string): string | undefined {
       if (option?.required === true && !word.includes('=')) values++
     } else if (values > 0) values--
     else {
-      const verb = command.commands.find(candidate => candidate.name() === word)
-      if (verb !== undefined) command = verb
+      const subcommand = command.commands.find(candidate => candidate.name() === word)
+      if (subcommand !== undefined) command = subcommand
       else if (command.commands.length > 0) return `${word} is no verb of it`
     }
   }
   return undefined
 }
 
-test('the check itself finds what is wrong', t => {
-  t.is(objection('konor rollout undo payments --to 12 -o json'), undefined)
-  t.is(objection("konor run --group web --check 'nginx -t'"), undefined)
-  t.is(objection('konor rollout und payments'), 'und is no verb of it')
-  t.is(objection('konor apply --fast'), '--fast is no flag of it')
+test('the checker detects invalid command lines', t => {
+  t.is(problemOf('konor rollout undo payments --to 12 -o json'), undefined)
+  t.is(problemOf("konor run --group web --check 'nginx -t'"), undefined)
+  t.is(problemOf('konor rollout und payments'), 'und is no verb of it')
+  t.is(problemOf('konor apply --fast'), '--fast is no flag of it')
 })
 
-test('the units for systemd start programs that there are, and reload them', t => {
+test('the systemd units start valid commands and support reload', t => {
   const units = readdirSync(new URL(UNITS, ROOT)).filter(name => name.endsWith('.service'))
   t.true(units.length > 1)
   for (const unit of units) {
@@ -54,18 +57,18 @@ test('the units for systemd start programs that there are, and reload them', t =
     const [, line = ''] = /^ExecStart=(.*)$/m.exec(text) ?? []
     t.regex(text, /^ExecReload=kill -HUP \$MAINPID$/m, unit)
     t.regex(line, /^konor [a-z]/, unit)
-    t.is(objection(line), undefined, unit)
+    t.is(problemOf(line), undefined, unit)
   }
 })
 
-test('the folder of the socket outlives the agent, for containers that have it mounted', t => {
+test("the socket's folder outlives the agent, for containers that mount it", t => {
   t.regex(
     readFileSync(new URL(`${UNITS}konor-agent.service`, ROOT), 'utf8'),
     /^RuntimeDirectoryPreserve=yes$/m,
   )
 })
 
-test('every command line in the guides is one that the program knows', t => {
+test('every command line in the guides is valid', t => {
   let seen = 0
   for (const document of DOCUMENTS) {
     const text = readFileSync(new URL(document, ROOT), 'utf8')
@@ -77,7 +80,7 @@ test('every command line in the guides is one that the program knows', t => {
       /^konor [a-z]/.test(line),
     )
     seen += lines.length
-    for (const line of lines) t.is(objection(line), undefined, `${document}: ${line}`)
+    for (const line of lines) t.is(problemOf(line), undefined, `${document}: ${line}`)
   }
   t.true(seen > 30)
 })

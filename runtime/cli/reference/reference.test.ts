@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import test from 'ava'
 import { createKonor } from '../../../simulations/commands/konor.ts'
-import { lessonOf } from '../verb.ts'
+import { helpExamplesOf } from '../command-help.ts'
 import { REFERENCE_FOLDER, renderReference } from './render-reference.ts'
 
 const HOW = 'run: npm run generate'
 
-test('the committed reference is what the declarations say', async t => {
+test('the committed reference matches the declarations', async t => {
   const files = await renderReference(createKonor())
   for (const [path, text] of files) {
     const file = new URL(path, REFERENCE_FOLDER)
@@ -18,19 +18,19 @@ test('the committed reference is what the declarations say', async t => {
     t.true(files.has(`errors/${name}`), `docs/reference/errors/${name} is of no code; ${HOW}`)
 })
 
-test('every verb teaches: an example that is one of its own, and the next step', t => {
+test("every command's help has its own example and a next step", t => {
   const check = (command: ReturnType<typeof createKonor>, words: string): void => {
-    for (const verb of command.commands) {
-      const line = `${words} ${verb.name()}`
-      const lesson = lessonOf(verb)
-      t.true((lesson?.examples.length ?? 0) > 0, line)
+    for (const subcommand of command.commands) {
+      const line = `${words} ${subcommand.name()}`
+      const help = helpExamplesOf(subcommand)
+      t.true((help?.examples.length ?? 0) > 0, line)
       t.true(
-        lesson?.examples.some(([example]) => example.includes(line)),
+        help?.examples.some(([example]) => example.includes(line)),
         line,
       )
-      t.regex(lesson?.next ?? '', /\S/, line)
-      t.not(verb.summary(), '', line)
-      check(verb, line)
+      t.regex(help?.next ?? '', /\S/, line)
+      t.not(subcommand.summary(), '', line)
+      check(subcommand, line)
     }
   }
   check(createKonor(), 'konor')

@@ -38,7 +38,7 @@ interface Document {
 const JSON_TYPE = 'application/json'
 const EVENT_STREAM = 'text/event-stream'
 
-/** `runtime/client/api.generated.ts`, from the text of the OpenAPI document (ADR 0041). */
+/** Generates `runtime/client/api.generated.ts` from the OpenAPI document (ADR 0041). */
 export function renderClient(openApi: string): string {
   const { paths, components } = JSON.parse(openApi) as Document
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
@@ -98,7 +98,7 @@ function signature(operation: Operation): string {
   const write = has(operation, 'If-Match') ? 'VersionedWriteOptions' : 'WriteOptions'
   const options = method === 'GET' ? 'CallOptions' : write
   const answer = union(
-    answersOf(operation).flatMap(([, content]) => {
+    responsesOf(operation).flatMap(([, content]) => {
       if (content === undefined) return 'void'
       const schema = content[JSON_TYPE]?.schema
       return schema === undefined ? 'string' : (schema.anyOf ?? [schema]).map(renderType)
@@ -108,8 +108,8 @@ function signature(operation: Operation): string {
   return `${comment(`\`${method} ${path}\`: ${summary}`)}${head}: Promise<${answer}>`
 }
 
-/** Successes, and other statuses that come with JSON which is no problem. */
-function answersOf({ responses }: Operation): (readonly [number, Content | undefined])[] {
+/** Returns the success responses, and other statuses whose JSON body is not a problem document. */
+function responsesOf({ responses }: Operation): (readonly [number, Content | undefined])[] {
   return Object.entries(responses)
     .filter(([status, { content }]) => status.startsWith('2') || content?.[JSON_TYPE] !== undefined)
     .map(([status, { content }]) => [Number(status), content] as const)
@@ -128,7 +128,7 @@ function listEntry(operation: Operation, schemas: Schemas): string[] {
 function routeOf(operation: Operation): Route {
   const { method, path, requestBody, responses, security } = operation
   const types = Object.keys(responses['200']?.content ?? { [JSON_TYPE]: {} })
-  const alsoAnswers = answersOf(operation).flatMap(([status]) => (status < 300 ? [] : [status]))
+  const alsoAnswers = responsesOf(operation).flatMap(([status]) => (status < 300 ? [] : [status]))
   const isRead = method === 'GET'
   return {
     method,

@@ -4,7 +4,7 @@ import { generateOpenApi } from '../../server/api/generate-openapi.ts'
 import { manifestSchema } from '../../core/manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
 import { renderClient } from './render-client.ts'
-import { capitalized, descriptionOf, lessonOf } from '../verb.ts'
+import { capitalized, descriptionOf, helpExamplesOf } from '../command-help.ts'
 import { type Setting, type SettingSection, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
 import { errors } from '../../../actors/vocabulary/errors/index.ts'
@@ -13,7 +13,10 @@ import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../../server/api/metrics/metric-table.ts'
 import { KINDS } from '../../kinds.ts'
 
-/** Every generated file, by its path from `docs/reference`; `program` is the whole of `konor`. */
+/**
+ * Returns every generated file, keyed by its path relative to `docs/reference`. `program` is the full `konor` command
+ * tree.
+ */
 export async function renderReference(program: Command): Promise<ReadonlyMap<string, string>> {
   const pages = ERROR_CODES.map(code => [`errors/${errorPageName(code)}.md`, errorPage(code)] as const)
   const openApi = await generateOpenApi(releaseVersion(), KINDS)
@@ -29,10 +32,9 @@ export async function renderReference(program: Command): Promise<ReadonlyMap<str
   ])
 }
 
-/** `docs/reference/` of the project that this file was built in. */
+/** `docs/reference/` in the checkout that built this file. */
 export const REFERENCE_FOLDER = new URL('../../../../docs/reference/', import.meta.url)
 
-/** The reference of the command line, from the command tree. */
 function renderCliReference(program: Command): string {
   const exits = Object.entries(EXIT_MEANINGS).map(([code, meaning]) => `| ${code} | ${meaning} |`)
   return [
@@ -46,7 +48,7 @@ function renderCliReference(program: Command): string {
     ['| code | meaning |', '|---|---|', ...exits].join('\n'),
     'Read commands (`get`, `describe`, `job show`) exit with code 0 regardless of the state that they show. To check whether a change succeeded, ' +
       'use `--wait`, `konor wait` or `konor rollout status`.',
-    ...program.commands.flatMap(verb => sections(verb, 2)),
+    ...program.commands.flatMap(subcommand => sections(subcommand, 2)),
     '',
   ]
     .join('\n\n')
@@ -55,8 +57,8 @@ function renderCliReference(program: Command): string {
 }
 
 function sections(command: Command, depth: number): string[] {
-  const lesson = lessonOf(command)
-  const examples = lesson?.examples.map(([line, does]) => `# ${capitalized(does)}\n${line}`) ?? []
+  const help = helpExamplesOf(command)
+  const examples = help?.examples.map(([line, does]) => `# ${capitalized(does)}\n${line}`) ?? []
   const hasOptions = command.options.length > 0
   return [
     `${'#'.repeat(depth)} \`${usageOf(command)}\``,
@@ -64,8 +66,8 @@ function sections(command: Command, depth: number): string[] {
     ...(command.registeredArguments.length > 0 ? [argumentsTable(command)] : []),
     ...(hasOptions ? [optionsTable(command)] : []),
     ...(examples.length > 0 ? [`\`\`\`sh\n${examples.join('\n')}\n\`\`\``] : []),
-    ...(lesson === undefined ? [] : [`Next: ${lesson.next}`]),
-    ...command.commands.flatMap(verb => sections(verb, depth + 1)),
+    ...(help === undefined ? [] : [`Next: ${help.next}`]),
+    ...command.commands.flatMap(subcommand => sections(subcommand, depth + 1)),
   ]
 }
 
@@ -107,7 +109,6 @@ const TITLES: Readonly<Record<SettingSection, string>> = {
   agent: 'Agent (`konor agent`)',
 }
 
-/** The reference of every setting, from their one declaration. */
 function renderConfigReference(): string {
   const sections = (Object.keys(TITLES) as SettingSection[]).flatMap(section => {
     const settings = SETTINGS.filter(setting => setting.section === section)
@@ -156,7 +157,6 @@ function settingsTable(settings: readonly Setting[]): string {
   ].join('\n')
 }
 
-/** The list of all error codes, from the error table. */
 function renderErrorIndex(): string {
   const rows = ERROR_CODES.map(code => {
     const { status, exit, retryable, title }: ErrorSpec = errors[code]
@@ -180,7 +180,6 @@ interface Declared {
   readonly labels: readonly string[]
 }
 
-/** The reference of all metrics, from their one declaration. */
 function renderMetricsReference(): string {
   return `# Metrics
 

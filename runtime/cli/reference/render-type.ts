@@ -1,4 +1,4 @@
-/** The part of JSON Schema that says which type a value has. Bounds and patterns are central's to check. */
+/** The JSON Schema keywords that determine a value's type. Central checks bounds and patterns. */
 export interface TypeSchema {
   readonly $ref?: string
   readonly const?: unknown
@@ -21,7 +21,7 @@ export interface Member {
   readonly description?: string | undefined
 }
 
-/** The TypeScript type of the values that fit a schema. */
+/** Renders the TypeScript type for a schema. */
 export function renderType(schema: TypeSchema): string {
   if (schema.$ref !== undefined) return schema.$ref.slice(schema.$ref.lastIndexOf('/') + 1)
   if ('const' in schema) return JSON.stringify(schema.const)
@@ -49,7 +49,7 @@ function typeNamed(type: string, schema: TypeSchema): string {
   )
 }
 
-/** An object type with a member on each line, so that a change of the API is a small difference. */
+/** Renders an object type with one member per line, so that API changes produce small diffs. */
 export function renderMembers(members: readonly Member[]): string {
   return block(
     members.map(({ name, type, isRequired, description }) => {

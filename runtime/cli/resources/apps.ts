@@ -5,11 +5,11 @@ import { tableOf } from '../../core/kinds/part.ts'
 import { appColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
 import { describeView } from './describe-view.ts'
-import { type Thing, thing } from './thing.ts'
+import { type ResourceType, defineResourceType } from './resource-type.ts'
 
 const nameOf = ({ node, name }: AppView): string => `${node}/${name}`
 
-/** The route of an application by its name here, `NODE/APP`. */
+/** Returns the route of the application `NODE/APP`. */
 export function appRoute(name: string): string {
   const [node, app, more] = name.split('/')
   if (node && app && more === undefined)
@@ -22,9 +22,12 @@ const serviceColumns: readonly Column<AppView['services'][number]>[] = [
   { title: 'HEALTH', cell: service => service.health },
 ]
 
-/** Applications from Git: their name is that of their server and their own. */
-export const apps: Thing = {
-  ...thing({ singular: 'app', plural: 'apps', columns: appColumns, nameOf }, ['get', 'describe']),
+/** Applications deployed from Git. Each is named `NODE/APP`. */
+export const apps: ResourceType = {
+  ...defineResourceType({ singular: 'app', plural: 'apps', columns: appColumns, nameOf }, [
+    'get',
+    'describe',
+  ]),
   route: appRoute,
   one: async (client, name) => oneOf(await client.get<AppView>(appRoute(name)), appColumns, `app/${name}`),
   describe: (client, name) =>

@@ -1,11 +1,11 @@
 import type { HistoryView } from '../../core/contract/views.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { type ConfigSetRow, configSet, historyColumns } from '../../core/kinds/configset/configset.ts'
-import { coveredEntries, type EntryRow, entryColumns } from '../output/columns.ts'
+import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { description, NEWEST } from './describe-view.ts'
 import type { Client } from '../client/client.ts'
-import { type Thing, thing } from './thing.ts'
+import { type ResourceType, defineResourceType } from './resource-type.ts'
 
 interface Head {
   readonly path: string
@@ -13,7 +13,7 @@ interface Head {
   readonly by: string
 }
 
-/** The path of a ConfigSet in a URL: a list ends in a slash. */
+/** Returns the route of a ConfigSet. The trailing slash selects the list of keys. */
 export function configRoute(path: string): string {
   return `/api/v1/config/${path.split('/').filter(Boolean).map(encodeURIComponent).join('/')}/`
 }
@@ -21,9 +21,9 @@ export function configRoute(path: string): string {
 const { columns } = configSet
 const nameOf = (set: unknown): string => `configset${configSet.nameOf(set)}`
 
-/** ConfigSets are read as directories of keys, not as one thing by its name. */
-export const configSets: Thing = {
-  ...thing<ConfigSetRow>(configSet, ['get', 'describe', 'delete', 'wait']),
+/** ConfigSets are read as directories of keys, not as a single resource by name. */
+export const configSets: ResourceType = {
+  ...defineResourceType<ConfigSetRow>(configSet, ['get', 'describe', 'delete', 'wait']),
   route: configRoute,
   list: async client => listOf(await client.list<unknown>('/api/v1/config/'), columns, nameOf),
   async one(client, path) {
@@ -43,7 +43,7 @@ export const configSets: Thing = {
     const { items: history } = await client.get<{ items: HistoryView[] }>(route, { limit: NEWEST })
     return description(`configset${head.path}`, { ...head, items, history }, [
       { title: '', content: [{ ...head, keys: items.length }], columns: headColumns },
-      { title: 'Entries', content: items, covered: coveredEntries(items), columns: entryColumns },
+      { title: 'Entries', content: items, covered: redactedEntries(items), columns: entryColumns },
       { title: 'History', content: history, columns: historyColumns },
     ])
   },

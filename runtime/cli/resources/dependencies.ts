@@ -10,11 +10,13 @@ import type { Column } from '../../core/kinds/column.ts'
 import type { Client } from '../client/client.ts'
 import { block } from '../output/deployment-text.ts'
 import { type Printable, renderTable } from '../output/print.ts'
-import { type Thing, thing } from './thing.ts'
+import { type ResourceType, defineResourceType } from './resource-type.ts'
 
-/** Which deployment needs which; with a path, what a change of that one would touch. */
-export const dependencies: Thing = {
-  ...thing({ singular: 'dependencies', plural: 'dependencies', columns: [], nameOf: String }, ['get']),
+/** The dependency graph of deployments. With a path, it also shows the impact of a change to that deployment. */
+export const dependencies: ResourceType = {
+  ...defineResourceType({ singular: 'dependencies', plural: 'dependencies', columns: [], nameOf: String }, [
+    'get',
+  ]),
   list: client => dependenciesOf(client),
   one: dependenciesOf,
 }
@@ -35,13 +37,13 @@ async function dependenciesOf(client: Client, path?: string): Promise<Printable>
       .filter(part => part !== '')
       .join('\n')
   const svg = async (): Promise<string> => {
-    const [{ pictureOf }, { placeHere }, { svgFile }] = await Promise.all([
+    const [{ pictureOf }, { layOutGraph }, { svgFile }] = await Promise.all([
       import('../../core/drawing/dependency-picture.ts'),
-      import('../../core/drawing/lay-out-here.ts'),
+      import('../../core/drawing/lay-out-in-process.ts'),
       import('../../core/drawing/shapes.ts'),
     ])
     const picture = pictureOf(view, path)
-    return svgFile(picture.shapes(placeHere(picture.graph)))
+    return svgFile(picture.shapes(layOutGraph(picture.graph)))
   }
   return { data: view, names: nodes.map(node => `deployment${node.path}`), text, svg }
 }
@@ -84,9 +86,9 @@ const limitColumns: readonly Column<Limit>[] = [
   { title: 'REMAINING', cell: ({ used, max }) => Math.max(0, max - used) },
 ]
 
-/** How much namespaces allow, and how much of that is ordered; with a path, all quotas that hold there. */
-export const quotas: Thing = {
-  ...thing({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
+/** Namespace quotas and their usage. With a path, it shows all quotas that apply there. */
+export const quotas: ResourceType = {
+  ...defineResourceType({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
   list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
   async one(client, path) {
     if (!isPath(path))

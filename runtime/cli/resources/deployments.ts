@@ -4,15 +4,15 @@ import { deployment } from '../../platform/deployments/kind.ts'
 import type { Client } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { fieldColumns, fieldsOf } from '../offer-form.ts'
-import { coveredEntries, entryColumns } from '../output/columns.ts'
+import { redactedEntries, entryColumns } from '../output/columns.ts'
 import { block, troubleText } from '../output/deployment-text.ts'
 import { listOf, renderTable, titledTable } from '../output/print.ts'
-import { type Thing, thing } from './thing.ts'
+import { type ResourceType, defineResourceType } from './resource-type.ts'
 
-/** A description has sentences below its row, not in it. */
+/** `describe` prints the wait reason below the row instead of in a column. */
 export const deploymentRowColumns = deployment.columns.filter(({ title }) => title !== 'WAITING FOR')
 
-/** The newest plan of a deployment's engine, where there is one. */
+/** Returns a deployment's latest engine plan, if any. */
 export async function enginePlanOf(
   client: Pick<Client, 'get'>,
   { path, planDigest }: DeploymentView,
@@ -21,8 +21,8 @@ export async function enginePlanOf(
   return unlessMissing(client.get<EnginePlanView>(`/api/v1/engine-plans/${encodeURIComponent(path)}`))
 }
 
-export const deployments: Thing = {
-  ...thing(deployment, ['get', 'describe', 'delete', 'wait']),
+export const deployments: ResourceType = {
+  ...defineResourceType(deployment, ['get', 'describe', 'delete', 'wait']),
   filters: ['state', 'uses', 'below', 'search', 'behind', 'shared'],
   async list(client, _isWide, filter) {
     const found = await client.list<DeploymentView>('/api/v1/deployments', filter)
@@ -37,8 +37,8 @@ export const deployments: Thing = {
       [
         renderTable([view], deploymentRowColumns, isWide),
         titledTable('Inputs', rowsOf(view.with), entryColumns, isWide),
-        titledTable('Outputs', isCovered ? coveredEntries(outputs) : outputs, entryColumns, isWide),
-        block('Details', orderLines(view)),
+        titledTable('Outputs', isCovered ? redactedEntries(outputs) : outputs, entryColumns, isWide),
+        block('Details', detailLines(view)),
         troubleText(view, enginePlan),
       ]
         .filter(part => part !== '')
@@ -49,7 +49,7 @@ export const deployments: Thing = {
 
 const USERS_NAMED_MAX = 10
 
-function orderLines(view: DeploymentView): readonly string[] {
+function detailLines(view: DeploymentView): readonly string[] {
   if (view.shared !== undefined)
     return [
       'This deployment is shared with one of your teams, so that team can reference its outputs.',
@@ -99,9 +99,9 @@ const catalogShape = {
   nameOf: ({ name }: OfferView) => name,
 }
 
-/** The offers that the caller may order. */
-export const catalog: Thing = {
-  ...thing(catalogShape, ['get', 'describe']),
+/** The offers that the caller may deploy. */
+export const catalog: ResourceType = {
+  ...defineResourceType(catalogShape, ['get', 'describe']),
   async describe(client, name) {
     const offer = await client.get<OfferView>(catalog.route(name))
     const fields = fieldsOf(offer.form)

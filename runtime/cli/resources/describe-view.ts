@@ -3,7 +3,7 @@ import type { Part } from '../../core/kinds/part.ts'
 import type { Client } from '../client/client.ts'
 import { type Printable, titledTable } from '../output/print.ts'
 
-/** How many of the newest revisions or versions a description shows. */
+/** Number of recent revisions or versions that `describe` shows. */
 export const NEWEST = 10
 
 interface Described<View> {
@@ -14,7 +14,7 @@ interface Described<View> {
   readonly parts: readonly Part[]
 }
 
-/** Reads a thing and the lists below it that its parts name; its data is all of that in one object. */
+/** Reads a resource and the nested lists that its parts name. The result's data merges them into one object. */
 export async function describeView<View>(
   client: Client,
   { name, route, columns, parts }: Described<View>,
@@ -48,14 +48,14 @@ async function listBelow(
 
 export interface Section {
   readonly title: string
-  /** Rows; without columns anything, shown as YAML. */
+  /** Table rows, or any value to print as YAML if there are no columns. */
   readonly content: unknown
-  /** The same rows where others may look on. */
+  /** The same rows with secrets redacted. */
   readonly covered?: unknown
   readonly columns?: readonly Column<never>[]
 }
 
-/** Sections below one another; a table without rows is left out. */
+/** Renders sections one after another, and omits empty tables. */
 export async function description(
   name: string,
   data: unknown,

@@ -24,7 +24,7 @@ const read = (file: string) =>
     tokens => Promise.resolve(tokens.map(text => decodeToken(text))),
   )
 
-test('a token file is read as Windows and a mail program left it', async t => {
+test("reads a token file with Windows encodings and a mail client's line wrapping", async t => {
   const file = join(tempDir(t), 'token')
   const text = `\ufeff# for n7\r\n"${TOKEN.slice(0, 72)}\r\n${TOKEN.slice(72)}"\r\n`
   for (const encoding of ['utf8', 'utf16le'] as const) {
@@ -33,7 +33,7 @@ test('a token file is read as Windows and a mail program left it', async t => {
   }
 })
 
-test('an error names the file of a token, and never a token that was given as a file', async t => {
+test('an error names the token file, but never prints a token passed as a file name', async t => {
   const file = join(tempDir(t), 'token')
   writeFileSync(file, TOKEN.slice(0, 72))
   await t.throwsAsync(read(file), {
@@ -43,7 +43,7 @@ test('an error names the file of a token, and never a token that was given as a 
   t.false(error.message.includes(TOKEN.slice(7, 30)))
 })
 
-test('a token that was deleted is missed by an agent alone that never joined', async t => {
+test('a deleted token file is an error only for an agent that never joined', async t => {
   const folder = mkdtempSync(join(tmpdir(), 'konor-token-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const [kept, gone] = [join(folder, 'kept'), join(folder, 'gone')]

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { execFileSync } from 'node:child_process'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { decodeToken, holdsToken } from '../../../actors/vocabulary/token.ts'
+import { decodeToken, containsToken } from '../../../actors/vocabulary/token.ts'
 import { readText } from '../text-file.ts'
 import type { Settings } from './resolve-settings.ts'
 
 /**
- * The tokens in some files. A token is needed once, and people delete its file then: `start` gets those of the files
- * that are there, and only an agent that has never joined throws for one that is missing.
+ * Calls `start` with the tokens in the files that exist. A token is needed only once and users then delete its file,
+ * so a missing file is an error only for an agent that has never joined.
  */
 export async function withTokensOf<Started>(
   files: readonly string[],
@@ -15,8 +15,8 @@ export async function withTokensOf<Started>(
   start: (tokens: readonly string[]) => Promise<Started>,
 ): Promise<Started> {
   const gone = files.filter(file => !existsSync(file))
-  // The name of a missing file is printed, and this one would be the secret.
-  if (gone.some(holdsToken))
+  // The name of a missing file is printed, which here would leak the token.
+  if (gone.some(containsToken))
     throw new KonorError(
       'KONOR_CLI_USAGE',
       '--token-file expects a file name but got a token: write the token to a file, or use --token',
@@ -33,7 +33,7 @@ export async function withTokensOf<Started>(
   }
 }
 
-/** Lines with a `#` in front are comments. The token is read here already, so that an error names its file. */
+/** Lines that start with `#` are comments. Decodes the token early, so that an error names its file. */
 function tokenIn(file: string): string {
   const lines = readText(file, 'the token').split(/\r\n?|\n/)
   const text = lines.filter(line => !line.trim().startsWith('#')).join('\n')
@@ -45,12 +45,12 @@ function tokenIn(file: string): string {
   return text
 }
 
-/** Who may use the agent's socket, as `--socket-group` and `--socket-mode` say. Throws `KONOR_CLI_USAGE`. */
+/** Returns the socket permissions from `--socket-group` and `--socket-mode`. Throws `KONOR_CLI_USAGE`. */
 export function socketAccess(settings: Pick<Settings, 'text'>): { mode?: number; gid?: number } {
   const group = settings.text('socket-group')
   const mode = settings.text('socket-mode')
   return {
-    ...(group === undefined ? {} : { gid: numberOfGroup('socket-group', group) }),
+    ...(group === undefined ? {} : { gid: gidOf('socket-group', group) }),
     ...(mode === undefined ? {} : { mode: parseMode(mode) }),
   }
 }
@@ -60,8 +60,8 @@ function parseMode(text: string): number {
   throw new KonorError('KONOR_CLI_USAGE', `--socket-mode ${text}: expected three octal digits, such as 0660`)
 }
 
-/** The ID of the Unix group that a flag names. Throws `KONOR_CLI_USAGE`. */
-export function numberOfGroup(flag: string, group: string): number {
+/** Returns the ID of the Unix group that a flag names. Throws `KONOR_CLI_USAGE`. */
+export function gidOf(flag: string, group: string): number {
   if (/^\d+$/.test(group)) return Number(group)
   const line = groupLines(group).find(one => one.startsWith(`${group}:`))
   const gid = Number(line?.split(':')[2] ?? Number.NaN)
@@ -69,7 +69,7 @@ export function numberOfGroup(flag: string, group: string): number {
   throw new KonorError('KONOR_CLI_USAGE', `--${flag} ${group}: Unix group not found on this machine`)
 }
 
-/** getent also knows the groups of a directory service; the smallest containers have the file alone. */
+/** `getent` also finds groups in a directory service. Minimal containers have only the file. */
 function groupLines(group: string): string[] {
   try {
     return execFileSync('getent', ['group', group], { encoding: 'utf8' }).split('\n')
@@ -78,7 +78,7 @@ function groupLines(group: string): string[] {
   }
 }
 
-/** One `--label KEY=VALUE`. */
+/** Parses one `--label KEY=VALUE`. */
 export function parseLabel(text: string): [string, string] {
   const at = text.indexOf('=')
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)]

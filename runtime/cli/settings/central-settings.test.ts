@@ -8,7 +8,7 @@ import { resolveSettings } from './resolve-settings.ts'
 const given = (flags: Readonly<Record<string, readonly string[]>>) =>
   checkSettings(resolveSettings('up', { flags, environment: {}, file: {} })).probes
 
-test('a central allows no address and no program unless its operator names them', t => {
+test('central allows only the check URLs and programs that its operator lists', t => {
   t.deepEqual(given({}), { urls: new Map(), programs: new Map() })
   const probes = given({
     'check-url': ['smoke=http://localhost/a?b=c'],
@@ -18,7 +18,7 @@ test('a central allows no address and no program unless its operator names them'
   t.is(probes?.programs.get('js'), process.execPath)
 })
 
-test('an address or a program that cannot work stops the start, and the error holds no password', t => {
+test('an invalid check URL or program fails at startup, and the error contains no password', t => {
   const url = 'http://me:secret@localhost/?a=b'
   for (const flags of [
     { 'check-url': [url] },
@@ -30,7 +30,7 @@ test('an address or a program that cannot work stops the start, and the error ho
     t.notRegex(t.throws(() => given(flags), { code: 'KONOR_CLI_USAGE' }).message, /secret/)
 })
 
-test('central publishes a secret only for a separate terminal client', t => {
+test('central publishes a secret only for a separate CLI client', t => {
   const file = join(tempDir(t), 'secret')
   writeFileSync(file, 'hunter2\n')
   const read = (more: Readonly<Record<string, string>>) => {

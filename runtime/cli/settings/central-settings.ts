@@ -2,18 +2,18 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { accessSync, constants, readFileSync, statSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { dirname, resolve } from 'node:path'
-import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
 import { EVERYONE } from '../../core/governance/person.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isPrefix } from '../../server/api/below-path.ts'
+import { isPrefix } from '../../server/api/path-prefix.ts'
 import { INSPECTOR_SECTIONS } from '../../core/contract/inspector-sections.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import type { TlsFiles, TlsPair } from '../../server/api/renew-certificate.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
-import { isSafeWay } from '../../core/contract/rest-terms.ts'
+import { isSecureUrl } from '../../core/contract/rest-terms.ts'
 import type { OidcSettings } from '../../core/identity/identity-provider.ts'
-import { readText, readWord } from '../text-file.ts'
+import { readText, readSingleValue } from '../text-file.ts'
 import { RETENTION_MS } from '../../monitoring/health/health-store.ts'
 import { type Webhook, webhookOf, WEBHOOKS_MAX, webhookSecrets } from '../../lib/webhook/webhook.ts'
 import { parseReceivers } from '../../monitoring/notifications/alerts/receivers.ts'
@@ -25,7 +25,7 @@ import { webAddressOf } from '../../monitoring/checks/web-address.ts'
 import type { Settings } from './resolve-settings.ts'
 import { reloadedSecret } from './reloads.ts'
 
-/** The certificate and the key of REST, checked; undefined where it speaks no TLS. */
+/** Returns the API's validated certificate and key, or undefined if TLS is off. */
 export function tlsSettings(settings: Settings, reloads: Reloads): TlsFiles | undefined {
   const [cert, key] = [settings.text('tls-cert'), settings.text('tls-key')]
   if (cert === undefined && key === undefined) return undefined
@@ -39,7 +39,7 @@ function readPair(certFile: string, keyFile: string): TlsPair {
   const pair = { cert: readPem(certFile), key: readPem(keyFile) }
   try {
     createSecureContext(pair)
-    // OpenSSL takes a key of another algorithm as that of a second certificate, and then fails every handshake.
+    // OpenSSL treats a key of another algorithm as the key of a second certificate, and then fails every handshake.
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
       throw new Error('the key does not match the certificate')
     return pair
@@ -58,7 +58,10 @@ function readPem(file: string): Buffer {
   }
 }
 
-/** Undefined for the default: paths outside a Namespace are open, and the first key is the only operator. */
+/**
+ * Returns undefined for the default mode, in which paths outside a Namespace are open and the root key is the only
+ * operator.
+ */
 export function accessSettings(settings: Settings): AccessMode | undefined {
   const strict = settings.isOn('strict-access')
   const operators = settings.text('operators') ?? null
@@ -73,7 +76,7 @@ export function accessSettings(settings: Settings): AccessMode | undefined {
 const CLI_SECRET_LENGTH_MAX = 512
 const SCOPES = ['openid', 'profile', 'email']
 
-/** What `konor up` was told of an identity provider, checked; undefined when there is none. */
+/** Returns the validated identity provider settings of `konor up`, or undefined if there are none. */
 export function identitySettings(settings: Settings, reloads: Reloads): OidcSettings | undefined {
   const issuer = settings.text('oidc-issuer')
   const clientId = settings.text('oidc-client-id')
@@ -109,14 +112,16 @@ export function identitySettings(settings: Settings, reloads: Reloads): OidcSett
 function secretOf(settings: Settings, reloads: Reloads): (() => string) | undefined {
   const file = settings.text('oidc-client-secret-file')
   if (file !== undefined)
-    return reloadedSecret(reloads, 'the OIDC client secret', () => readWord(file, 'the OIDC client secret'))
+    return reloadedSecret(reloads, 'the OIDC client secret', () =>
+      readSingleValue(file, 'the OIDC client secret'),
+    )
   const secret = settings.text('oidc-client-secret')
   return secret === undefined ? undefined : () => secret
 }
 
 function cliSecretOf(file: string, confidential: (() => string) | undefined, reloads: Reloads): () => string {
   return reloadedSecret(reloads, 'the OIDC CLI client secret', () => {
-    const secret = readWord(file, 'the OIDC CLI client secret')
+    const secret = readSingleValue(file, 'the OIDC CLI client secret')
     if (secret.length <= CLI_SECRET_LENGTH_MAX && secret !== confidential?.()) return secret
     throw new KonorError(
       'KONOR_CLI_USAGE',
@@ -127,13 +132,13 @@ function cliSecretOf(file: string, confidential: (() => string) | undefined, rel
 
 function issuerOf(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
-  if (url !== undefined && isSafeWay(url) && url.username === '' && url.search === '' && url.hash === '')
+  if (url !== undefined && isSecureUrl(url) && url.username === '' && url.search === '' && url.hash === '')
     return url
   const expected = 'expected https://HOST[/PATH], or http on loopback'
   throw new KonorError('KONOR_CLI_USAGE', `--oidc-issuer: ${expected}, got ${JSON.stringify(text)}`)
 }
 
-/** What `konor up` was told of analytics and alerts, checked: a webhook that cannot work is an error at the start. */
+/** Returns the validated analytics and alert settings of `konor up`. An invalid webhook fails at startup. */
 export function analyticsSettings(settings: Settings, reloads: Reloads): AnalyticsSettings {
   const retention = {
     '10s': settings.durationMs('analytics-keep-fine') ?? RETENTION_MS['10s'],
@@ -141,9 +146,9 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
     '1h': settings.durationMs('analytics-keep-hours') ?? RETENTION_MS['1h'],
   }
   const targets = webhooksIn(settings.list('alert-webhook'))
-  const told = { notices: noticeSettings(settings), ...peopleSettings(settings, reloads) }
+  const notifications = { notices: noticeSettings(settings), ...receiverSettings(settings, reloads) }
   const file = settings.text('alert-webhook-secret-file')
-  if (targets.length === 0 && file === undefined) return { retention, ...told }
+  if (targets.length === 0 && file === undefined) return { retention, ...notifications }
   if (file === undefined)
     throw new KonorError(
       'KONOR_CLI_USAGE',
@@ -152,10 +157,10 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   const secrets = reloadedSecret(reloads, 'the webhook secrets', () =>
     webhookSecrets(readText(file, 'the secret'), file),
   )
-  return { retention, ...told, webhooks: { targets, secrets } }
+  return { retention, ...notifications, webhooks: { targets, secrets } }
 }
 
-function peopleSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSettings, 'people'> {
+function receiverSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSettings, 'people'> {
   const file = settings.text('alert-receivers')
   if (file === undefined) return {}
   const readCa = (name: string): string =>
@@ -208,7 +213,7 @@ function webhooksIn(urls: readonly string[]): readonly Webhook[] {
   throw new KonorError('KONOR_CLI_USAGE', `--alert-webhook: expected at most ${WEBHOOKS_MAX} webhooks`)
 }
 
-/** What `konor up` allows the checks of policies to ask. One that cannot work is an error at the start. */
+/** Returns the targets that `konor up` allows policy health checks to use. An invalid target fails at startup. */
 export function checkSettings(settings: Settings): CheckSettings {
   const prometheus = settings.text('prometheus')
   return {
@@ -225,7 +230,7 @@ export function checkSettings(settings: Settings): CheckSettings {
   }
 }
 
-/** Errors do not repeat what follows the name: it may hold a password. */
+/** Errors omit the text after the name, because it may contain a password. */
 function byName<Value>(
   settings: Settings,
   setting: string,

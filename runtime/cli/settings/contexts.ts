@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { dirname } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** A saved address with the place of its key. */
+/** A saved URL and the path of its API key file. */
 export interface Context {
   readonly url: string
   readonly apiKeyFile?: string
@@ -13,7 +13,7 @@ export interface Contexts {
   readonly contexts: Readonly<Record<string, Context>>
 }
 
-/** The saved contexts; none when the file is not there. */
+/** Returns the saved contexts, or none if the file is missing. */
 export function readContexts(file: string): Contexts {
   if (!existsSync(file)) return { contexts: {} }
   try {
@@ -27,7 +27,7 @@ export function readContexts(file: string): Contexts {
   throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} contains no contexts; fix or delete it`)
 }
 
-/** Writes the contexts whole, readable by their owner only. */
+/** Replaces the contexts file atomically. Only its owner can read it. */
 export function writeContexts(file: string, contexts: Contexts): void {
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
   const partial = `${file}.partial`
@@ -35,7 +35,7 @@ export function writeContexts(file: string, contexts: Contexts): void {
   renameSync(partial, file)
 }
 
-/** A context by name, or `KONOR_CLI_CONTEXT_UNKNOWN`. */
+/** Returns the named context, or throws `KONOR_CLI_CONTEXT_UNKNOWN`. */
 export function contextNamed(contexts: Contexts, name: string): Context {
   const context = Object.hasOwn(contexts.contexts, name) ? contexts.contexts[name] : undefined
   if (context !== undefined) return context

@@ -7,25 +7,24 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * Where programs keep their data unless told: the system's place as root, the user's otherwise. A central and an agent
- * may share it: the agent keeps to a folder of its own in it.
+ * Returns the default data directory: a system path for root, otherwise a per-user path. A central and an agent can
+ * share it, because the agent uses its own subfolder.
  */
 export function defaultDataDir(environment: Environment): string {
   if (process.getuid?.() === 0) return '/var/lib/konor'
   return join(environment['XDG_DATA_HOME'] || join(homeFolder(), '.local', 'share'), 'konor')
 }
 
-/** The file of saved contexts. */
 export function contextsFile(environment: Environment): string {
   return join(environment['XDG_CONFIG_HOME'] || join(homeFolder(), '.config'), 'konor', 'contexts.json')
 }
 
 /**
- * Where a program is to keep its data: what it was told, or the usual place. Throws `KONOR_CLI_USAGE` when this user
- * may not write there, as one in a container that has a number and no home.
+ * Returns the configured or default data directory. Throws `KONOR_CLI_USAGE` if this user cannot write to it, as with
+ * a container user that has a numeric ID and no home.
  */
-export function writableDataDir(told: string | undefined, environment: Environment): string {
-  const folder = resolve(told ?? defaultDataDir(environment))
+export function writableDataDir(configured: string | undefined, environment: Environment): string {
+  const folder = resolve(configured ?? defaultDataDir(environment))
   let nearest = folder
   while (!existsSync(nearest) && nearest !== dirname(nearest)) nearest = dirname(nearest)
   try {
@@ -37,7 +36,7 @@ export function writableDataDir(told: string | undefined, environment: Environme
   }
 }
 
-/** The root where a user has no home: there is nothing of ours to read, and nothing can be written. */
+/** Falls back to `/` for a user without a home. It has none of our files and is not writable. */
 function homeFolder(): string {
   try {
     return homedir()

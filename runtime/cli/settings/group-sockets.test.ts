@@ -12,7 +12,7 @@ test('groups that name the same path share one socket', t => {
   ])
 })
 
-test('a mistake in the group sockets is refused, because it could leave a group exposed', t => {
+test('rejects invalid group socket settings, because they could expose a group', t => {
   t.throws(() => parse(['/run/x.sock']), { message: /expected GROUP=PATH/ })
   t.throws(() => parse(['a=']), { message: /expected GROUP=PATH/ })
   t.throws(() => parse(['a=/run/main.sock']), { message: /main socket/ })

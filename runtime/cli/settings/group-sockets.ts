@@ -1,18 +1,18 @@
 import { resolve } from 'node:path'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
-import { numberOfGroup } from './agent-settings.ts'
+import { gidOf } from './agent-settings.ts'
 import type { Settings } from './resolve-settings.ts'
 
 export interface GroupSocketSetting {
-  /** Absolute. */
+  /** An absolute path. */
   readonly path: string
   readonly groups: readonly string[]
   /** The Unix group that owns the socket. Default: the agent's own. */
   readonly gid?: number
 }
 
-/** The sockets of `--group-socket` and `--group-socket-owner`, one for each path. Throws `KONOR_CLI_USAGE`. */
+/** Returns one socket per path from `--group-socket` and `--group-socket-owner`. Throws `KONOR_CLI_USAGE`. */
 export function groupSocketsOf(
   settings: Pick<Settings, 'list'>,
   mainPath: string,
@@ -28,7 +28,7 @@ export function groupSocketsOf(
     if (path === resolve(mainPath))
       throw usage(`--group-socket ${group}: ${path} is the agent's main socket. Choose another path`)
     const owner = owners.get(group)
-    const gid = owner === undefined ? undefined : numberOfGroup('group-socket-owner', owner)
+    const gid = owner === undefined ? undefined : gidOf('group-socket-owner', owner)
     const shared = sockets.get(path)
     if (shared !== undefined && shared.gid !== gid)
       throw usage(`--group-socket-owner: the groups that share ${path} need the same owner`)

@@ -17,7 +17,7 @@ const GROUP =
 
 const testWithOpenssl = await testWith('openssl')
 
-/** Sends SIGHUP, and answers what was logged from then until the reload was over. */
+/** Sends SIGHUP and returns the log output until the reload finishes. */
 async function reload(program: ChildProgram): Promise<string> {
   const from = program.stderr.length
   program.signal('SIGHUP')
@@ -25,64 +25,61 @@ async function reload(program: ChildProgram): Promise<string> {
   return program.stderr.slice(from)
 }
 
-testWithOpenssl(
-  'SIGHUP takes up what is new and good, and names and leaves what is bad',
-  async (t, openssl) => {
-    const home = tempDir(t)
-    const at = (name: string): string => join(home, name)
-    const [old, renewed] = [selfSigned(openssl, home, 'old'), selfSigned(openssl, home, 'renewed')]
-    writeFileSync(at('hook.secret'), 'the first of two secrets')
-    writeFileSync(at('konor.yaml'), 'up: { log-level: error }')
-    const files = [
-      '--tls-cert',
-      old.certFile,
-      '--tls-key',
-      old.keyFile,
-      '--alert-webhook-secret-file',
-      'hook.secret',
-    ]
-    const central = spawnKonor(t, [...UP, ...files, '--value-keys', at('values.keys')], { cwd: home })
-    const [, port] = await central.waitForOutput(/https:\/\/127\.0\.0\.1:(\d+)/)
-    const shown = async (): Promise<unknown> => {
-      const socket = connect({ port: Number(port), host: '127.0.0.1', rejectUnauthorized: false })
-      await once(socket, 'secureConnect')
-      const { subject } = socket.getPeerCertificate()
-      socket.destroy()
-      return subject.CN
-    }
+testWithOpenssl('SIGHUP applies valid changes, and reports and ignores invalid ones', async (t, openssl) => {
+  const home = tempDir(t)
+  const at = (name: string): string => join(home, name)
+  const [old, renewed] = [selfSigned(openssl, home, 'old'), selfSigned(openssl, home, 'renewed')]
+  writeFileSync(at('hook.secret'), 'the first of two secrets')
+  writeFileSync(at('konor.yaml'), 'up: { log-level: error }')
+  const files = [
+    '--tls-cert',
+    old.certFile,
+    '--tls-key',
+    old.keyFile,
+    '--alert-webhook-secret-file',
+    'hook.secret',
+  ]
+  const central = spawnKonor(t, [...UP, ...files, '--value-keys', at('values.keys')], { cwd: home })
+  const [, port] = await central.waitForOutput(/https:\/\/127\.0\.0\.1:(\d+)/)
+  const shown = async (): Promise<unknown> => {
+    const socket = connect({ port: Number(port), host: '127.0.0.1', rejectUnauthorized: false })
+    await once(socket, 'secureConnect')
+    const { subject } = socket.getPeerCertificate()
+    socket.destroy()
+    return subject.CN
+  }
 
-    writeFileSync(at('konor.yaml'), 'up: { log-level: info, rate-limit: 7 }')
-    t.regex(await reload(central), /at the next start: rate-limit".*updated the settings in konor\.yaml"/s)
+  writeFileSync(at('konor.yaml'), 'up: { log-level: info, rate-limit: 7 }')
+  t.regex(await reload(central), /at the next start: rate-limit".*updated the settings in konor\.yaml"/s)
 
-    const ring = readFileSync(at('values.keys'))
-    execFileSync(openssl, ['genpkey', '-algorithm', 'ed25519', '-out', old.keyFile])
-    writeFileSync(at('hook.secret'), 'too-short')
-    writeFileSync(at('values.keys'), 'not-a-key')
-    writeFileSync(at('konor.yaml'), 'up:\n  prometheus: http://ana:a-password@host: [')
-    const refused = await reload(central)
-    for (const file of [old.keyFile, 'hook.secret', 'values.keys', 'konor.yaml'])
-      t.true(
-        refused.split('\n').some(line => line.includes('cannot reload') && line.includes(file)),
-        refused,
-      )
-    t.notRegex(refused, /too-short|not-a-key|a-password/)
-    t.is(await shown(), 'old')
-
-    copyFileSync(renewed.certFile, old.certFile)
-    copyFileSync(renewed.keyFile, old.keyFile)
-    writeFileSync(at('hook.secret'), 'the second of two secrets')
-    writeFileSync(at('values.keys'), ring)
-    writeFileSync(at('konor.yaml'), '')
-    t.regex(
-      await reload(central),
-      /updated the webhook secrets, the keys for sealed values, the API TLS certificate"/,
+  const ring = readFileSync(at('values.keys'))
+  execFileSync(openssl, ['genpkey', '-algorithm', 'ed25519', '-out', old.keyFile])
+  writeFileSync(at('hook.secret'), 'too-short')
+  writeFileSync(at('values.keys'), 'not-a-key')
+  writeFileSync(at('konor.yaml'), 'up:\n  prometheus: http://ana:a-password@host: [')
+  const refused = await reload(central)
+  for (const file of [old.keyFile, 'hook.secret', 'values.keys', 'konor.yaml'])
+    t.true(
+      refused.split('\n').some(line => line.includes('cannot reload') && line.includes(file)),
+      refused,
     )
-    t.is(await shown(), 'renewed')
-    t.is((await central.stop()).code, 0)
-  },
-)
+  t.notRegex(refused, /too-short|not-a-key|a-password/)
+  t.is(await shown(), 'old')
 
-test('an agent takes up its log level at SIGHUP and goes on; `get nodes` shows its version', async t => {
+  copyFileSync(renewed.certFile, old.certFile)
+  copyFileSync(renewed.keyFile, old.keyFile)
+  writeFileSync(at('hook.secret'), 'the second of two secrets')
+  writeFileSync(at('values.keys'), ring)
+  writeFileSync(at('konor.yaml'), '')
+  t.regex(
+    await reload(central),
+    /updated the webhook secrets, the keys for sealed values, the API TLS certificate"/,
+  )
+  t.is(await shown(), 'renewed')
+  t.is((await central.stop()).code, 0)
+})
+
+test('an agent reloads its log level on SIGHUP and keeps running, and `get nodes` shows its version', async t => {
   const home = tempDir(t)
   const [, url = ''] = await spawnKonor(t, UP, { cwd: home }).waitForOutput(/http +(\S+)\n/)
   const env = { KONOR_URL: url, KONOR_DATA: join(home, 'central') }

@@ -9,19 +9,19 @@ import { SETTINGS } from './settings.ts'
 
 interface Running {
   readonly section: SettingSection
-  /** What `--config` says. */
+  /** The value of `--config`. */
   readonly file: string | undefined
-  /** What the program was started with. */
+  /** The settings at startup. */
   readonly settings: Settings
   readonly logger: LevelledLogger
   readonly reloads: SignalledReloads
 }
 
 /**
- * For a program that has started. A reload takes the log level from the settings as they are then, and names the other
- * ones that have changed.
+ * Enables reloads after startup. A reload applies the current log level and warns about other changed settings, which
+ * need a restart.
  */
-export function beginReloads(running: Running, reread: () => Promise<Settings>): void {
+export function startReloads(running: Running, reread: () => Promise<Settings>): void {
   const { section, file = DEFAULT_FILE, settings, logger, reloads } = running
   reloads.add(`the settings in ${file}`, async () => {
     const now = await reread()
@@ -38,10 +38,10 @@ export function beginReloads(running: Running, reread: () => Promise<Settings>):
       )
     return isNew
   })
-  reloads.begin((line, level) => logger[level]({}, line))
+  reloads.start((line, level) => logger[level]({}, line))
 }
 
-/** A secret in a file: answers what the file held at the start, or at the last reload that found it good. */
+/** Returns a getter for a secret file's content, as of startup or the last valid reload. */
 export function reloadedSecret<Secret>(reloads: Reloads, what: string, read: () => Secret): () => Secret {
   let secret = read()
   reloads.add(what, () => {
@@ -54,8 +54,8 @@ export function reloadedSecret<Secret>(reloads: Reloads, what: string, read: () 
 
 const STANDARD_ERROR = 2
 
-/** Takes a line of the log. */
-type Tell = (line: string, level: 'info' | 'error') => void
+/** Writes a log line. */
+type Log = (line: string, level: 'info' | 'error') => void
 
 interface Part {
   readonly what: string
@@ -63,26 +63,26 @@ interface Part {
 }
 
 /**
- * Reloads at each SIGHUP. It is made first thing, so that a signal during the start ends nothing either: that one is
- * answered by `begin`.
+ * Reloads on each SIGHUP. Create it first, so that a SIGHUP during startup does not kill the process. `start` handles
+ * such a signal later.
  */
 export class SignalledReloads implements Reloads {
   readonly #parts = new Set<Part>()
-  #tell: Tell | undefined
-  #isAsked = false
+  #log: Log | undefined
+  #isRequested = false
   #isReloading = false
 
   constructor() {
     const hadTerminal = isatty(STANDARD_ERROR)
     const onSignal = (): void => {
       if (hadTerminal && !isatty(STANDARD_ERROR)) {
-        // The same signal says that a terminal was closed. The log has nowhere to go then: end as other programs do.
+        // SIGHUP also means that the terminal closed. The log then has no destination, so exit as other programs do.
         process.off('SIGHUP', onSignal)
         process.kill(process.pid, 'SIGHUP')
         return
       }
-      this.#isAsked = true
-      void this.#answer()
+      this.#isRequested = true
+      void this.#runPending()
     }
     process.on('SIGHUP', onSignal)
   }
@@ -93,40 +93,40 @@ export class SignalledReloads implements Reloads {
     return () => void this.#parts.delete(part)
   }
 
-  /** The program has started, and its parts are added. */
-  begin(tell: Tell): void {
-    this.#tell = tell
-    void this.#answer()
+  /** Call this after startup, when all parts are registered. */
+  start(log: Log): void {
+    this.#log = log
+    void this.#runPending()
   }
 
-  /** One reload at a time; all signals that come during it lead to one more. */
-  async #answer(): Promise<void> {
-    if (this.#tell === undefined || this.#isReloading) return
+  /** Runs one reload at a time. All signals during a reload coalesce into one more. */
+  async #runPending(): Promise<void> {
+    if (this.#log === undefined || this.#isReloading) return
     this.#isReloading = true
-    while (this.#isAsked) {
-      this.#isAsked = false
-      await this.#reload(this.#tell)
+    while (this.#isRequested) {
+      this.#isRequested = false
+      await this.#reload(this.#log)
     }
     this.#isReloading = false
   }
 
-  async #reload(tell: Tell): Promise<void> {
-    const taken: string[] = []
+  async #reload(log: Log): Promise<void> {
+    const updated: string[] = []
     const refused: string[] = []
     for (const { what, reread } of this.#parts) {
       try {
-        if (await reread()) taken.push(what)
+        if (await reread()) updated.push(what)
       } catch (thrown) {
         refused.push(what)
-        tell(`cannot reload ${what}, keeping the previous values: ${causeOf(thrown)}`, 'error')
+        log(`cannot reload ${what}, keeping the previous values: ${causeOf(thrown)}`, 'error')
       }
     }
-    const news = taken.length === 0 ? 'no changes' : `updated ${taken.join(', ')}`
-    tell(`reloaded: ${news}${refused.length === 0 ? '' : `; rejected ${refused.join(', ')}`}`, 'info')
+    const summary = updated.length === 0 ? 'no changes' : `updated ${updated.join(', ')}`
+    log(`reloaded: ${summary}${refused.length === 0 ? '' : `; rejected ${refused.join(', ')}`}`, 'info')
   }
 }
 
-/** Without what the message quotes of the file, on further lines or after "got": that may be a secret. */
+/** Strips file content that the message quotes on later lines or after "got", because it may be a secret. */
 function causeOf(thrown: unknown): string {
   const message = thrown instanceof Error ? thrown.message : String(thrown)
   return message.replace(/(:?\n|, got ).*/s, '')

@@ -8,7 +8,7 @@ import { flagsOf, isPath, type Setting, type SettingSection, variableOf } from '
 import { SETTINGS } from './settings.ts'
 
 export interface SettingSources {
-  /** Values that were given as flags, by the name of the setting; others are absent. */
+  /** Values passed as flags, by setting name. */
   readonly flags: Readonly<Record<string, unknown>>
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly file: FileSettings
@@ -16,31 +16,31 @@ export interface SettingSources {
 
 export type SettingOrigin = 'flag' | 'variable' | 'file' | 'fallback'
 
-/** The settings of one section, each valid and of its type. */
+/** The validated, typed settings of one section. */
 export interface Settings {
   text(name: string): string | undefined
   list(name: string): readonly string[]
   isOn(name: string): boolean
   count(name: string): number | undefined
   durationMs(name: string): number | undefined
-  /** Whatever its type is: for comparing. */
+  /** The untyped value, for comparisons. */
   value(name: string): unknown
-  /** Where the value comes from; undefined when there is none. */
+  /** The source of the value, or undefined if it is unset. */
   origin(name: string): SettingOrigin | undefined
 }
 
 type Value = string | number | boolean | readonly string[]
 
-/** Takes each setting from its strongest source and checks all of them: a bad value is an error even if unused. */
+/** Resolves each setting from its highest-precedence source. Validates all settings, even unused ones. */
 export function resolveSettings(section: SettingSection, sources: SettingSources): Settings {
   const found = new Map<string, { readonly value: Value; readonly origin: SettingOrigin }>()
   for (const setting of SETTINGS)
     if (setting.section === section) {
-      const taken = take(setting, sources)
-      if (taken !== undefined) {
-        const value = convert(setting, taken)
+      const raw = rawSettingOf(setting, sources)
+      if (raw !== undefined) {
+        const value = convert(setting, raw)
         const home = sources.environment['HOME']
-        found.set(setting.name, { ...taken, value: isPath(setting) ? atHome(value, home) : value })
+        found.set(setting.name, { ...raw, value: isPath(setting) ? expandHome(value, home) : value })
       }
     }
   const get = (name: string): Value | undefined => found.get(name)?.value
@@ -55,7 +55,7 @@ export function resolveSettings(section: SettingSection, sources: SettingSources
   }
 }
 
-function atHome(value: Value, home = ''): Value {
+function expandHome(value: Value, home = ''): Value {
   const path = (text: string): string => (home === '' ? text : text.replace(/^~(?=\/|$)/, () => home))
   if (typeof value === 'string') return path(value)
   return Array.isArray(value) ? value.map(path) : value
@@ -68,12 +68,15 @@ function asType<Type extends string | number>(
   return typeof value === type ? (value as Type) : undefined
 }
 
-interface Taken {
+interface RawSetting {
   readonly value: unknown
   readonly origin: SettingOrigin
 }
 
-function take(setting: Setting, { flags, environment, file }: SettingSources): Taken | undefined {
+function rawSettingOf(
+  setting: Setting,
+  { flags, environment, file }: SettingSources,
+): RawSetting | undefined {
   const { name, fallback } = setting
   if (flags[name] !== undefined) return { value: flags[name], origin: 'flag' }
   const variable = environment[variableOf(setting)]
@@ -82,26 +85,26 @@ function take(setting: Setting, { flags, environment, file }: SettingSources): T
   return fallback === undefined ? undefined : { value: fallback, origin: 'fallback' }
 }
 
-function convert(setting: Setting, taken: Taken): Value {
-  const { value } = taken
+function convert(setting: Setting, raw: RawSetting): Value {
+  const { value } = raw
   switch (setting.type) {
     case 'text':
-      return expect(setting, taken, typeof value === 'string' && value !== '' ? value : undefined, 'a string')
+      return expect(setting, raw, typeof value === 'string' && value !== '' ? value : undefined, 'a string')
     case 'choice':
       return expect(
         setting,
-        taken,
+        raw,
         setting.choices?.find(choice => choice === value),
         `one of ${setting.choices?.join(', ')}`,
       )
     case 'switch':
-      return expect(setting, taken, SWITCHES.get(value), 'true or false')
+      return expect(setting, raw, SWITCHES.get(value), 'true or false')
     case 'count':
-      return expect(setting, taken, toCount(value), 'a positive integer')
+      return expect(setting, raw, toCount(value), 'a positive integer')
     case 'duration':
-      return expect(setting, taken, toDurationMs(value), 'a duration such as 90s, 10m or 1h30m')
+      return expect(setting, raw, toDurationMs(value), 'a duration such as 90s, 10m or 1h30m')
     case 'list':
-      return expect(setting, taken, toList(taken), 'a list of strings')
+      return expect(setting, raw, toList(raw), 'a list of strings')
   }
 }
 
@@ -114,7 +117,7 @@ const SWITCHES: ReadonlyMap<unknown, boolean> = new Map<unknown, boolean>([
   ['0', false],
 ])
 
-/** A bare number is seconds. */
+/** A bare number means seconds. */
 function toDurationMs(value: unknown): number | undefined {
   const text = String(value)
   return parseDuration(/^\d+$/.test(text) ? `${text}s` : text)
@@ -125,8 +128,8 @@ function toCount(value: unknown): number | undefined {
   return Number.isSafeInteger(count) && count > 0 ? count : undefined
 }
 
-/** A variable separates the items by commas; flags repeat; a file has a sequence. */
-function toList({ value, origin }: Taken): readonly string[] | undefined {
+/** Lists are comma-separated in a variable, repeated as flags, and a sequence in a file. */
+function toList({ value, origin }: RawSetting): readonly string[] | undefined {
   if (origin === 'variable' && typeof value === 'string') return value.split(',').map(item => item.trim())
   if (!Array.isArray(value)) return undefined
   return value.every(item => typeof item === 'string') ? value : undefined
@@ -134,7 +137,7 @@ function toList({ value, origin }: Taken): readonly string[] | undefined {
 
 function expect(
   setting: Setting,
-  { value, origin }: Taken,
+  { value, origin }: RawSetting,
   converted: Value | undefined,
   expected: string,
 ): Value {
@@ -149,7 +152,7 @@ function expect(
   throw new KonorError(origin === 'flag' ? 'KONOR_CLI_USAGE' : 'KONOR_CLI_CONFIG_INVALID', message)
 }
 
-/** Declares the flags of a section on a command. Their values are checked later, with those of the other sources. */
+/** Declares a section's flags on a command. Their values are validated later, together with the other sources. */
 export function declareSettings(command: Command, section: SettingSection): void {
   for (const setting of SETTINGS) {
     if (setting.section !== section || setting.hasFlag === false) continue
@@ -162,7 +165,7 @@ export function declareSettings(command: Command, section: SettingSection): void
   }
 }
 
-/** The values that were given as flags, by the name of the setting. */
+/** Returns the values passed as flags, by setting name. */
 export function givenFlags(command: Command, section: SettingSection): Record<string, unknown> {
   const flags: Record<string, unknown> = {}
   for (const setting of SETTINGS) {
@@ -186,8 +189,9 @@ export const DEFAULT_FILE = 'konor.yaml'
 const SECTIONS: readonly string[] = ['up', 'agent']
 
 /**
- * The settings of one section of the configuration file: `konor.yaml` of the working directory unless named. An
- * absent default file is an empty one; a named one must exist. Unknown keys anywhere are refused, with what is known.
+ * Reads one section of the configuration file, by default `konor.yaml` in the working directory. A missing default
+ * file counts as empty, but a named file must exist. An unknown key in any section is an error that lists the valid
+ * keys.
  */
 export async function readConfigFile(
   named: string | undefined,

@@ -1,7 +1,7 @@
 import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Setting } from './setting.ts'
 
-/** Where a central keeps what it knows, and what it shares with others that keep it there, too. */
+/** Settings for central's storage, and for the keys that centrals on one journal share. */
 export const JOURNAL_SETTINGS: readonly Setting[] = [
   {
     name: 'journal',
@@ -70,7 +70,7 @@ export const JOURNAL_SETTINGS: readonly Setting[] = [
   },
 ]
 
-/** Settings of `konor up` for people who sign in through an identity provider. */
+/** Settings of `konor up` for SSO. */
 export const IDENTITY_SETTINGS: readonly Setting[] = [
   {
     name: 'oidc-issuer',
@@ -139,7 +139,7 @@ export const IDENTITY_SETTINGS: readonly Setting[] = [
   },
 ]
 
-/** Where the traces of changes go. */
+/** Settings for exporting traces of changes. */
 export const TRACE_SETTINGS: readonly Setting[] = [
   {
     name: 'otlp-endpoint',
@@ -157,7 +157,7 @@ export const TRACE_SETTINGS: readonly Setting[] = [
   },
 ]
 
-/** All that the checks of policies can make a central ask or run. */
+/** The allowlist of URLs and programs that policy health checks can use. */
 export const CHECK_SETTINGS: readonly Setting[] = [
   {
     name: 'prometheus',
@@ -182,7 +182,7 @@ export const CHECK_SETTINGS: readonly Setting[] = [
   },
 ]
 
-/** When alerts are raised, and where they are sent. */
+/** Settings for alert thresholds and receivers. */
 export const ALERT_SETTINGS: readonly Setting[] = [
   {
     name: 'alert-backup-age',
@@ -214,7 +214,7 @@ export const ALERT_SETTINGS: readonly Setting[] = [
   },
 ]
 
-/** What an agent may do as a runner of deployments. */
+/** Settings for an agent that acts as a runner. */
 export const RUNNER_SETTINGS: readonly Setting[] = [
   {
     name: 'engine',

@@ -1,12 +1,15 @@
-/** How the text of a flag or variable becomes a value. */
+/** Determines how the text of a flag or variable is parsed. */
 export type SettingType = 'text' | 'duration' | 'switch' | 'count' | 'list' | 'choice'
 
-/** Which programs know it: all verbs, `konor up`, or `konor agent`. In `konor.yaml` the last two have a section. */
+/**
+ * The commands that use a setting: all commands, `konor up` or `konor agent`. The last two have their own section in
+ * `konor.yaml`.
+ */
 export type SettingSection = 'client' | 'up' | 'agent'
 
 /**
- * One setting: its flag, its variable and its key in `konor.yaml` come from `name`, its documentation from the rest.
- * Precedence: flag, then variable, then file, then `fallback`.
+ * One setting. `name` determines its flag, its variable and its key in `konor.yaml`, and the other fields generate its
+ * documentation. Precedence: flag, variable, file, `fallback`.
  */
 export interface Setting {
   /** kebab-case: `--name`, `KONOR_NAME`, `name:`. */
@@ -14,28 +17,27 @@ export interface Setting {
   readonly section: SettingSection
   readonly type: SettingType
   readonly short?: string
-  /** The placeholder in help; `file`, `dir` and `path` say that the text is a path. */
+  /** The placeholder in help. `file`, `dir` and `path` mark the value as a path. */
   readonly value?: string
   readonly choices?: readonly string[]
   readonly fallback?: string
   readonly help: string
-  /** Only by a variable: secrets never stand in a list of processes. */
+  /** False for secrets, which must not appear in the process list. */
   readonly hasFlag?: boolean
-  /** Settings of one invocation only make no sense in a file. */
+  /** False for settings that apply to only one invocation. */
   readonly inFile?: boolean
 }
 
-/** Whether `~` at its beginning is the home folder: only shells know that, and they do not read files for us. */
+/** Whether a leading `~` must be expanded. Shells expand it only on the command line, not in files. */
 export function isPath({ value = '' }: Setting): boolean {
   return value === 'file' || value === 'dir' || value === 'path'
 }
 
-/** The environment variable of a setting. */
 export function variableOf({ name }: Setting): string {
   return `KONOR_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
-/** The flags of a setting, as help shows them. */
+/** Returns a setting's flags as help shows them. */
 export function flagsOf({ name, short, value, type }: Setting): string {
   const long = type === 'switch' ? `--${name}` : `--${name} <${value ?? 'value'}>`
   return short === undefined ? long : `-${short}, ${long}`

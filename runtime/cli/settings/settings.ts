@@ -22,7 +22,7 @@ const logging = (section: 'up' | 'agent'): readonly Setting[] => [
   },
 ]
 
-/** The one declaration of every setting: flags, variables, `konor.yaml` and docs/reference/config.md. */
+/** The single source of all settings: flags, variables, `konor.yaml` and docs/reference/config.md. */
 export const SETTINGS: readonly Setting[] = [
   {
     name: 'url',

@@ -9,11 +9,11 @@ const WANTED = { ...STANDARD, OTEL_TRACES_EXPORTER: 'otlp' }
 
 function read(variables: Readonly<Record<string, string>>, own?: string) {
   const settings = { text: (name: string) => (name === 'otlp-endpoint' ? own : undefined) }
-  const said = traceSettings(settings, variables, { add: () => () => {} })
-  return said && [said.endpoint.href, said.headers()]
+  const resolved = traceSettings(settings, variables, { add: () => () => {} })
+  return resolved && [resolved.endpoint.href, resolved.headers()]
 }
 
-test('the variables of OpenTelemetry count only when asked for, and their headers go to their address alone', t => {
+test('OpenTelemetry variables apply only on request, and their headers go only to their own endpoint', t => {
   t.is(read(STANDARD), undefined)
   t.is(read({ ...WANTED, OTEL_SDK_DISABLED: 'true' }), undefined)
   t.deepEqual(read(WANTED), [
@@ -24,7 +24,7 @@ test('the variables of OpenTelemetry count only when asked for, and their header
   t.deepEqual(read(WANTED, 'http://own:4318'), ['http://own:4318/v1/traces', {}])
 })
 
-test('a collector that cannot work is an error at the start, which quotes no secret', t => {
+test('an invalid collector fails at startup without quoting a secret', t => {
   t.throws(() => read({ ...WANTED, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }), { message: /OTLP over HTTP/ })
   for (const bad of [
     () => read({ ...WANTED, OTEL_EXPORTER_OTLP_HEADERS: 'Bearer hunter2' }),
@@ -34,7 +34,7 @@ test('a collector that cannot work is an error at the start, which quotes no sec
     t.notRegex(t.throws(bad, { code: 'KONOR_CLI_USAGE' }).message, /hunter2/)
 })
 
-test('the name of a resource attribute is any text', t => {
+test('a resource attribute name can be any text', t => {
   const OTEL_RESOURCE_ATTRIBUTES = 'k8s.pod.label.app.kubernetes.io/name=konor, a%3Db:c = x%2Cy=z%0A,größe=,'
   const settings = traceSettings(
     { text: () => undefined },

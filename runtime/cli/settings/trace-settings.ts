@@ -10,8 +10,9 @@ type Variables = Readonly<Record<string, string | undefined>>
 type Pairs = Readonly<Record<string, string>>
 
 /**
- * Where spans go; undefined: nowhere. Platforms set the address of OpenTelemetry for every program that they start, so
- * the standard variables count only with `OTEL_TRACES_EXPORTER=otlp`. Their headers go to their own address alone.
+ * Returns the span exporter's settings, or undefined if tracing is off. Platforms set the OpenTelemetry endpoint for
+ * every process, so the standard variables apply only with `OTEL_TRACES_EXPORTER=otlp`. Their headers are sent only to
+ * their own endpoint.
  */
 export function traceSettings(
   settings: Pick<Settings, 'text'>,
@@ -49,7 +50,7 @@ export function traceSettings(
 }
 
 function standardAddress(variables: Variables): WebAddress & { readonly given: Pairs } {
-  /** The variable for traces goes before the one for all signals. */
+  /** The trace-specific variable overrides the general one. */
   const nameOf = (end: string): string =>
     variables[`OTEL_EXPORTER_OTLP_TRACES_${end}`]
       ? `OTEL_EXPORTER_OTLP_TRACES_${end}`
@@ -65,7 +66,7 @@ function standardAddress(variables: Variables): WebAddress & { readonly given: P
   return { ...address, given: headersIn(headers, variablePairs(headers, variables[headers])) }
 }
 
-/** The text is in no error: it may hold a password. */
+/** Errors omit the text, because it may contain a password. */
 function addressOf(source: string, text: string, isWhole = false): WebAddress {
   const address = webAddressOf(text)
   if (address === undefined)

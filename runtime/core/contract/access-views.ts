@@ -1,57 +1,60 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { JobView } from './views.ts'
 
-/** An API key, never the key itself. */
+/** An API key's metadata, without the secret. */
 export interface ApiKeyView {
-  /** Its name: the audit has it as `key/ID`. */
+  /** The key's name. The audit log shows it as `key/ID`. */
   readonly id: string
   readonly state: 'active' | 'revoked' | 'expired'
   readonly readOnly: boolean
   readonly teams: readonly string[]
-  /** Whose it is, where it says so. */
+  /** The user who owns the key, if any. */
   readonly person?: string
   readonly by: string
-  /** Absent for the first key of the cluster. */
+  /** Absent for the root key. */
   readonly createdAt?: string
-  /** Absent: it does not expire. */
+  /** Absent if the key does not expire. */
   readonly expiresAt?: string
 }
 
-/** What the creation of an API key answers: the one place where the key stands. */
+/** The response to creating an API key. No other response contains the secret. */
 export interface NewApiKey extends Pick<ApiKeyView, 'id' | 'readOnly' | 'teams' | 'person' | 'expiresAt'> {
   readonly key: string
 }
 
-/** One key of the ring, without the key. */
+/** The metadata of one key in the key ring. */
 export interface SealKeyView {
   readonly id: string
   readonly createdAt: string
-  /** New values are sealed with it. */
+  /** True for the key that seals new values. */
   readonly isNewest: boolean
-  /** Values in use that it sealed: declared ones, those that groups run, and those of open requests. */
+  /** The number of values in use under this key: declared, running in groups, or in open change requests. */
   readonly values: number
 }
 
 export interface SealView {
   readonly keys: readonly SealKeyView[]
-  /** Values in use that no key here opens. */
+  /** The number of values in use that no available key can decrypt. */
   readonly lost: number
-  /** ConfigSets and Namespaces that a renewal would seal anew. */
+  /** The number of ConfigSets and Namespaces that a renewal would reseal. */
   readonly behind: number
 }
 
-/** What a renewal began. Said again, it goes on with what is left. */
+/** The result of starting a renewal. A repeated call continues with the remainder. */
 export interface SealRenewalView {
   readonly job: JobView | null
-  /** What could not be sealed anew, with the reason. */
+  /** Paths that could not be resealed, with the reason. */
   readonly skipped: readonly { readonly path: string; readonly reason: string }[]
-  /** ConfigSets and Namespaces that wait for the next renewal. */
+  /** The number of ConfigSets and Namespaces left for the next renewal. */
   readonly left: number
-  /** When no job was needed: open requests with values under an older key, which no renewal changes. */
+  /**
+   * Set if no job was needed. Lists open change requests with values under an older key, which a renewal does not
+   * change.
+   */
   readonly requests?: readonly string[]
 }
 
-/** What is kept of an API key. A key is 32 random bytes: it needs no slow hash. */
+/** Returns the stored form of an API key. A key is 32 random bytes, so it needs no slow hash. */
 export function apiKeyDigest(apiKey: string): Digest {
   return digestOfBytes(Buffer.from(apiKey, 'utf8'))
 }

@@ -1,22 +1,21 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Liveness, Page, PageRequest } from './views.ts'
 
-/** What readers get of health, analytics and alerts. Times are ISO 8601 UTC; ratios are from 0 to 1. */
+/** Views of health, analytics and alerts. Times are ISO 8601 UTC, and ratios range from 0 to 1. */
 
 export type HealthState = 'healthy' | 'degraded' | 'unknown'
 
-/** Ends and mean of what was measured. */
 export interface RangeView {
   readonly mean: number
   readonly max: number
   readonly min?: number
 }
 
-/** A node as it is now; what is not known is absent. */
+/** A node's current health. Unknown values are omitted. */
 export interface VitalsView {
   readonly name: string
   readonly state: HealthState
-  /** Why it is not healthy. */
+  /** Why the node is not healthy. */
   readonly reasons: readonly string[]
   readonly liveness: Liveness
   readonly version: string
@@ -24,9 +23,9 @@ export interface VitalsView {
   readonly heardAt?: string
   readonly heardByGossipAt?: string
   readonly heardByLinkAt?: string
-  /** Median to its peers, as the node measured it. */
+  /** The median to its peers, as measured by the node. */
   readonly roundTripMs?: number
-  /** From central, the newest. */
+  /** The latest measurement from central. */
   readonly centralRoundTripMs?: number
   readonly loss?: number
   readonly loopLagP99Ms?: number
@@ -95,7 +94,7 @@ export interface AlertView {
   readonly deliveries: { readonly waiting: number; readonly delivered: number; readonly undelivered: number }
 }
 
-/** What one receiver or webhook made of a test. */
+/** The result of a test alert for one receiver or webhook. */
 export interface AlertTestView {
   readonly receiver: string
   readonly type: string
@@ -107,19 +106,19 @@ export type FleetOrder = 'name' | 'round-trip' | 'loss' | 'lag' | 'load' | 'memo
 
 export interface HealthRange {
   readonly resolution: '10s' | '1m' | '1h'
-  /** Wall milliseconds; default: the newest hundred stretches. */
+  /** Wall clock milliseconds. Defaults to the newest 100 buckets. */
   readonly fromMs?: number
   readonly toMs?: number
 }
 
-/** What may be asked of health and analytics. Throws `KONOR_ENGINE_NOT_FOUND`, `KONOR_ENGINE_INVALID`. */
+/** Health and analytics queries. Throws `KONOR_ENGINE_NOT_FOUND` and `KONOR_ENGINE_INVALID`. */
 export interface AnalyticsReads {
   nodeHealth(name: string, range: HealthRange): Promise<NodeHealthView>
-  /** Every node as it is now, by name, or the worst first. */
+  /** Returns the current health of every node, by name or worst first. */
   fleetHealth(page: PageRequest, order: FleetOrder, keep?: (node: string) => boolean): Page<VitalsView>
   versions(page: PageRequest, keep?: (node: string) => boolean): Page<VersionShareView>
   platforms(page: PageRequest, keep?: (node: string) => boolean): Page<PlatformShareView>
-  /** Alerts, the newest first. */
+  /** Returns alerts, newest first. */
   alerts(
     page: PageRequest,
     filter: { readonly state?: string; readonly kind?: string },

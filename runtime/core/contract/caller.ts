@@ -1,33 +1,33 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 
-/** Who asks, and how to tell a repetition of one request from a second request. */
+/** The caller of a request, and the fields that distinguish a retry from a new request. */
 export interface Caller {
   /** `key/ID` of the API key, or `system`. */
   readonly principal: string
   readonly scopes: readonly string[]
   readonly idempotencyKey?: string
-  /** Digest of the request's method, path and body: another body under the same key is refused. */
+  /** Digest of the request's method, path and body. A different body under the same idempotency key is rejected. */
   readonly requestDigest?: Digest
-  /** As it was before it covered the key, for requests that are remembered from then. */
+  /** The digest in its older format, which did not cover the key. Matches receipts stored in that format. */
   readonly formerDigest?: Digest
-  /** W3C trace context of the request, carried to job, link frames and agent logs. */
+  /** The W3C trace context of the request, propagated to the job, link frames and agent logs. */
   readonly traceparent?: string
-  /** From where it came; left out where another central passed it on. */
+  /** The client's IP address. Omitted if another central forwarded the request. */
   readonly ip?: string
-  /** Why they ask, in their own words. */
+  /** The caller's free-text reason. */
   readonly message?: string
 }
 
-/** What somebody showed: an API key, by its digest, or that the identity provider vouches for them, by their name. */
-export type Holder = ({ readonly keyDigest: Digest } | { readonly person: string }) & {
-  /** Of a browser: how often its person had been locked out when it signed in. It is signed out by the next time. */
+/** A presented credential: the digest of an API key, or the name of an SSO user. */
+export type CredentialHolder = ({ readonly keyDigest: Digest } | { readonly person: string }) & {
+  /** For a browser session, the user's lockout count at sign-in. The next lockout invalidates the session. */
   readonly locks?: number
 }
 
-/** Somebody who is let in. */
-export interface Admitted extends Pick<Caller, 'principal' | 'scopes'> {
-  /** How often an admin has locked them out so far; never, unless it says so. */
+/** An authenticated caller. */
+export interface AuthenticatedCaller extends Pick<Caller, 'principal' | 'scopes'> {
+  /** How many times an admin has locked the user out. Defaults to 0. */
   readonly locks?: number
-  /** What they should know of their rights. */
+  /** A warning about the caller's permissions. */
   readonly warning?: string
 }

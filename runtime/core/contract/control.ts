@@ -8,25 +8,25 @@ import type { Page, PageRequest } from './views.ts'
 import type { ControlWrites } from './writes.ts'
 
 /**
- * All that REST, the command line and tests may ask of a central. Every member throws `KonorError`. Code that needs a
- * part takes that part: `StateReads` serves a moment of the past as well as the present.
+ * Everything that REST, the CLI and tests can request from a central. Every member throws `KonorError`. Depend on the
+ * narrowest interface, since `StateReads` also serves historical states.
  */
 export interface Control extends ControlReads, ControlWrites, FleetControl, SourceControl, AnalyticsReads {
-  /** Sends a test to each receiver of alerts, once. `KONOR_ENGINE_NOT_POSSIBLE` where there is none. */
+  /** Sends one test to each alert receiver. Throws `KONOR_ENGINE_NOT_POSSIBLE` if there is none. */
   testAlerts(caller: Caller): Promise<readonly AlertTestView[]>
 }
 
-/** What is known of the nodes by their links and by gossip, and is in no journal. */
+/** Node information from links and gossip that is not in the journal. */
 export interface FleetControl {
   gossip(): GossipView
-  /** Begins to rotate the group key of gossip; refuses with `KONOR_GOSSIP_ROTATING` while that is under way. */
+  /** Starts a gossip key rotation. Throws `KONOR_GOSSIP_ROTATING` if one is in progress. */
   rotateGossipKey(caller: Caller): Promise<GossipView>
   fleetDiff(): Promise<FleetDiffView>
-  /** Applications from Git on all servers, as their agents told them last. */
+  /** Returns the applications deployed from Git on all servers, as last reported by their agents. */
   apps(page: PageRequest, keep?: (node: string) => boolean): Page<AppView>
   app(node: string, name: string): AppView
-  /** Goes back, follows the repository again, or tries again; resolves when the server has taken it. */
-  steerApp(
+  /** Rolls back, resumes following the repository, or retries. Resolves when the server accepts the action. */
+  controlApp(
     request: {
       readonly node: string
       readonly app: string

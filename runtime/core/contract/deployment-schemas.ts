@@ -1,7 +1,7 @@
 import { CHANGE_ACTIONS, ENGINES, NOTE_KINDS } from '../../../actors/vocabulary/engine-plan.ts'
 import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES } from './deployment-views.ts'
 import { ORDER_CHECKS } from './platform-views.ts'
-import { UPGRADE_ACTIONS, UPGRADE_STANDINGS, UPGRADE_STATES } from './upgrade-views.ts'
+import { UPGRADE_ACTIONS, UPGRADE_STATUSES, UPGRADE_STATES } from './upgrade-views.ts'
 import {
   anyValue,
   array,
@@ -55,7 +55,7 @@ export const deploymentOutcome = object(
   { reason: text(), rollout: text("the job that rolls out the deployment's outputs") },
 )
 
-const standing = { is: oneOf(...UPGRADE_STANDINGS), reason: text() }
+const upgradeStatus = { is: oneOf(...UPGRADE_STATUSES), reason: text() }
 const upgrade = object(
   {
     offer: text(),
@@ -78,12 +78,12 @@ const upgrade = object(
     reason: text('what the upgrade is waiting for, or why it ended'),
     needsPerson: boolean,
     counts: {
-      ...object(Object.fromEntries(UPGRADE_STANDINGS.map(one => [one, integer]))),
+      ...object(Object.fromEntries(UPGRADE_STATUSES.map(one => [one, integer]))),
       description:
         "deployment counts: the offer's owner sees all deployments, and other callers see those that they can view",
     },
     deployments: {
-      ...array(object({ path: text(), ...standing }, { wave: integer })),
+      ...array(object({ path: text(), ...upgradeStatus }, { wave: integer })),
       description: 'a sample of the outdated deployments that the caller can view',
     },
     actions: array(oneOf(...UPGRADE_ACTIONS)),
@@ -140,7 +140,7 @@ export const deploymentComponents: Readonly<Record<string, Schema>> = {
     },
     {
       running: { ...integer, description: 'the offer version with which the deployment was last ready' },
-      behind: { ...object(standing), description: 'why the deployment is not on the latest version' },
+      behind: { ...object(upgradeStatus), description: 'why the deployment is not on the latest version' },
       upgrade: oneOf('first', 'never'),
       pinned: { ...boolean, description: 'true if the manifest sets `version`' },
       shared: {

@@ -1,6 +1,6 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { ArgoSeen, Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { ArgoStatus, Delivery } from '../../../actors/vocabulary/delivery.ts'
 import type {
   ChangeCounts,
   Diagnostic,
@@ -8,19 +8,19 @@ import type {
   PlanNote,
   ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import type { StandingView } from './upgrade-views.ts'
+import type { UpgradeStatusView } from './upgrade-views.ts'
 
-/** An offer, as those see it who may order it. */
+/** An offer as shown to callers who may deploy it. */
 export interface OfferView {
   readonly name: string
   readonly about: string
   readonly owner?: string
   readonly for: readonly string[]
-  /** JSON Schema 2020-12 of what people may choose. */
+  /** The JSON Schema 2020-12 of the inputs. */
   readonly form: Readonly<Record<string, CborValue>>
   readonly engines: readonly EngineName[]
   readonly version: number
-  /** The version that new deployments get, since the upgrade to the newest went back. */
+  /** The version that new deployments get because the upgrade to the newest was rolled back. */
   readonly fallback?: number
   readonly updatedAt: string
 }
@@ -38,15 +38,15 @@ export const DEPLOYMENT_STATES = [
 ] as const
 export type DeploymentState = (typeof DEPLOYMENT_STATES)[number]
 
-/** `committed` is as far as a deployment comes whose manifests go to Git with nobody to follow them. */
-export function isAsOrdered(state: DeploymentState): boolean {
+/** `committed` is the final state of a deployment whose manifests go to Git without Argo CD monitoring. */
+export function isInDesiredState(state: DeploymentState): boolean {
   return state === 'ready' || state === 'committed'
 }
 
-/** In the audit: a deployment has a new commit. */
+/** The audit action for a new commit of a deployment. */
 export const COMMIT_ACTION = 'deployment.commit'
 
-/** The colour of each state, wherever it is shown. */
+/** The color of each state in every UI. */
 export const DEPLOYMENT_TONES = {
   ready: 'good',
   changing: 'busy',
@@ -65,101 +65,104 @@ export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
 export interface DeploymentView {
   readonly path: string
   /**
-   * It is only shared with the reader. Then path, offer, engine, state and outputs are told, and all else is empty,
-   * whatever it holds. Of sensitive outputs only the names are told, in `sealed`.
+   * Set if the deployment is only shared with the reader. The view then has the path, offer, engine, state and
+   * outputs, and all other fields are empty. `sealed` lists sensitive outputs by name only.
    */
   readonly shared?: { readonly sealed: readonly string[] }
   readonly labels: Readonly<Record<string, string>>
   readonly uses: string
-  /** Of the offer: the one that is declared, and the newest. */
+  /** The declared and the newest version of the offer. */
   readonly version: number
   readonly latest: number
-  /** The version with which its engine last said that it is ready; left out before. */
+  /** The version at which the engine last reported ready. Omitted until then. */
   readonly running?: number
-  /** Why it is not with the newest version, or cannot leave one that went back. */
-  readonly behind?: StandingView
+  /** Why it is not on the newest version, or cannot leave a rolled-back one. */
+  readonly behind?: UpgradeStatusView
   readonly upgrade?: 'first' | 'never'
-  /** Its document names `version`. */
+  /** Set if its document specifies `version`. */
   readonly pinned?: true
   readonly with: Readonly<Record<string, CborValue>>
   readonly for: readonly string[]
   readonly share: readonly string[]
   readonly prefix?: string
   readonly state: DeploymentState
-  /** In a sentence: what has to happen next, and why. Left out when it is ready. */
+  /** A sentence that describes what must happen next, and why. Omitted if it is ready. */
   readonly waitsFor?: string
-  /** What is declared was aborted, and what ran before still does: in a sentence. */
+  /** A sentence that explains that the declared change was aborted and the previous one still runs. */
   readonly held?: string
-  /** What its state allows now; whether the caller may is another matter. */
+  /** The actions that its state allows, regardless of the caller's permissions. */
   readonly actions: readonly DeploymentAction[]
   readonly engine: EngineName
   /** The node that runs its engine. */
   readonly on: string | null
-  /** Entries of the ConfigSet at its path; sensitive ones are sealed. */
+  /** The entries of the ConfigSet at its path. Sensitive ones are sealed. */
   readonly outputs: Readonly<Record<string, CborValue>>
-  /** Outputs that the programs of a group do not get, since its later ConfigSet `by` has these keys too. */
+  /** Outputs that a group's processes do not receive, because the later ConfigSet `by` overrides them. */
   readonly overridden?: readonly OverriddenOutputs[]
-  /** Of the newest plan; all 0 before the first, and after one that found nothing to do. */
+  /** The counts of the newest plan. All 0 before the first plan and after an empty one. */
   readonly plan: ChangeCounts
-  /** A promotion that names it is refused when the plan is another by then. */
+  /** A promotion that names this digest is rejected if the plan has changed. */
   readonly planDigest?: Digest
   /** The first notes of the newest plan. */
   readonly notes?: readonly PlanNote[]
-  /** Why it failed, in the engine's words. */
+  /** The engine's own errors. */
   readonly diagnostics?: readonly Diagnostic[]
-  /** Changes of which nobody knows whether they happened. */
+  /** Changes whose outcome is unknown. */
   readonly unknown?: readonly ResourceChange[]
-  /** Of one whose offer has `deliver`, from its first plan on. */
+  /** Set from the first plan onward if its offer has `deliver`. */
   readonly delivery?: DeliveryView
   readonly needs: readonly string[]
   readonly usedBy: readonly string[]
-  /** The newest job that was about it. */
+  /** The newest job for this deployment. */
   readonly job: string
-  /** The job that rolls its newest outputs out. */
+  /** The job that rolls out its newest outputs. */
   readonly rollout?: string
-  /** When its engine last said that all is as ordered. */
+  /** When the engine last confirmed the desired state. */
   readonly seenAt?: string
-  /** When a look last said how it stands, as ordered or not. */
+  /** When a drift check last finished, with or without drift. */
   readonly lookedAt?: string
-  /** When the next look for drift is due. Left out where its offer says `never`, and while it is not at rest. */
+  /** When the next drift check is due. Omitted if the offer sets `never`, or while the deployment is not idle. */
   readonly nextLookAt?: string
-  /** Looks for drift fail, in a sentence: since when, and why. Its state is that of the last one that did not. */
+  /** A sentence that describes since when and why drift checks fail. The state is from the last successful check. */
   readonly unlooked?: string
   readonly by: string
   readonly updatedAt: string
 }
 
 export interface DeliveryView extends Omit<Delivery, 'argocd'> {
-  readonly argocd?: Omit<ArgoSeen, 'seenAtMs'> & { readonly seenAt: string }
-  /** Without Argo CD: a sentence that says how little is known. */
+  readonly argocd?: Omit<ArgoStatus, 'seenAtMs'> & { readonly seenAt: string }
+  /** Without Argo CD, a sentence that explains that the cluster state is not monitored. */
   readonly unwatched?: string
 }
 
-/** Narrows a list of deployments; all that is given has to hold. */
+/** Filters a list of deployments. All given conditions must hold. */
 export interface DeploymentFilter {
-  /** Any of these. */
+  /** Matches any of these states. */
   readonly state?: readonly DeploymentState[]
   readonly uses?: string
   /** At this path, or below it. */
   readonly below?: string
-  /** Words, each a part of its path, offer, state, groups or labels, or of its marks `held`, `behind`, `unlooked`. */
+  /**
+   * Words that must each occur in its path, offer, state, groups, labels, or the marks `held`, `behind` and
+   * `unlooked`.
+   */
   readonly search?: string
-  /** Whether its offer has a newer version than the one that runs, or is declared. */
+  /** Whether its offer has a version newer than the running or declared one. */
   readonly behind?: boolean
-  /** Only those whose manifests go to Git. */
+  /** Only deployments with GitOps delivery. */
   readonly delivered?: true
-  /** Those that others share with the reader's teams, in place of the reader's own. */
+  /** Lists deployments shared with the reader's teams instead of the reader's own. */
   readonly shared?: boolean
-  /** `trouble`: what stands still, then what is under way, then what is ready. Default: by path. */
+  /** `trouble` sorts blocked deployments first, then changing ones, then ready ones. Defaults to `path`. */
   readonly sort?: 'path' | 'trouble'
 }
 
-/** A page of deployments. The numbers are of all pages and states: the filter `state` leaves them as they are. */
+/** A page of deployments. The counts cover all pages and ignore the `state` filter. */
 export interface DeploymentsView {
   readonly items: readonly DeploymentView[]
   readonly next: string | null
   readonly counts: Readonly<Record<DeploymentState, number>>
-  /** Of those that are `ready` or `committed`. */
+  /** The number of held deployments among the `ready` or `committed` ones. */
   readonly held: number
 }
 
@@ -173,7 +176,7 @@ export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
   return `${by} overrides this deployment's ${keys.join(', ')} in group ${group}: remove the keys from ${by}, or set a prefix on the deployment`
 }
 
-/** Whether an engine's error asks for an order with a flag. A retry has no flags, so it would fail in the same way. */
+/** Returns true if an engine's error suggests a flag. A retry has no flags, so it would fail in the same way. */
 export function advisesFlag(reason: string): boolean {
   return /--(force-conflicts|replace|adopt|state)\b|force-replace address/.test(reason)
 }
@@ -182,20 +185,19 @@ export function forgettingText(path: string): string {
   return `forgetting ${path} does not destroy its resources: they may still exist and incur costs until you remove them manually`
 }
 
-/** An engine's own plan. */
 export interface EnginePlanView {
   readonly path: string
   readonly digest?: Digest
   readonly counts: ChangeCounts
-  /** Losses first; at most a thousand. */
+  /** Destructive changes first, at most 1,000. */
   readonly changes: readonly ResourceChange[]
   readonly text: string
   readonly notes?: readonly PlanNote[]
-  /** In a diff: what rules have against this plan, a sentence for each. */
+  /** In a diff, one sentence per rule violation. */
   readonly denied?: readonly string[]
 }
 
-/** In a diff: the plan that an engine would carry out, or why there is none to show. */
+/** In a diff, the plan that an engine would apply, or why none is available. */
 export type EnginePreview = EnginePlanView | { readonly path: string; readonly unplanned: string }
 
 /** Imports and moves change the state, although they change no resource. */
@@ -204,16 +206,16 @@ export function mayChange(preview: EnginePreview): boolean {
   return preview.notes?.some(({ kind }) => kind !== 'warning' && kind !== 'hook') === true
 }
 
-/** What a job does about one deployment. */
+/** A job's outcome for one deployment. */
 export interface DeploymentOutcome {
   readonly path: string
   readonly outcome: 'pending' | 'succeeded' | 'failed' | 'cancelled'
   readonly reason?: string
-  /** The job that rolls its outputs out; an earlier one where they are as before. */
+  /** The job that rolls out its outputs. An earlier job if the outputs are unchanged. */
   readonly rollout?: string
 }
 
-/** What the engines of a job have said, without secrets. Each part only grows, and new parts come last. */
+/** The output of a job's engines, with secrets redacted. Parts and their lines are append-only. */
 export interface JobLogView {
   readonly job: string
   readonly isEnded: boolean

@@ -2,77 +2,77 @@ import type { Revision } from '../../../actors/vocabulary/revision.ts'
 import type { AppReport } from '../../network/links/protocol.ts'
 import type { EntryDiff, Liveness } from './views.ts'
 
-/** What nodes run that restored or copied data lacks: what taking over changes on them. */
+/** The difference between what nodes run and restored or copied data, which a takeover would change. */
 export interface FleetDiffView {
   readonly changed: boolean
   readonly groups: readonly FleetGroupDiff[]
-  /** On a central that only looks: how much of the fleet it has seen. */
+  /** In recovery mode, how much of the fleet this central has seen. */
   readonly look?: {
-    /** Nodes that have told what they run. */
+    /** The number of nodes that have reported what they run. */
     readonly told: number
-    /** Nodes that have not come, and those whose agents cannot tell: nothing is known of what they run. */
+    /** Nodes that have not connected, and nodes whose agents are too old to report. What they run is unknown. */
     readonly unheard: readonly string[]
     readonly tooOld: readonly string[]
-    /** What agents call themselves whose keys this data does not know. */
+    /** The self-reported names of agents whose keys are not in this data. */
     readonly unknownNodes: readonly string[]
-    /** Groups that a node serves, and is not in by this data. */
+    /** Groups that a node serves but does not belong to in this data. */
     readonly unknownGroups: readonly string[]
   }
 }
 
 export interface FleetGroupDiff {
   readonly group: string
-  /** Decides how the nodes get this data. */
+  /** The policy that would roll out this data. */
   readonly policy: string
   /** The newest revision that was committed to its nodes. */
   readonly running: Revision
-  /** From that revision to this data; left out while no node has given its bundle. */
+  /** The changes from that revision to this data. Omitted until a node has sent its bundle. */
   readonly changes?: readonly EntryDiff[]
 }
 
-/** An application from Git on one server, as `konta status` there tells it. */
+/** An application deployed from Git on one server, as `konta status` reports it there. */
 export interface AppView extends AppReport {
   readonly node: string
-  /** Of that server: what one that is away told last may be over. */
+  /** The server's liveness. The last report of an offline server may be outdated. */
   readonly liveness: Liveness
-  /** When the server told it. */
+  /** When the server sent the report. */
   readonly heardAt: string
 }
 
-/** A member of gossip as central sees it. */
+/** A gossip member as seen by central. */
 export interface GossipMemberView {
-  /** Null: no node of this cluster has its key; it counts nowhere. */
+  /** Null if no node of this cluster has the member's key. Such a member is not counted. */
   readonly node: string | null
   readonly member: string
   readonly address: string
   readonly status: 'alive' | 'suspect' | 'dead' | 'left'
-  /** Of the last probe of central that it answered. */
+  /** From the last probe by central that it acknowledged. */
   readonly roundTripMs?: number
 }
 
-/** Central as a member of gossip, and what it knows of the others. */
+/** Central's own gossip state and its view of the other members. */
 export interface GossipView {
   readonly preset: string
   readonly address: string
   readonly member: string
-  /** Lifeguard's score of central itself: 0 is well. */
+  /** Central's Lifeguard local health score. 0 is healthy. */
   readonly localHealth: number
-  /** A crash is journaled within this; a new leader accuses nobody before. */
+  /** A crash is journaled within this time. A new leader suspects no node before it elapses. */
   readonly detectionBoundMs: number
   readonly keys: {
     readonly generation: number
     readonly phase: 'settled' | 'installing' | 'using' | 'removing'
     readonly since?: string
-    /** Ids of keys; never keys. */
+    /** Key IDs, never the keys. */
     readonly primary: string
     readonly ids: readonly string[]
-    /** Nodes that the phase waits for, a few of them. */
+    /** A sample of the nodes that the phase waits for. */
     readonly waitingFor: readonly string[]
     readonly waitingForCount: number
-    /** A node was removed: a rotation follows by itself. */
+    /** A node was removed, so a rotation follows automatically. */
     readonly owed: boolean
   }
-  /** Members that are nodes of this cluster, by status, and those that are not. */
+  /** This cluster's nodes by status, and the number of foreign members. */
   readonly counts: {
     readonly alive: number
     readonly suspect: number
@@ -81,26 +81,25 @@ export interface GossipView {
     readonly foreign: number
   }
   readonly members: readonly GossipMemberView[]
-  /** Members beyond those shown. */
+  /** The number of members not shown. */
   readonly membersMore: number
 }
 
-/** One of the centrals of a cluster. */
 export interface CentralView {
   readonly name: string
   readonly role: 'leading' | 'following' | 'looking'
   readonly epoch: number
-  /** Where REST is. */
+  /** The REST URL. */
   readonly url: string
-  /** Records that it has not folded yet. */
+  /** The number of records that it has not folded yet. */
   readonly behind: number
-  /** When it took its role. */
+  /** When it entered its role. */
   readonly since: string
-  /** Why it would not take the lead now. */
+  /** Why it cannot become the leader now. */
   readonly unable?: string
 }
 
-/** What came of a hand-over. `from` and `leader` are the same when the central that was named led already. */
+/** The result of a handover. `from` equals `leader` if the named central was already the leader. */
 export interface HandOverView {
   readonly from: string
   readonly leader: string

@@ -1,7 +1,6 @@
 /**
- * The sections of the inspector, in the order of its navigation, where each stands below its `area`; `key` leads there
- * after `g`. Central answers these paths, and all below them, with the page. Addresses are shared and bookmarked: they
- * never change.
+ * The inspector's sections in navigation order, each under its `area`. Pressing `g` and then `key` opens one. Central
+ * serves the page at these paths and below. Users share and bookmark the URLs, so they must never change.
  */
 export const INSPECTOR_SECTIONS = [
   { title: 'Overview', path: '/', key: 'o', area: '' },
@@ -32,7 +31,7 @@ const SECTION_OF: Readonly<Record<string, string>> = {
   offer: 'catalog',
 }
 
-/** The page of what an alert is about, and the name of that thing where it has one. */
+/** Returns the page for an alert's subject, and the subject's name if it has one. */
 export function pageOfSubject(
   subject: string,
 ): { readonly name?: string; readonly path: string } | undefined {

@@ -3,6 +3,6 @@ export interface JobBlocker {
   readonly job: string
   /** The group whose lock that job holds. */
   readonly group: string
-  /** The command that ends the wait. Left out while that job is starting or rolling back. */
+  /** The command that ends the wait. Omitted while that job is starting or rolling back. */
   readonly command?: string
 }

@@ -9,7 +9,7 @@ interface Dated {
   readonly createdAt: string
 }
 
-/** Whether `order` is why `rollout` runs. Outputs that stay the same name the job that rolled them out back then. */
+/** Returns true if `order` caused `rollout`. Unchanged outputs refer to the earlier job that rolled them out. */
 export function isCausedBy(rollout: Dated, order: Dated): boolean {
   return rollout.createdAt >= order.createdAt
 }

@@ -1,9 +1,9 @@
 import type { DeploymentState, DeploymentView } from './deployment-views.ts'
 import type { GroupView, Liveness } from './views.ts'
 
-/** What somebody on call asks first: what needs them, what moves, and where something is. Times are ISO 8601 UTC. */
+/** Views for on-call users: what needs attention, what is changing, and search. Times are ISO 8601 UTC. */
 
-/** Each kind of need with how it weighs, in the order in which they are listed. */
+/** The severity of each kind of attention item, in display order. */
 export const NEED_TONES = {
   'critical-alert': 'bad',
   'group-degraded': 'bad',
@@ -27,70 +27,70 @@ export const NEED_TONES = {
 } as const
 export type NeedKind = keyof typeof NEED_TONES
 
-/** One group, deployment, offer, request, source or alert that needs somebody. */
+/** One group, deployment, offer, change request, source or alert that needs attention. */
 export interface CaseView {
-  /** Its name, path or id; of an alert, the address of what it is about. */
+  /** Its name, path or ID. For an alert, the address of its subject. */
   readonly name: string
-  /** Why, as central says it elsewhere too; of a request, its title. */
+  /** The same reason that central shows elsewhere. For a change request, its title. */
   readonly reason: string
-  /** Of a rollout that nodes refuse and that waits for a person all the same: how far it is, and what it waits for. */
+  /** For a rollout that nodes reject and that also waits for a user, its progress and what it waits for. */
   readonly waits?: string
-  /** The nodes that refused or drifted, as far as `reason` names them. */
+  /** The rejecting or diverged nodes that `reason` names. */
   readonly nodes?: readonly string[]
-  /** The verbs of `konor rollout` that its state allows, the likely one last. */
+  /** The `konor rollout` commands that its state allows, with the most likely one last. */
   readonly verbs?: readonly ('promote' | 'resume' | 'retry' | 'abort' | 'keep')[]
-  /** The revision that it is about, and the one that runs. */
+  /** The affected revision, and the committed one. */
   readonly revision?: number
   readonly committed?: number
   readonly held?: GroupView['held']
   readonly job?: string
   readonly by?: string
-  /** Why the job was asked for. */
+  /** The job's change message. */
   readonly message?: string
   readonly at?: string
 }
 
-/** One cause, such as a change that waits in 300 groups; or the remainder of a kind that has many causes. */
+/** One cause, such as a change that waits in 300 groups, or the remainder of a kind with many causes. */
 export interface NeedView {
   readonly kind: NeedKind
-  /** How many it is about; `cases` are the first of them. */
+  /** The total number of cases. `cases` has the first few. */
   readonly count: number
   readonly cases: readonly CaseView[]
-  /** They have different causes. */
+  /** Set if the cases have different causes. */
   readonly isRemainder?: true
 }
 
 export interface NeedsView {
   readonly items: readonly NeedView[]
-  /** What this answer cannot tell of, each as a sentence. */
+  /** Sentences that describe what this response does not cover. */
   readonly unseen: readonly string[]
 }
 
-/** What goes on by itself, and all else in numbers. */
+/** Changes in progress, and counts of everything else. */
 export interface OverviewView {
   readonly groups: {
     readonly all: number
-    /** Those that are steady and need nobody. */
+    /** Groups that are steady and need no attention. */
     readonly steady: number
     readonly moving: number
-    /** The first of those that move. */
+    /** The first few groups with a rollout in progress. */
     readonly items: readonly GroupView[]
   }
   readonly deployments: {
     readonly counts: Readonly<Record<DeploymentState, number>>
-    /** Of those that are `ready`. */
+    /** The number of held deployments among the `ready` ones. */
     readonly held: number
-    /** The first of those that change or are deleted. */
+    /** The first few that are changing or being deleted. */
     readonly items: readonly DeploymentView[]
   }
   readonly nodes: {
     readonly counts: Readonly<Record<Liveness, number>>
-    /** The first of those that are suspect or offline, the latest first. */
+    /** The first few suspect or offline nodes, most recent first. */
     readonly away: readonly { readonly name: string; readonly liveness: Liveness; readonly since: string }[]
   }
 }
 
-/** What is counted and searched of every node: whole views of 10,000 would hold central up. */
+/** The node fields needed for counts and search. Full views of 10,000 nodes would stall central. */
 export interface NodeBrief {
   readonly name: string
   readonly liveness: Liveness
@@ -114,28 +114,28 @@ export type FoundKind = (typeof FOUND_KINDS)[number]
 
 export interface FoundView {
   readonly kind: FoundKind
-  /** Its name, path or id; of a person, the actor in the audit. */
+  /** Its name, path or ID. For a user, the actor in the audit log. */
   readonly name: string
-  /** Of a key: its ConfigSet. */
+  /** For a key, its ConfigSet. */
   readonly path?: string
   readonly state?: string
-  /** A few words that tell it from others. Of a key its value around what was found, unless that is a secret. */
+  /** A short distinguishing text. For a key, the part of its value around the match, unless it is a secret. */
   readonly detail?: string
 }
 
 export interface SearchView {
-  /** The best of each kind. */
+  /** The best matches of each kind. */
   readonly items: readonly FoundView[]
-  /** How many were found, of the kinds that have any. */
+  /** Match counts for the kinds that have any. */
   readonly counts: Readonly<Partial<Record<FoundKind, number>>>
-  /** What was not looked through, each as a sentence. */
+  /** Sentences that describe what was not searched. */
   readonly unseen: readonly string[]
 }
 
-/** The best of the keys that were found. */
+/** The best matching keys. */
 export interface FoundKeys {
   readonly items: readonly FoundView[]
   readonly count: number
-  /** ConfigSets that were left out, since a search is bounded. */
+  /** The number of ConfigSets skipped because the search is bounded. */
   readonly unsearched: number
 }

@@ -1,13 +1,13 @@
 import type { DeploymentState } from './deployment-views.ts'
 
-/** Deployments, and which refers to which: the graph that orders their making. */
+/** The dependency graph of deployments, which determines their creation order. */
 export interface DependenciesView {
-  /** In the order of making; taking away goes the other way. Without a path, those with no edge are left out. */
+  /** In creation order. Deletion uses the reverse. Without a path, deployments with no edges are omitted. */
   readonly nodes: readonly DependencyNode[]
   readonly edges: readonly DependencyEdge[]
-  /** Deployments that neither need nor are needed, and are not among `nodes`. */
+  /** The number of deployments without edges, which are not in `nodes`. */
   readonly unconnected: number
-  /** Asked with a path: what a change of its outputs would reach. */
+  /** For a query with a path, what a change to its outputs would affect. */
   readonly touches?: Touched
 }
 
@@ -15,11 +15,11 @@ export interface DependencyNode {
   readonly path: string
   readonly uses: string
   readonly state: DeploymentState
-  /** As the deployment itself says it. */
+  /** See `DeploymentView.held`. */
   readonly held?: string
-  /** It refers to a deployment that the reader may not see, so an edge is missing. */
+  /** It references a deployment that the reader may not see, so an edge is missing. */
   readonly needsOthers?: true
-  /** 0 where it needs nothing; otherwise one more than the last that it needs. */
+  /** 0 without dependencies, otherwise one more than its highest dependency. */
   readonly step: number
   /** Groups whose processes get its outputs. */
   readonly for: readonly string[]
@@ -33,35 +33,37 @@ export interface DependencyEdge {
 }
 
 export interface Touched {
-  /** Those that are planned anew, directly or through others, in that order. */
+  /** The deployments that would be replanned, directly or transitively, in order. */
   readonly deployments: readonly string[]
   readonly groups: readonly string[]
-  /** There are more, which the reader may not see. */
+  /** True if there are more that the reader may not see. */
   readonly hasOthers: boolean
 }
 
 export const ORDER_CHECKS = ['order', 'form', 'reference', 'cycle', 'rights', 'quota', 'rule'] as const
 
-/** One reason why orders would be refused. `order` is all that has no check of its own, as an unknown offer. */
+/**
+ * One reason to reject deployment operations. `order` covers everything without its own check, such as an unknown
+ * offer.
+ */
 export interface Violation {
   readonly check: (typeof ORDER_CHECKS)[number]
-  /** Of the deployment; of a quota, its namespace. Left out where it is about several deployments. */
+  /** The deployment's path, or the Namespace for a quota. Omitted if it concerns several deployments. */
   readonly path?: string
   readonly message: string
-  /** Where it stands in the document of the deployment. */
+  /** The location in the deployment's document. */
   readonly pointer?: string
 }
 
 export interface ValidationView {
   readonly valid: boolean
   readonly violations: readonly Violation[]
-  /** The paths in the order of making; empty where they are not valid. */
+  /** The paths in creation order. Empty if they are invalid. */
   readonly order: readonly string[]
 }
 
-/** The quotas of one namespace. */
 export interface QuotaView {
   readonly path: string
-  /** `of` is `deployments`, or the name of an offer. `used` counts all that is ordered below the path and not gone. */
+  /** `of` is `deployments` or an offer name. `used` counts all deployments below the path until they are deleted. */
   readonly limits: readonly { readonly of: string; readonly max: number; readonly used: number }[]
 }

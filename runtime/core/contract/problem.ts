@@ -15,21 +15,21 @@ export interface Problem {
   readonly retryable: boolean
   readonly traceId: string
   readonly errors: readonly ErrorDetail[]
-  /** Facts of this occurrence: what moved, which bound. */
+  /** Details of this occurrence, such as the changed version or the exceeded limit. */
   readonly details?: Readonly<Record<string, unknown>>
 }
 
-/** The stable, relative address of the page that documents an error code. */
+/** Returns the stable, relative URL of an error code's page. */
 function errorPagePath(code: string): string {
   return `/docs/reference/errors/${errorPageName(code)}`
 }
 
-/** `KONOR_API_NOT_FOUND` → `konor-api-not-found`: the name of its page. */
+/** Returns the page name for an error code: `KONOR_API_NOT_FOUND` → `konor-api-not-found`. */
 export function errorPageName(code: string): string {
   return code.toLowerCase().replaceAll('_', '-')
 }
 
-/** The problem document of an operating error, made from the error table alone: no stack, no cause. */
+/** Builds the problem document for an operational error from the error table. Includes no stack or cause. */
 export function problemOf(error: KonorError, instance: string, traceId: string): Problem {
   const { status, title, retryable } = error.spec
   return {
@@ -46,7 +46,7 @@ export function problemOf(error: KonorError, instance: string, traceId: string):
   }
 }
 
-/** What each exit code of the CLI says. */
+/** The meaning of each CLI exit code. */
 export const EXIT_MEANINGS: Readonly<Record<number, string>> = {
   0: 'ok',
   1: 'differences found, or a negative result',
@@ -63,7 +63,6 @@ export const EXIT_MEANINGS: Readonly<Record<number, string>> = {
 
 export const ERROR_CODES = (Object.keys(errors) as ErrorCode[]).sort()
 
-/** The page of one error code, as Markdown. */
 export function errorPage(code: ErrorCode): string {
   const spec: ErrorSpec = errors[code]
   return `# ${code}
@@ -80,7 +79,7 @@ ${spec.help}
 `
 }
 
-/** What is told to a writer who has waited in vain: nobody knows whether the record is in the journal. */
+/** The error for a write that timed out. The record may or may not be in the journal. */
 export function undecided(why = 'too many journal servers are unreachable'): KonorError {
   return new KonorError('KONOR_ENGINE_UNDECIDED', `the outcome of the write is unknown: ${why}`)
 }

@@ -1,16 +1,16 @@
-import type { ProgramState } from '../../../actors/vocabulary/report.ts'
+import type { ProcessState } from '../../../actors/vocabulary/report.ts'
 import type { Revision } from '../../../actors/vocabulary/revision.ts'
 
-/** One instance of a program that reads a group, as its node knows it. */
+/** One instance of a process that reads a group, as reported by its node. */
 export interface ProcessView {
   readonly process: string
-  /** Empty for a program that is expected and never came. */
+  /** Empty for an expected process that never connected. */
   readonly instance: string
-  /** What it said that it runs with. */
+  /** The revision that it reported running. */
   readonly revision: Revision | null
-  readonly state: ProgramState
+  readonly state: ProcessState
   readonly since: string
-  /** Why it refused, or what it wrote before it ended. */
+  /** Why it rejected the revision, or its last output before it exited. */
   readonly said?: string
   /** True while it has not yet run the candidate for a whole bake. */
   readonly baking?: boolean

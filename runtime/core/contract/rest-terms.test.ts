@@ -6,14 +6,14 @@ import { continueTrace } from './rest-terms.ts'
 const TRACE = '0af7651916cd43dd8448eb211c80319c'
 const RECEIVED = `00-${TRACE}-b7ad6b7169203331-00`
 
-test('goes on with the trace of the caller under a span of its own', t => {
+test("continues the caller's trace with a new span", t => {
   const continued = continueTrace(RECEIVED, nodeRandom)
   t.is(traceIdOf(continued), TRACE)
   t.not(continued, RECEIVED)
   t.true(continued.endsWith('-00'))
 })
 
-test('a missing or malformed one begins a new trace', t => {
+test('a missing or malformed traceparent starts a new trace', t => {
   for (const bad of [
     undefined,
     '',
@@ -30,7 +30,7 @@ test('a missing or malformed one begins a new trace', t => {
   }
 })
 
-test('a higher version is read as far as version 00 goes', t => {
+test('a higher traceparent version is parsed as version 00', t => {
   for (const [rest, flags] of [
     ['09', '01'],
     ['00-more-01', '00'],

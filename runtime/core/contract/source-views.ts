@@ -2,13 +2,13 @@ import type { Caller } from './caller.ts'
 import type { Page, PageRequest } from './views.ts'
 
 export interface SourceSpec {
-  /** A Git repository, or a folder on the machine of central. */
+  /** A Git repository, or a folder on central's machine. */
   readonly url: string
   readonly branch?: string
-  /** The folder in it that is read; left out: all of it. */
+  /** The folder to read. Defaults to the root. */
   readonly path?: string
   readonly tokenFile?: string
-  /** The account of the token, for hosts that ask for one. */
+  /** The token's account name, for Git hosts that require one. */
   readonly user?: string
   readonly webhookSecretFile?: string
   readonly interval?: string
@@ -17,12 +17,14 @@ export interface SourceSpec {
 }
 
 /**
- * `unknown`: this central has not looked yet. `partial`: there are `problems`, or something is `kept`.
- * `unreadable`: the last look failed, see `failure`. `target`: runners write to it, and central never looks.
+ * - `unknown`: this central has not polled yet.
+ * - `partial`: `problems` or `kept` is not empty.
+ * - `unreadable`: the last poll failed, see `failure`.
+ * - `target`: runners write to it, and central never polls it.
  */
 export type SourceState = 'unknown' | 'synced' | 'partial' | 'unreadable' | 'target'
 
-/** A source as it was declared, and what was last read from it: `GET sources`, `GET sources/{name}`. */
+/** A source's declaration and last sync result, from `GET sources` and `GET sources/{name}`. */
 export interface SourceView extends SourceSpec {
   readonly kind: 'Source'
   readonly name: string
@@ -37,13 +39,13 @@ export interface SourceView extends SourceSpec {
 
 export interface SourceStatus {
   readonly state: SourceState
-  /** The commit that was read last; a plain folder has none. */
+  /** The last commit that was read. A plain folder has none. */
   readonly commit?: string
-  /** When a look last found something new; left out: it was never read. */
+  /** When a poll last found a change. Omitted if the source was never read. */
   readonly changedAt?: string
-  /** When this central last looked, with success or without. */
+  /** When this central last polled, successfully or not. */
   readonly lookedAt?: string
-  /** Why the last look failed. All else is as the look before left it. */
+  /** Why the last poll failed. All other fields are from the poll before. */
   readonly failure?: string
   readonly documents: readonly SourceDocument[]
   readonly problems: readonly SourceProblem[]
@@ -53,28 +55,28 @@ export interface SourceStatus {
 export interface SourceDocument {
   /** `offer/postgres`, `schema/schemas/shop`. */
   readonly address: string
-  /** From the `path` of the source. */
+  /** Relative to the source's `path`. */
   readonly file: string
-  /** The commit that brought it as it is now. */
+  /** The commit that last changed it. */
   readonly commit?: string
 }
 
-/** Why a file was not taken. What it declared before stays. */
+/** Why a file was rejected. Its earlier declarations remain. */
 export interface SourceProblem {
   readonly file: string
   readonly line: number
   readonly message: string
 }
 
-/** A document that is gone from the source, and was not removed. */
+/** A document that was removed from the source but not deleted. */
 export interface KeptDocument {
   readonly address: string
   readonly reason: string
 }
 
-/** What one sync did: `POST sources/{name}/sync`. */
+/** The result of `POST sources/{name}/sync`. */
 export interface SyncView {
-  /** `adopted`: it was declared by hand or by another source before. */
+  /** `adopted` means that it was previously declared manually or by another source. */
   readonly changes: readonly {
     readonly address: string
     readonly change: 'added' | 'changed' | 'adopted' | 'removed'
@@ -82,7 +84,7 @@ export interface SyncView {
   readonly source: SourceView
 }
 
-/** A webhook of a Git host, as it came. */
+/** A raw webhook request from a Git host. */
 export interface PushHook {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
   readonly body: Uint8Array
@@ -91,8 +93,11 @@ export interface PushHook {
 export interface SourceControl {
   sources(page: PageRequest): Page<SourceView>
   source(name: string): SourceView
-  /** Looks now, and resolves when all that it found is recorded. `prune`: also remove when most is gone. */
+  /**
+   * Polls now and resolves when all changes are recorded. `prune` deletes documents even if most were removed from the
+   * source.
+   */
   syncSource(name: string, options: { readonly prune: boolean }, caller: Caller): Promise<SyncView>
-  /** Wakes the sources whose secret signed it and whose branch it is about. */
+  /** Triggers a poll of the sources whose secret and branch match the webhook. */
   wakeSources(hook: PushHook): Promise<'woken' | 'other-branch' | 'unsigned'>
 }

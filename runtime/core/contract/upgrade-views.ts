@@ -1,7 +1,9 @@
 /**
- * `none`: no upgrade to the newest version has begun; `pending`: one is about to. `incomplete`: it is through, and some
- * deployments were left out or failed. `stranded`: it went back, but for some that could not. `committed`: as
- * `succeeded`, but some were only committed to Git, and nothing has seen them run.
+ * - `none`: no upgrade to the newest version has started.
+ * - `pending`: one is about to start.
+ * - `incomplete`: it finished, but some deployments were skipped or failed.
+ * - `stranded`: it rolled back, but some deployments could not.
+ * - `committed`: like `succeeded`, but some deployments were only committed to Git and not observed running.
  */
 export const UPGRADE_STATES = [
   'none',
@@ -18,7 +20,7 @@ export const UPGRADE_STATES = [
 ] as const
 export type UpgradeState = (typeof UPGRADE_STATES)[number]
 
-/** The states in which more is to come. */
+/** The non-terminal states. */
 export const OPEN_UPGRADE_STATES: readonly UpgradeState[] = [
   'pending',
   'rolling',
@@ -27,8 +29,8 @@ export const OPEN_UPGRADE_STATES: readonly UpgradeState[] = [
   'returning',
 ]
 
-/** Where one deployment stands in an upgrade; those that need a look come first. `current`: it needed none. */
-export const UPGRADE_STANDINGS = [
+/** A deployment's status in an upgrade, most urgent first. `current` means that it needed no upgrade. */
+export const UPGRADE_STATUSES = [
   'stranded',
   'at-gate',
   'going-back',
@@ -41,34 +43,34 @@ export const UPGRADE_STANDINGS = [
   'never',
   'current',
 ] as const
-export type UpgradeStanding = (typeof UPGRADE_STANDINGS)[number]
+export type UpgradeStatus = (typeof UPGRADE_STATUSES)[number]
 
 export const UPGRADE_ACTIONS = ['start', 'pause', 'resume', 'promote', 'abort', 'retry', 'undo'] as const
 export type UpgradeAction = (typeof UPGRADE_ACTIONS)[number]
 
-/** The route of an action, below that of the offer in the catalog. */
-export function upgradeTail(action: UpgradeAction): string {
+/** Returns an action's route, relative to the offer's catalog route. */
+export function upgradeActionPath(action: UpgradeAction): string {
   return action === 'undo' ? 'rollback' : `rollout/${action}`
 }
 
-export interface UpgradeWish {
-  /** Of `start` and `retry`; default: that of the offer, or of the upgrade before. */
+export interface UpgradeOptions {
+  /** For `start` and `retry`. Defaults to the offer's policy, or that of the previous upgrade. */
   readonly policy?: string
-  /** The upgrade and wave that were looked at: it is refused when they are others by then. */
+  /** The upgrade and wave that the caller reviewed. The action is rejected if they have changed. */
   readonly number?: number
   readonly wave?: number
 }
 
-/** Where a deployment stands, and why. */
-export interface StandingView {
-  readonly is: UpgradeStanding
+/** A deployment's upgrade status and its reason. */
+export interface UpgradeStatusView {
+  readonly is: UpgradeStatus
   readonly reason: string
 }
 
 export interface UpgradeWaveView {
-  /** As its policy says it: `10%`. */
+  /** As written in the policy, such as `10%`. */
   readonly reach: string
-  /** How many it was to add when the upgrade began; told to the offer's owner. */
+  /** The number of deployments planned when the upgrade started. Visible only to the offer's owner. */
   readonly planned?: number
   readonly ordered: number
   readonly upgraded: number
@@ -78,25 +80,25 @@ export interface UpgradeWaveView {
 export interface UpgradeView {
   readonly offer: string
   readonly state: UpgradeState
-  /** The one that it brings, and the newest of the offer. */
+  /** The target version, and the offer's newest version. */
   readonly version: number
   readonly latest: number
-  /** Counts the upgrades of this offer. */
+  /** The sequence number of this upgrade within the offer. */
   readonly number: number
   readonly policy?: string
-  /** The one that has begun last, from 1; 0 before the first. */
+  /** The most recently started wave, counted from 1. 0 before the first. */
   readonly wave: number
   readonly waves: readonly UpgradeWaveView[]
-  /** In a sentence: what it waits for, or how it ended. */
+  /** A sentence that describes what it waits for, or how it finished. */
   readonly reason: string
   readonly needsPerson: boolean
   /** When its bake ends. */
   readonly until?: string
-  /** Of all deployments for the offer's owner; for others, of those that they may see. */
-  readonly counts: Readonly<Record<UpgradeStanding, number>>
-  /** The first few of those behind that the reader may see, in the order of `UPGRADE_STANDINGS`. */
-  readonly deployments: readonly (StandingView & { readonly path: string; readonly wave?: number })[]
-  /** What its state allows now; whether the caller may is another matter. */
+  /** Covers all deployments for the offer's owner, and only the visible ones for other callers. */
+  readonly counts: Readonly<Record<UpgradeStatus, number>>
+  /** The first few outdated deployments that the reader may see, in the order of `UPGRADE_STATUSES`. */
+  readonly deployments: readonly (UpgradeStatusView & { readonly path: string; readonly wave?: number })[]
+  /** The actions that its state allows, regardless of the caller's permissions. */
   readonly actions: readonly UpgradeAction[]
   readonly by?: string
   readonly startedAt?: string

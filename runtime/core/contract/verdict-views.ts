@@ -1,63 +1,63 @@
-/** What became of the verification of policies. */
+/** The result of a policy check. */
 
 export type ProofVerdict = 'proved' | 'refuted' | 'bounded'
 
-/** How things stand after a line of a story. */
+/** The state after one line of a trace. */
 export interface Scene {
-  /** Paths of the states that the policy is in, with those around them. */
+  /** The paths of the policy's active states, including their ancestors. */
   readonly states: readonly string[]
-  /** The first nodes of the play, a dozen at most. */
-  readonly nodes: readonly { readonly node: string; readonly is: SceneStanding }[]
+  /** The first simulated nodes, at most 12. */
+  readonly nodes: readonly { readonly node: string; readonly is: SceneNodeStatus }[]
 }
 
-export type SceneStanding = 'waiting' | 'offered' | 'staged' | 'applied' | 'rejected' | 'offline'
+export type SceneNodeStatus = 'waiting' | 'offered' | 'staged' | 'applied' | 'rejected' | 'offline'
 
-/** A scenario that stands beside a policy, as far as it was played. */
+/** The result of running one of a policy's scenarios. */
 export interface PlayedScenario {
   readonly name: string
   readonly passed: boolean
-  /** The sentence that failed, and what was so instead. */
+  /** The sentence that failed, and the actual result. */
   readonly problem?: string
-  /** Its first sentences that came true, with a scene for each. */
+  /** The sentences that passed, each with a scene. */
   readonly story: readonly string[]
   readonly scenes: readonly Scene[]
 }
 
 export interface PromiseVerdict {
   readonly name: string
-  /** What is promised, in a sentence. */
+  /** A one-sentence description of the guarantee. */
   readonly means?: string
   readonly verdict: ProofVerdict
-  /** The shortest story in which the promise is broken, line by line. */
+  /** The shortest trace that violates the guarantee, line by line. */
   readonly counterExample?: readonly string[]
-  /** One for each line of that story in which something happens; its last lines, which say what is wrong, have none. */
+  /** One per line of the trace that changes something. The final lines, which describe the violation, have none. */
   readonly scenes?: readonly Scene[]
 }
 
-/** What breaks no promise, and is likely not meant. */
+/** A likely mistake that violates no guarantee. */
 export interface PolicyWarning {
   readonly message: string
   readonly story?: readonly string[]
   readonly scenes?: readonly Scene[]
 }
 
-/** `bounded`: no promise was seen broken, and a part of the policy was not looked at. */
+/** `bounded` means that no violation was found, but part of the policy was not explored. */
 export interface Verification {
   readonly verdict: ProofVerdict
   readonly promises: readonly PromiseVerdict[]
   readonly moments: number
-  /** With that verdict: what was not looked at. */
+  /** For a `bounded` verdict, what was not explored. */
   readonly bounded?: string
   readonly warnings?: readonly PolicyWarning[]
 }
 
 export interface PolicyVerdict extends Verification {
   readonly policy: string
-  /** From REST, where the policy has any. They do not count for the verdict. */
+  /** Returned by REST if the policy has scenarios. They do not affect the verdict. */
   readonly scenarios?: readonly PlayedScenario[]
 }
 
-/** What REST and `konor policy check` answer: the worst verdict, and every promise. */
+/** The response of REST and `konor policy check`: the worst verdict and every guarantee. */
 export interface PoliciesVerdict {
   readonly verdict: ProofVerdict
   readonly promises: readonly PromiseVerdict[]

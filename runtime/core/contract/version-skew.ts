@@ -1,11 +1,11 @@
-/** How the version of an agent stands to that of central. */
+/** How an agent's version compares to central's. */
 export type VersionSkew = 'behind' | 'ahead' | 'differs'
 
 const RELEASE = /^(\d+)\.(\d+)\.(\d+)(?:$|[-+])/
 
 /**
- * Undefined for the same version, and for an agent that has not told its own. Only release numbers have an order: of
- * two builds with the same numbers it is known that they differ, and no more.
+ * Returns undefined for the same version, or if the agent has not reported one. Only release numbers are ordered. Two
+ * builds of the same release are `differs`.
  */
 export function versionSkew(agent: string, central: string): VersionSkew | undefined {
   if (agent === '' || agent === central) return undefined

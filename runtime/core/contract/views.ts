@@ -1,14 +1,14 @@
 import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { ProgramsThere } from '../../../actors/vocabulary/counts.ts'
+import type { ProcessPresence } from '../../../actors/vocabulary/counts.ts'
 import type { Pins, Revision } from '../../../actors/vocabulary/revision.ts'
 import type { DeploymentOutcome } from './deployment-views.ts'
 import type { JobBlocker } from './job-blocker.ts'
 import type { ProcessView } from './process-view.ts'
 import type { VersionSkew } from './version-skew.ts'
 
-/** The shapes that readers get: REST answers them, the CLI prints them. Times are ISO 8601 UTC. */
+/** The views that REST returns and the CLI prints. Times are ISO 8601 UTC. */
 
 export type JobState = 'accepted' | 'queued' | 'running' | 'paused' | 'succeeded' | 'failed' | 'cancelled'
 
@@ -25,7 +25,7 @@ export interface StepView {
 export interface GroupOutcome {
   readonly group: string
   readonly revision: Revision | null
-  /** The revision that went back, where `revision` is the one that came in its place. */
+  /** The rolled-back revision, if `revision` is the one that replaced it. */
   readonly undone?: Revision
   readonly outcome: 'pending' | 'committed' | 'rolled-back' | 'aborted' | 'unchanged' | 'failed'
   readonly reason?: string
@@ -37,27 +37,27 @@ export interface JobView {
   readonly summary?: string
   readonly state: JobState
   readonly reason?: string
-  /** It goes on only when somebody resumes or promotes it, or thaws the cluster. */
+  /** The job continues only after a resume, a promote or a thaw. */
   readonly needsPerson?: true
   readonly blockedBy?: JobBlocker
   readonly supersededBy?: string
   readonly plan: { readonly digest: Digest | null; readonly steps: readonly StepView[] }
   readonly groups: readonly GroupOutcome[]
-  /** Left out where it orders none. */
+  /** Omitted if the job has no deployments. */
   readonly deployments?: readonly DeploymentOutcome[]
   readonly createdAt: string
   readonly finishedAt?: string
   readonly by: string
-  /** Why it was asked for. */
+  /** The caller's change message. */
   readonly message?: string
   readonly traceId?: string
   /** `TIMELINE-SEQ` of the record that accepted it. */
   readonly index: string
-  /** What was accepted, and is likely a mistake: in the answer to the write, and nowhere else. */
+  /** Warnings about probable mistakes. Returned only in the response to the write. */
   readonly warnings?: readonly string[]
 }
 
-/** Groups that run another version of a path than the declared one. */
+/** Groups that run a version of a path other than the head. */
 export interface RunningView {
   readonly version: number
   readonly groups: readonly string[]
@@ -70,9 +70,9 @@ export interface KeyView {
   readonly version: number
   readonly updatedAt: string
   readonly by: string
-  /** Left out where every group runs this value. `value` is left out where the key is not there. */
+  /** Omitted if every group runs this value. `value` is omitted if that version lacks the key. */
   readonly running?: readonly (RunningView & { readonly value?: CborValue })[]
-  /** Why somebody should change it. */
+  /** Why the value should be changed. */
   readonly warning?: string
 }
 
@@ -83,13 +83,15 @@ export interface PathView {
   readonly entries: Readonly<Record<string, CborValue>>
   readonly updatedAt: string
   readonly by: string
-  /** Left out where every group runs this version. */
+  /** Omitted if every group runs this version. */
   readonly running?: readonly RunningView[]
-  /** With `running`: the versions that groups run or are about to, the newest first. An edit starts from one. */
+  /**
+   * With `running`, the versions that groups run or are about to run, newest first. An edit starts from one of them.
+   */
   readonly startsFrom?: readonly RunningView[]
-  /** Of the head, in a namespace: the approvals that a change needs, and the path of the schema that it must fit. */
+  /** For a head in a Namespace, the required approvals and the path of its schema. */
   readonly rules?: { readonly approvals: number; readonly schema?: string }
-  /** Key → why somebody should change its value; left out where there is nothing to say. */
+  /** Maps keys to the reason why their values should be changed. Omitted if empty. */
   readonly warnings?: Readonly<Record<string, string>>
 }
 
@@ -100,7 +102,7 @@ export interface EntryDiff {
   readonly after?: CborValue
   /** The path whose value is effective after the change. */
   readonly from?: string
-  /** In the history of a path, of a value that is sealed now: whether it stayed, and only its seal is new. */
+  /** For a sealed value in a path's history, true if only the ciphertext changed. */
   readonly resealed?: boolean
 }
 
@@ -114,12 +116,12 @@ export interface HistoryView {
   readonly at: string
   readonly by: string
   readonly job: string
-  /** With `changes`: what it changed, the first keys of `changed`; absent where the version before is gone. */
+  /** With `changes`, the first few of the `changed` keys. Absent if the previous version is no longer retained. */
   readonly changes?: readonly EntryDiff[]
   readonly changed?: number
-  /** With `changes`: why it was asked for, while its job is still known. */
+  /** With `changes`, the change message while its job is retained. */
   readonly message?: string
-  /** With `changes`: what became of the job, while that is still known. */
+  /** With `changes`, the job's outcome while it is retained. */
   readonly outcome?: Pick<JobView, 'state' | 'reason' | 'groups'>
 }
 
@@ -127,7 +129,7 @@ export interface HeldView {
   readonly path: string
   readonly pinned: number | null
   readonly head: number
-  /** The job that may still bring the head; left out where somebody has to change or retry it. */
+  /** The job that may still roll out the head. Omitted if a user must change or retry it. */
   readonly job?: string
 }
 
@@ -138,16 +140,16 @@ export interface RevisionView {
   readonly pins: Pins
   readonly outcome?: string
   readonly kind?: string
-  /** The revision whose content it put back. */
+  /** The revision whose content it restores. */
   readonly restores?: Revision
   readonly job?: string
   readonly by?: string
-  /** Why it did not stay. */
+  /** Why it was rolled back. */
   readonly reason?: string
 }
 
-/** A change that a group does not run: what became of it, and why, as far as that is known. */
-export interface WentBackView {
+/** A change that a group does not run, with its outcome and reason if known. */
+export interface RolledBackView {
   readonly job: string
   readonly outcome: GroupOutcome['outcome']
   readonly revision?: Revision
@@ -165,44 +167,44 @@ export interface GroupView {
   readonly candidate?: RevisionView
   readonly previous?: RevisionView
   readonly held: readonly HeldView[]
-  /** The newest change for the group, when it did not stay; left out otherwise. */
-  readonly wentBack?: WentBackView
+  /** The group's newest change, if it was rolled back or failed. */
+  readonly wentBack?: RolledBackView
   readonly rollout?: RolloutView
-  /** Since when a freeze holds up what rolls out or waits here, as a sentence. */
+  /** A sentence that describes since when a freeze has blocked this group's rollouts. */
   readonly frozen?: string
   readonly counts: {
-    /** All that belong to the group, absent ones too. */
+    /** All nodes of the group, including absent ones. */
     readonly nodes: number
     readonly live: number
-    /** Nodes whose agent serves what is committed. */
+    /** Nodes whose agent serves the committed revision. */
     readonly has: number
-    /** Nodes where at least one program said that it applied it. */
+    /** Nodes where at least one process acknowledged it. */
     readonly applied: number
-    /** Nodes where a program is known that reads the group. */
+    /** Nodes with a known process that reads the group. */
     readonly programs: number
-    /** Of the nodes those that are gone and counted nowhere until they return; left out for none. */
+    /** Absent nodes, which are excluded from the other counts until they reconnect. Omitted if 0. */
     readonly absent?: number
   }
   /** How long a node may be offline before it is absent. */
   readonly absentAfter?: string
-  /** `metadata.namespace`: the Namespace that owns it. */
+  /** The owning Namespace, from `metadata.namespace`. */
   readonly namespace?: string
   /** `spec.nodes` and `spec.nodesOf`. */
   readonly selector?: NodeLabels
-  /** Programs that each node should run. */
+  /** The processes that each node should run. */
   readonly processes?: readonly string[]
 }
 
-/** The nodes that a rollout has reached so far, where it does not go to all at once. */
+/** The nodes that a gradual rollout has reached so far. */
 export interface WaveView {
   readonly index: number
   readonly of: number
   /** `10%`, `3 nodes` or `zone=eu-1`. */
   readonly target: string
   readonly nodes: number
-  /** Nodes whose agent serves it. */
+  /** Nodes whose agent serves the revision. */
   readonly has: number
-  /** Nodes where at least one program said that it applied it; where agents decide, as many as `has`. */
+  /** Nodes where at least one process acknowledged it. Equals `has` if agents decide. */
   readonly applied: number
   readonly failed: number
 }
@@ -211,21 +213,21 @@ export interface RolloutView {
   readonly revision: Revision
   readonly state: string
   readonly policy: string
-  /** Whose word decides: that of programs, or of agents where no program reads the group on any node. */
+  /** Whose acknowledgements count. `agents` only if no process reads the group on any node. */
   readonly by: 'programs' | 'agents'
   readonly phase: string
   readonly job: string
   readonly counts: Readonly<Record<string, number>>
   readonly reason?: string
   readonly wave?: WaveView
-  /** A sentence for people. */
+  /** A sentence for display. */
   readonly waitsFor?: string
-  /** It goes on only when somebody resumes or promotes it, or thaws the cluster. */
+  /** The rollout continues only after a resume, a promote or a thaw. */
   readonly needsPerson?: true
-  /** Why its policy is not proved. */
+  /** Why its policy is not verified. */
   readonly unproved?: string
   readonly startedAt: string
-  /** When it goes on, or gives up, by itself. */
+  /** When it automatically continues or times out. */
   readonly until?: string
   /** The same as `until`. */
   readonly deadlineAt?: string
@@ -235,7 +237,7 @@ export type Liveness = 'alive' | 'suspect' | 'offline' | 'left'
 
 export interface GroupNodeView {
   readonly node: string
-  /** How it came to the group. With a token of the group it stays, whatever the selector says. */
+  /** How the node joined the group. A node that joined by token stays regardless of the selector. */
   readonly via?: 'token' | 'labels'
   readonly liveness: Liveness
   readonly staged: Revision | null
@@ -244,17 +246,17 @@ export interface GroupNodeView {
   readonly activation: number
   readonly stale: boolean
   readonly absent?: boolean
-  /** Counted no more; it goes on with what it has. */
+  /** A drained node is not counted and stays on its current revision. */
   readonly draining?: boolean
-  /** False while something is rolled out and has not reached this node. */
+  /** False while a rollout in progress has not reached this node. */
   readonly offered?: boolean
-  /** Keeps what it has, so that others are compared with it. */
+  /** A control node, which stays on its current revision for comparison with the canary nodes. */
   readonly control?: boolean
   readonly progress?: { readonly revision: Revision; readonly phase: string; readonly reason?: string }
   readonly fallback?: { readonly from: Revision; readonly reason: string }
   readonly processes: readonly ProcessView[]
-  /** Whether the programs that read the group there run; agents of before name none, and still count them. */
-  readonly programs: ProgramsThere
+  /** Whether the processes that read the group run on the node. Older agents count them without naming them. */
+  readonly programs: ProcessPresence
   readonly since: string
 }
 
@@ -265,16 +267,16 @@ export interface NodeView {
   readonly liveness: Liveness
   readonly since: string
   readonly labels: Readonly<Record<string, string>>
-  /** Those of `labels` that tokens bound, and that groups select by; the others its agent claims. */
+  /** The token labels among `labels`, which group selectors match. The agent reports the others itself. */
   readonly bound?: NodeLabels
   readonly platform: Readonly<Record<string, string>>
-  /** It is forgotten when it ends. */
+  /** Central removes the node after it stops. */
   readonly ephemeral?: true
-  /** The `--name` that its agent runs with, where that is another: a node keeps the name that it joined with. */
+  /** The agent's `--name`, if it differs. A node retains the name that it joined with. */
   readonly refusedName?: string
-  /** Of its agent, when it last said hello; left out before the first. */
+  /** The agent's version at its last hello. Omitted before the first. */
   readonly version?: string
-  /** How that stands to the version of the central that answers; left out for the same, and in a past state. */
+  /** How that compares to the responding central's version. Omitted if equal, and in a historical state. */
   readonly versionSkew?: VersionSkew
   readonly groups: readonly {
     readonly group: string
@@ -296,9 +298,9 @@ export interface TokenView {
   readonly reason?: string
   readonly uses: number
   readonly used: number
-  /** Its nodes are forgotten when they end, and `used` counts those that are there. */
+  /** Its nodes are removed after they stop, and `used` counts only existing ones. */
   readonly ephemeral?: true
-  /** The nodes that joined with it last and are still there, the newest first; left out for none. */
+  /** The most recent nodes that joined with it and still exist, newest first. Omitted if empty. */
   readonly nodes?: readonly string[]
   readonly expiresAt: string
   readonly createdAt: string
@@ -313,30 +315,30 @@ export interface PolicyView {
   /** The statechart as data, for drawing. */
   readonly machine: CborValue
   readonly builtIn: boolean
-  /** Of a built-in one: what it does, in a sentence, and the JSON Schema of `with`. */
+  /** For a built-in policy, a one-sentence description and the JSON Schema of `with`. */
   readonly summary?: string
   readonly options?: Readonly<Record<string, CborValue>>
-  /** Why it may be used although it was refuted. */
+  /** The reason to use it although the model checker found a counterexample. */
   readonly unverified?: string
-  /** Why it is not proved, though nothing refuted it. */
+  /** Why the check was incomplete, although it found no counterexample. */
   readonly bounded?: string
   readonly source?: FromSource
-  /** `metadata.namespace`: the Namespace that owns it. */
+  /** The owning Namespace, from `metadata.namespace`. */
   readonly namespace?: string
 }
 
-/** Where a document comes from: `source` in the view of a document or policy that a source owns. */
+/** The `source` field in the view of a document or policy that a source owns. */
 export interface FromSource {
   readonly name: string
   readonly file: string
-  /** The commit that brought it as it is now; a plain folder has none. */
+  /** The commit that last changed it. A plain folder has none. */
   readonly commit?: string
 }
 
-/** A plain document: the fields of its `spec`, and what central knows of it. */
+/** A plain document: the fields of its `spec` plus central's metadata. */
 export interface DocumentView {
   readonly name?: string
-  /** Instead of a name, where its kind lies at paths. */
+  /** Replaces `name` for kinds that are identified by path. */
   readonly path?: string
   readonly labels: Readonly<Record<string, string>>
   readonly version: number
@@ -350,14 +352,14 @@ export interface EffectiveView {
   readonly revision: Revision | null
   readonly digest: Digest | null
   readonly entries: Readonly<Record<string, CborValue>>
-  /** Key → the path whose value won. */
+  /** Maps each key to the path whose value won. */
   readonly from: Readonly<Record<string, string>>
 }
 
 export interface AuditView {
   /** `TIMELINE-SEQ.K`. */
   readonly id: string
-  /** Of the central that wrote it. */
+  /** The epoch of the central that wrote it. */
   readonly epoch: number
   readonly at: string
   readonly actor: string
@@ -367,13 +369,13 @@ export interface AuditView {
   readonly code?: string
   readonly detail: Readonly<Record<string, CborValue>>
   readonly traceId?: string
-  /** From where somebody asked. */
+  /** The caller's IP address. */
   readonly ip?: string
-  /** Why they asked. */
+  /** The caller's change message. */
   readonly message?: string
 }
 
-/** One public event. `id` is `TIMELINE-SEQ.K`: K counts the events of one record. */
+/** One public event. `id` is `TIMELINE-SEQ.K`, where K counts the events of one record. */
 export interface EventView {
   readonly id: string
   readonly type: string
@@ -382,15 +384,14 @@ export interface EventView {
   readonly data: Readonly<Record<string, CborValue>>
 }
 
-/** Which page of a list. */
 export interface PageRequest {
   readonly limit: number
   readonly cursor?: string
 }
 
-/** A page of what the journal tells, newest first. */
+/** A request for a page of journal history, newest first. */
 export interface HistoryRequest extends PageRequest {
-  /** The newest record that it may tell of, for the first page. Left out: the newest one there is. */
+  /** The newest record to include in the first page. Defaults to the newest record. */
   readonly atSeq?: number
 }
 

@@ -1,33 +1,31 @@
 import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Vouched } from '../identity/identity-provider.ts'
+import type { VerifiedUser } from '../identity/identity-provider.ts'
 import type { Entries, ManifestSource } from '../manifest/manifest-document.ts'
 import type { NewApiKey, SealKeyView, SealRenewalView, SealView } from './access-views.ts'
-import type { Admitted, Caller } from './caller.ts'
+import type { AuthenticatedCaller, Caller } from './caller.ts'
 import type { DeploymentAction } from './deployment-views.ts'
 import type { ValidationView } from './platform-views.ts'
 import type { DiffView, PlanView } from './reads.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
 import type { JobView, NodeView } from './views.ts'
-import type { UpgradeAction, UpgradeWish } from './upgrade-views.ts'
+import type { UpgradeAction, UpgradeOptions } from './upgrade-views.ts'
 import type { OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
 
-/** Manifests and entries. */
 export interface DeclarationWrites {
   apply(sources: readonly ManifestSource[], options: ApplyOptions, caller: Caller): Promise<JobView>
-  /** Plays the policies of manifests through; nothing is declared. */
+  /** Model-checks the policies in the manifests without declaring anything. */
   checkPolicies(sources: readonly ManifestSource[], caller: Caller): Promise<PoliciesVerdict>
-  /** What `apply` would do now. Refuses with whatever would refuse that; nothing is written. */
+  /** Returns what `apply` would do now, or throws the same errors. Writes nothing. */
   dryRun(sources: readonly ManifestSource[], options: ApplyOptions, caller: Caller): Promise<DryRunView>
-  /** As `dryRun`, also for callers that may only read: they hear what it would do for others. */
+  /** Like `dryRun`, but also allows read-only callers, who see what it would do for others. */
   preview(sources: readonly ManifestSource[], caller: Caller): Promise<DryRunView>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /**
-   * Deletes a declared thing by its kind (`group`) and its name or path. A ConfigSet that a group lists, a group that
-   * has nodes, and a Namespace without which every key could change what is below it are refused
-   * (`KONOR_ENGINE_IN_USE`), unless `force`.
+   * Deletes a resource by its kind (`group`) and its name or path. Without `force`, throws `KONOR_ENGINE_IN_USE` for a
+   * ConfigSet that a group lists, a group that has nodes, or the only Namespace that protects a path.
    */
   remove(
     kind: string,
@@ -38,11 +36,11 @@ export interface DeclarationWrites {
   ): Promise<JobView>
 }
 
-/** Steering of what is under way. */
+/** Controls rollouts and jobs in progress. */
 export interface RolloutWrites {
   /**
-   * With `seen` it is refused (`KONOR_ENGINE_VERSION_MOVED`) when the group has come to another revision since. With
-   * `wave` it is refused (`KONOR_ENGINE_NOT_POSSIBLE`) when the rollout is at another wave.
+   * With `seen`, throws `KONOR_ENGINE_VERSION_MOVED` if the group is now at another revision. With `wave`, throws
+   * `KONOR_ENGINE_NOT_POSSIBLE` if the rollout is at another wave.
    */
   rollout(
     group: string,
@@ -53,74 +51,81 @@ export interface RolloutWrites {
   ): Promise<JobView>
   /** Declares the versions that a group runs as the heads of its held paths. `seen` is as in `rollout`. */
   keepRunning(group: string, caller: Caller, seen?: number): Promise<JobView>
-  /** The revision whose content an undo brings back now; null where there is none. */
+  /** Returns the revision whose content an undo would restore now, or null. */
   undoTarget(group: string): Promise<number | null>
   rollback(group: string, toRevision: number | undefined, caller: Caller, seen?: number): Promise<JobView>
   cancelJob(id: string, mode: 'stop-after-current' | 'abort-and-observe', caller: Caller): Promise<JobView>
   retryJob(id: string, caller: Caller): Promise<JobView>
 }
 
-/** Deployments are ordered by `apply`, and taken away by `remove`. */
+/** `apply` creates and updates deployments, and `remove` deletes them. */
 export interface DeploymentWrites {
-  /** With `seen`, the digest of a plan or its beginning, a promotion of another plan is refused. */
-  steerDeployment(path: string, action: DeploymentAction, caller: Caller, seen?: string): Promise<JobView>
-  /** Ends a deployment without its engine: what it made may live on. For publishers. */
+  /** `seen` is a plan digest or its prefix. A promotion is rejected if the plan differs. */
+  controlDeployment(path: string, action: DeploymentAction, caller: Caller, seen?: string): Promise<JobView>
+  /** Removes a deployment without running its engine, so its resources may remain. Requires the publisher role. */
   forgetDeployment(path: string, ifMatchVersion: number | undefined, caller: Caller): Promise<JobView>
-  /** Returns the engine's state file, with its secrets. For publishers; audited. */
+  /** Returns the engine's state file, including secrets. Requires the publisher role and is audited. */
   pullState(path: string, caller: Caller): Promise<Uint8Array>
-  /** Replaces the engine's state, and changes no resource. For publishers; approvals apply. */
+  /** Replaces the engine's state without changing any resource. Requires the publisher role, and approvals apply. */
   pushState(path: string, state: Uint8Array, caller: Caller): Promise<JobView>
-  /** All that would refuse these Deployments, for the caller or for a member of `team`. No engine is asked. */
+  /** Returns every violation in these Deployments, for the caller or a member of `team`. Runs no engine. */
   validateOrders(sources: readonly ManifestSource[], caller: Caller, team?: string): Promise<ValidationView>
 }
 
 export interface UpgradeWrites {
-  steerUpgrade(offer: string, action: UpgradeAction, caller: Caller, wish?: UpgradeWish): Promise<void>
+  controlUpgrade(
+    offer: string,
+    action: UpgradeAction,
+    caller: Caller,
+    options?: UpgradeOptions,
+  ): Promise<void>
 }
 
-/** Changes that wait for approvals. */
+/** Change requests. */
 /** The writes that modules implement. */
 export interface ModuleWrites extends DeploymentWrites, UpgradeWrites {}
 
 export interface RequestWrites {
   createRequest(content: RequestContent & { readonly title?: string }, caller: Caller): Promise<RequestView>
-  /** Takes back every approval. */
+  /** Clears all approvals. */
   editRequest(
     id: string,
     content: RequestContent & { readonly title?: string },
     caller: Caller,
   ): Promise<RequestView>
-  /** `digest`: the plan that was looked at, for an approval; of another one it is refused. */
+  /** For an approval, `digest` is the reviewed plan. The approval is rejected if the plan differs. */
   stepRequest(
     id: string,
     step: RequestStep,
-    said: { readonly reason?: string; readonly digest?: Digest },
+    options: { readonly reason?: string; readonly digest?: Digest },
     caller: Caller,
   ): Promise<RequestView>
-  /** With `breakGlass`, the reason why, an admin does it without approvals. */
+  /** With a `breakGlass` reason, an admin publishes without approvals. */
   publishRequest(
     id: string,
-    said: { readonly reason?: string; readonly breakGlass?: string },
+    options: { readonly reason?: string; readonly breakGlass?: string },
     caller: Caller,
   ): Promise<RequestView>
-  /** What publishing it now would change. */
+  /** Returns what publishing it now would change. */
   requestDiff(id: string): Promise<DiffView>
 }
 
 /** Sealed values and their keys. */
 export interface SealWrites {
-  /** Entries of a path, as reads give them, with the values behind the sealed ones. The audit says who saw which. */
+  /**
+   * Decrypts the sealed values in entries that were read from a path. The audit log records the caller and the keys.
+   */
   reveal(path: string, entries: Entries, caller: Caller): Promise<Entries>
   sealStatus(): Promise<SealView>
-  /** New values are sealed with it. `KONOR_SEAL_RING_FIXED` where the ring is no file. */
+  /** Adds the key that seals new values. Throws `KONOR_SEAL_RING_FIXED` if the key ring is not a file. */
   addSealKey(caller: Caller): Promise<SealKeyView>
-  /** `KONOR_SEAL_KEY_IN_USE` while anything needs it. */
+  /** Throws `KONOR_SEAL_KEY_IN_USE` while any value needs the key. */
   removeSealKey(id: string, caller: Caller): Promise<void>
-  /** Seals with the newest key what older ones sealed, and what is in plain from before it was sealed. */
+  /** Reseals values under older keys with the newest key, and seals plaintext values that predate sealing. */
   renewSeals(caller: Caller): Promise<SealRenewalView>
 }
 
-/** Tokens of nodes, API keys and people. */
+/** Join tokens, API keys and users. */
 export interface AccessWrites {
   /** A token adds a group, binds labels, or does both. */
   createToken(
@@ -135,38 +140,40 @@ export interface AccessWrites {
   ): Promise<{
     readonly id: string
     readonly token: string
-    /** Where agents look for central, as the token has it. */
+    /** The central address in the token. */
     readonly address?: string
     readonly uses: number
     readonly expiresAt: string
   }>
   revokeToken(id: string, caller: Caller): Promise<void>
-  /** The key is in this answer only; repeated with the same idempotency key, the same one. */
+  /** Only this response contains the key. A retry with the same idempotency key returns the same key. */
   createApiKey(
     request: {
       readonly name: string
       readonly readOnly?: boolean
       readonly teams?: readonly string[]
-      /** Whose key it is: with another key or a token they count as the same person. */
+      /** The owning user. All of a user's keys and tokens count as one identity. */
       readonly person?: string
       readonly expiresInMs?: number
     },
     caller: Caller,
   ): Promise<NewApiKey>
-  /** Of `person/NAME` it locks somebody out: their browsers, tokens and keys, until `allowPerson`. */
+  /** For `person/NAME`, locks out the user's browser sessions, tokens and keys until `allowPerson`. */
   revokeApiKey(id: string, caller: Caller): Promise<void>
-  /** Lets somebody in again who was locked out; their browsers have to sign in anew. */
+  /** Lifts a lockout. The user's browsers must sign in again. */
   allowPerson(name: string, caller: Caller): Promise<void>
-  /** Replaces the first key of the cluster, with which it is asked for: from then on that one opens nothing. */
-  rotateFirstKey(caller: Caller): Promise<NewApiKey>
+  /** Replaces the root key, which must be the caller. The old key stops working. */
+  rotateRootKey(caller: Caller): Promise<NewApiKey>
   /**
-   * As `authenticate`, of somebody whom the identity provider vouches for: undefined when no team takes them in. What
-   * is new of them is recorded first.
+   * Like `authenticate`, for an SSO user. Records any new information first. Returns undefined if the user is in no
+   * team.
    */
-  meet(vouched: Vouched): Promise<Admitted | undefined>
+  meet(vouched: VerifiedUser): Promise<AuthenticatedCaller | undefined>
 }
 
-/** What only the leader answers: writes, which resolve when they are durable, and plans of the newest state. */
+/**
+ * The operations that only the leader serves: writes, which resolve once durable, and plans against the newest state.
+ */
 export interface ControlWrites
   extends DeclarationWrites, ModuleWrites, RolloutWrites, RequestWrites, SealWrites, AccessWrites {
   /** Submits the command behind a kind's action. See `KindAction`. */
@@ -182,9 +189,9 @@ export interface ControlWrites
   removeNode(name: string, caller: Caller): Promise<void>
   freeze(caller: Caller): Promise<void>
   thaw(caller: Caller): Promise<void>
-  /** Has agents told where central is about to move; no address takes that back. */
+  /** Notifies agents of the addresses that central is about to move to. An empty list cancels the announcement. */
   announce(addresses: readonly string[], caller: Caller): Promise<AnnouncedView>
-  /** Appends a fenced barrier record and resolves with its index: a read after it is linearizable. */
+  /** Appends a fenced barrier record and resolves with its index. A subsequent read is linearizable. */
   barrier(): Promise<string>
 }
 
@@ -196,33 +203,32 @@ export interface OrderOptions extends OrderFlags {
 export interface ApplyOptions {
   /** For manifests that hold one Deployment. */
   readonly order?: OrderOptions
-  /** Refuse (`KONOR_ENGINE_PLAN_MOVED`) unless the compiled plan has this digest. */
+  /** Throws `KONOR_ENGINE_PLAN_MOVED` unless the compiled plan has this digest. */
   readonly planDigest?: Digest
-  /** What happens to the sibling groups when one fails. */
+  /** What happens to the job's other groups when one fails. */
   readonly onFailure?: 'keep' | 'rollback-all'
-  /** Take back what is being rolled out to its groups, instead of waiting until that has ended. */
+  /** Rolls back the rollouts in progress in the job's groups instead of waiting for them. */
   readonly supersede?: boolean
 }
 
 export interface EntryChange {
   readonly path: string
-  /** Key → new value. */
   readonly set: Readonly<Record<string, CborValue>>
   readonly remove: readonly string[]
-  /** Keys to seal, set here or there already: they stay sealed from then on. */
+  /** New or existing keys to seal. They stay sealed afterwards. */
   readonly seal?: readonly string[]
-  /** Keys of `set` to have in plain, though they were sealed. */
+  /** Sealed keys in `set` to store in plaintext. */
   readonly unseal?: readonly string[]
-  /** The version that the change starts from, where groups run different ones; otherwise what runs. */
+  /** The base version, if groups run different ones. Defaults to the running version. */
   readonly from?: number
   /** As in `ApplyOptions`. */
   readonly supersede?: boolean
   /**
-   * What was published before comes back: the version `from`, or else the one before. Publishers may do that without
-   * approvals, unless their namespace says no.
+   * Restores version `from`, or else the previous version. Publishers need no approvals for this unless the Namespace
+   * requires them.
    */
   readonly isRollback?: true
-  /** Compare-and-set: the version that the key, or without `key` the path, must have (0: must not exist). */
+  /** Compare-and-swap on the version of `key`, or of the path if `key` is omitted. 0 means that it must not exist. */
   readonly ifMatch?: { readonly version: number; readonly key?: string }
 }
 
@@ -231,21 +237,21 @@ export interface DryRunView {
   readonly diff: DiffView
 }
 
-/** What a request asks for: keys of paths, and manifests. */
+/** The content of a change request: entry changes and manifests. */
 export interface RequestContent {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
   readonly sources: readonly ManifestSource[]
 }
 
-/** What becomes of a request without a job. */
+/** The steps of a change request that create no job. */
 export type RequestStep = 'submit' | 'approve' | 'reject' | 'withdraw'
 
 export type RolloutAction = 'pause' | 'resume' | 'promote' | 'abort' | 'retry'
 
 export interface AnnouncedView {
   readonly addresses: readonly string[]
-  /** How many nodes have a link now, and so are told within seconds. */
+  /** The number of connected nodes, which are notified within seconds. */
   readonly linked: number
-  /** The others, by name: they are told when they link, if central is still here then. */
+  /** The names of the other nodes. They are notified when they connect, if central has not moved yet. */
   readonly unlinked: readonly string[]
 }

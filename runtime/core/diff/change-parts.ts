@@ -5,33 +5,33 @@ import type { DiffBounds, DiffPart } from './value-diff.ts'
 import { plainText, valuePair } from './value-pair.ts'
 import { diffSequence } from './diff-sequence.ts'
 
-/** How one thing that differs is told: in a line, by the lines of a text, or by places in a long line. */
+/** Renders one change as a single line, a line diff, or the changed spans of a long line. */
 export function changeParts(change: MemberChange, bounds: DiffBounds): readonly DiffPart[] {
   const { path, before, after, isReordered } = change
   if (isReordered === true) return [{ path, op: 'changed', note: 'has its keys in a different order' }]
-  if (before === undefined) return [{ path, op: 'added', ...alone(after, 'after', bounds) }]
-  if (after === undefined) return [{ path, op: 'removed', ...alone(before, 'before', bounds) }]
+  if (before === undefined) return [{ path, op: 'added', ...oneSidedPart(after, 'after', bounds) }]
+  if (after === undefined) return [{ path, op: 'removed', ...oneSidedPart(before, 'before', bounds) }]
   if (typeof before !== 'string' || typeof after !== 'string')
     return [{ path, op: 'changed', ...valuePair(before, after, bounds.lengthMax) }]
   if (hasLines(before) || hasLines(after))
     return [{ path, op: 'changed', text: diffText(before, after, bounds) }]
   if (!isLongLine(before, bounds) && !isLongLine(after, bounds))
     return [{ path, op: 'changed', ...valuePair(before, after, bounds.lengthMax) }]
-  const places = changedPlaces(before, after)
+  const places = changedSpans(before, after)
   return places.map(({ at, ...place }) => {
-    const { old, young, unseen } = textPair(place.before, place.after, bounds.lengthMax)
+    const { old, updated, unseen } = textPair(place.before, place.after, bounds.lengthMax)
     return {
       path: places.length === 1 ? path : `${path}, character ${at}`,
       op: 'changed',
       before: old,
-      after: young,
+      after: updated,
       ...(unseen === undefined ? {} : { note: `only ${unseen} differ` }),
     }
   })
 }
 
-/** A value that came or went: all lines of a long one. */
-function alone(value: unknown, side: 'before' | 'after', bounds: DiffBounds): Partial<DiffPart> {
+/** Renders an added or removed value. A long value is shown as multiple lines. */
+function oneSidedPart(value: unknown, side: 'before' | 'after', bounds: DiffBounds): Partial<DiffPart> {
   const text =
     isTree(value) && plainText(value).length > bounds.lengthMax ? JSON.stringify(value, null, 2) : value
   if (typeof text !== 'string' || !hasLines(text))
@@ -39,7 +39,7 @@ function alone(value: unknown, side: 'before' | 'after', bounds: DiffBounds): Pa
   return { text: side === 'after' ? diffText('', text, bounds) : diffText(text, '', bounds) }
 }
 
-/** A line break at the end alone makes no text of many lines. */
+/** A trailing newline does not make a text multi-line. */
 function hasLines(text: string): boolean {
   const at = text.indexOf('\n')
   return at >= 0 && at < text.length - 1
@@ -49,7 +49,7 @@ export function isLongLine(value: unknown, { lengthMax }: DiffBounds): value is 
   return typeof value === 'string' && value.length > lengthMax && !hasLines(value)
 }
 
-/** The tree that a text holds as JSON; undefined where it holds none. */
+/** Parses text as a JSON object or array. Returns `undefined` if it is neither. */
 export function treeIn(text: string): unknown {
   if (!/^\s*[[{]/.test(text)) return undefined
   try {
@@ -59,33 +59,33 @@ export function treeIn(text: string): unknown {
   }
 }
 
-/** A stretch of a long line that differs, with some of what is around it. */
-export interface ChangedPlace {
-  /** Its first character in the new line, counted from 1. */
+/** A changed span of a long line, with some context. */
+export interface ChangedSpan {
+  /** One-based offset in the new line. */
   readonly at: number
   readonly before: string
   readonly after: string
 }
 
-/** Words, and each other character by itself. */
-const PIECES = /[\p{L}\p{N}_]+|[^\p{L}\p{N}_]/gu
-/** A longer stretch that differs is one place. */
+/** Tokens: whole words, and every other character separately. */
+const TOKENS = /[\p{L}\p{N}_]+|[^\p{L}\p{N}_]/gu
+/** A longer changed span is treated as a single token. */
 const COMPARED_MAX = 1_000_000
-/** Characters on each side that say where it is. */
-const AROUND = 16
+/** Characters of context on each side. */
+const CONTEXT_LENGTH = 16
 
-/** Where two long lines differ, such as the options of a program, or a list with commas. */
-function changedPlaces(before: string, after: string): readonly ChangedPlace[] {
+/** Finds the changed spans of two long lines, such as command-line options or comma-separated lists. */
+function changedSpans(before: string, after: string): readonly ChangedSpan[] {
   const [start, end] = commonEnds(before, after)
-  const [old, young] = [before, after].map(text => piecesOf(text.slice(start, text.length - end)))
+  const [old, updated] = [before, after].map(text => tokensOf(text.slice(start, text.length - end)))
   const places: { from: number; to: number; youngFrom: number; youngTo: number }[] = []
-  const [oldStarts, youngStarts] = [startsOf(old ?? [], start), startsOf(young ?? [], start)]
-  for (const { oldStart, oldEnd, youngStart, youngEnd } of diffSequence(old ?? [], young ?? [])) {
+  const [oldStarts, newStarts] = [startsOf(old ?? [], start), startsOf(updated ?? [], start)]
+  for (const { oldStart, oldEnd, newStart, newEnd } of diffSequence(old ?? [], updated ?? [])) {
     const [from = 0, to = 0] = [oldStarts[oldStart], oldStarts[oldEnd]]
-    const [youngFrom = 0, youngTo = 0] = [youngStarts[youngStart], youngStarts[youngEnd]]
+    const [youngFrom = 0, youngTo = 0] = [newStarts[newStart], newStarts[newEnd]]
     const last = places.at(-1)
-    // What stands so near that it would be shown twice is one.
-    if (last !== undefined && from - last.to <= AROUND) Object.assign(last, { to, youngTo })
+    // Merge spans whose context would overlap.
+    if (last !== undefined && from - last.to <= CONTEXT_LENGTH) Object.assign(last, { to, youngTo })
     else places.push({ from, to, youngFrom, youngTo })
   }
   return places.map(({ from, to, youngFrom, youngTo }) => ({
@@ -95,8 +95,8 @@ function changedPlaces(before: string, after: string): readonly ChangedPlace[] {
   }))
 }
 
-function piecesOf(text: string): readonly string[] {
-  return text.length > COMPARED_MAX ? [text] : (text.match(PIECES) ?? [])
+function tokensOf(text: string): readonly string[] {
+  return text.length > COMPARED_MAX ? [text] : (text.match(TOKENS) ?? [])
 }
 
 function startsOf(pieces: readonly string[], start: number): readonly number[] {
@@ -105,6 +105,6 @@ function startsOf(pieces: readonly string[], start: number): readonly number[] {
 }
 
 function around(text: string, from: number, to: number): string {
-  const [start, end] = [Math.max(0, from - AROUND), Math.min(text.length, to + AROUND)]
+  const [start, end] = [Math.max(0, from - CONTEXT_LENGTH), Math.min(text.length, to + CONTEXT_LENGTH)]
   return `${start > 0 ? '…' : ''}${text.slice(start, end).toWellFormed()}${end < text.length ? '…' : ''}`
 }

@@ -8,34 +8,34 @@ const lines = fc.array(fc.constantFrom('', '}', '  }', 'a {', 'b {', '  x', '  y
 function applied(
   edits: readonly Edit[],
   old: readonly string[],
-  young: readonly string[],
+  updated: readonly string[],
 ): readonly string[] {
   const result: string[] = []
   let at = 0
-  for (const { oldStart, oldEnd, youngStart, youngEnd } of edits) {
-    result.push(...old.slice(at, oldStart), ...young.slice(youngStart, youngEnd))
+  for (const { oldStart, oldEnd, newStart, newEnd } of edits) {
+    result.push(...old.slice(at, oldStart), ...updated.slice(newStart, newEnd))
     at = oldEnd
   }
   return [...result, ...old.slice(at)]
 }
 
-test('what differs, applied to the old lines, gives the new ones', t => {
+test('applying the edits to the old lines yields the new lines', t => {
   fc.assert(
-    fc.property(lines, lines, (old, young) => {
-      const edits = diffSequence(old, young)
-      t.deepEqual(applied(edits, old, young), young)
-      t.deepEqual(applied(slideEdits(edits, old, young), old, young), young)
+    fc.property(lines, lines, (old, updated) => {
+      const edits = diffSequence(old, updated)
+      t.deepEqual(applied(edits, old, updated), updated)
+      t.deepEqual(applied(slideEdits(edits, old, updated), old, updated), updated)
     }),
   )
 })
 
-test('a few changed lines are found as such, however often their neighbours repeat', t => {
+test('a few changed lines yield a small diff, even among repeated lines', t => {
   fc.assert(
     fc.property(lines, fc.array(fc.nat(), { minLength: 1, maxLength: 5 }), (old, places) => {
-      const young: string[] = [...old]
-      for (const place of places) young.splice(place % (young.length + 1), 1, 'new')
-      const changed = diffSequence(old, young).reduce(
-        (sum, { oldStart, oldEnd, youngStart, youngEnd }) => sum + oldEnd - oldStart + youngEnd - youngStart,
+      const updated: string[] = [...old]
+      for (const place of places) updated.splice(place % (updated.length + 1), 1, 'new')
+      const changed = diffSequence(old, updated).reduce(
+        (sum, { oldStart, oldEnd, newStart, newEnd }) => sum + oldEnd - oldStart + newEnd - newStart,
         0,
       )
       t.true(changed <= 2 * places.length)

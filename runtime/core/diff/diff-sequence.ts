@@ -1,39 +1,37 @@
-/** A stretch that differs: `old[oldStart..oldEnd)` became `young[youngStart..youngEnd)`. One of the two may be none. */
+/** A changed range: `old[oldStart..oldEnd)` became `updated[newStart..newEnd)`. One of the two may be empty. */
 export interface Edit {
   readonly oldStart: number
   readonly oldEnd: number
-  readonly youngStart: number
-  readonly youngEnd: number
+  readonly newStart: number
+  readonly newEnd: number
 }
 
-/** Texts that are compared, besides those that both rows begin and end with; more are taken as replaced. */
+/** Maximum number of items to compare, excluding the common prefix and suffix. A larger range counts as replaced. */
 const COMPARED_MAX = 2_000_000
-/** Steps of one search for the fewest changes; a stretch that needs more is taken as replaced. */
+/** Step budget of one Myers search. A range that needs more counts as replaced. */
 const STEPS_MAX = 30_000_000
-/** Changes that one such search may find: what it remembers grows with their square. */
+/** Maximum edit distance of one Myers search. Memory grows with its square. */
 const CHANGES_MAX = 600
 
 /**
- * What differs between two rows of texts, in order. Texts that both rows have exactly once hold them together, as
- * readers do it; between those, the fewest changes are looked for. So it takes about as long as reading both, however
- * much differs.
+ * Returns the edits between two sequences, in order. Patience diff: anchors on items that are unique in both inputs,
+ * then runs Myers between the anchors. The run time is roughly linear in the input size, however much differs.
  */
-export function diffSequence(old: readonly string[], young: readonly string[]): readonly Edit[] {
-  const whole = { oldStart: 0, oldEnd: old.length, youngStart: 0, youngEnd: young.length }
-  const { oldStart, oldEnd, youngStart, youngEnd } = withoutEqualEnds(old, young, whole)
-  if (oldEnd - oldStart + youngEnd - youngStart > COMPARED_MAX)
-    return [{ oldStart, oldEnd, youngStart, youngEnd }]
-  const [a, b] = numbered(old.slice(oldStart, oldEnd), young.slice(youngStart, youngEnd))
+export function diffSequence(old: readonly string[], updated: readonly string[]): readonly Edit[] {
+  const whole = { oldStart: 0, oldEnd: old.length, newStart: 0, newEnd: updated.length }
+  const { oldStart, oldEnd, newStart, newEnd } = withoutEqualEnds(old, updated, whole)
+  if (oldEnd - oldStart + newEnd - newStart > COMPARED_MAX) return [{ oldStart, oldEnd, newStart, newEnd }]
+  const [a, b] = intern(old.slice(oldStart, oldEnd), updated.slice(newStart, newEnd))
   return diffNumbers(a, b).map(edit => ({
     oldStart: edit.oldStart + oldStart,
     oldEnd: edit.oldEnd + oldStart,
-    youngStart: edit.youngStart + youngStart,
-    youngEnd: edit.youngEnd + youngStart,
+    newStart: edit.newStart + newStart,
+    newEnd: edit.newEnd + newStart,
   }))
 }
 
-/** Numbers in place of texts, the same for the same text: they are compared many times. */
-function numbered(old: readonly string[], young: readonly string[]): readonly [Int32Array, Int32Array] {
+/** Interns the strings as integers, because they are compared many times. */
+function intern(old: readonly string[], updated: readonly string[]): readonly [Int32Array, Int32Array] {
   const numbers = new Map<string, number>()
   const numberOf = (text: string): number => {
     const known = numbers.get(text)
@@ -41,56 +39,56 @@ function numbered(old: readonly string[], young: readonly string[]): readonly [I
     numbers.set(text, numbers.size)
     return numbers.size - 1
   }
-  return [Int32Array.from(old, numberOf), Int32Array.from(young, numberOf)]
+  return [Int32Array.from(old, numberOf), Int32Array.from(updated, numberOf)]
 }
 
 function diffNumbers(a: Int32Array, b: Int32Array): readonly Edit[] {
   const edits: Edit[] = []
-  const waiting: Edit[] = [{ oldStart: 0, oldEnd: a.length, youngStart: 0, youngEnd: b.length }]
+  const waiting: Edit[] = [{ oldStart: 0, oldEnd: a.length, newStart: 0, newEnd: b.length }]
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
-    const stretch = withoutEqualEnds(a, b, next)
-    if (stretch.oldStart === stretch.oldEnd || stretch.youngStart === stretch.youngEnd) {
-      if (stretch.oldStart < stretch.oldEnd || stretch.youngStart < stretch.youngEnd) edits.push(stretch)
+    const range = withoutEqualEnds(a, b, next)
+    if (range.oldStart === range.oldEnd || range.newStart === range.newEnd) {
+      if (range.oldStart < range.oldEnd || range.newStart < range.newEnd) edits.push(range)
       continue
     }
-    const anchors = commonOnce(a, b, stretch)
-    // The first stretch is looked at first, so that the edits come in order.
-    if (anchors.length > 0) for (const one of between(stretch, anchors).toReversed()) waiting.push(one)
-    else for (const edit of fewestChanges(a, b, stretch)) edits.push(edit)
+    const anchors = uniqueAnchors(a, b, range)
+    // Push in reverse, so that the first range is processed first and the edits are in order.
+    if (anchors.length > 0) for (const one of between(range, anchors).toReversed()) waiting.push(one)
+    else for (const edit of myersDiff(a, b, range)) edits.push(edit)
   }
   return edits
 }
 
-function withoutEqualEnds(a: ArrayLike<unknown>, b: ArrayLike<unknown>, stretch: Edit): Edit {
-  let { oldStart, oldEnd, youngStart, youngEnd } = stretch
-  while (oldStart < oldEnd && youngStart < youngEnd && a[oldStart] === b[youngStart]) {
+function withoutEqualEnds(a: ArrayLike<unknown>, b: ArrayLike<unknown>, range: Edit): Edit {
+  let { oldStart, oldEnd, newStart, newEnd } = range
+  while (oldStart < oldEnd && newStart < newEnd && a[oldStart] === b[newStart]) {
     oldStart++
-    youngStart++
+    newStart++
   }
-  while (oldStart < oldEnd && youngStart < youngEnd && a[oldEnd - 1] === b[youngEnd - 1]) {
+  while (oldStart < oldEnd && newStart < newEnd && a[oldEnd - 1] === b[newEnd - 1]) {
     oldEnd--
-    youngEnd--
+    newEnd--
   }
-  return { oldStart, oldEnd, youngStart, youngEnd }
+  return { oldStart, oldEnd, newStart, newEnd }
 }
 
-/** A place in both rows that holds the same text. */
+/** The positions of an equal item in both sequences. */
 type Match = readonly [old: number, young: number]
 
-/** The longest row of matches in order, among the texts that stand exactly once on each side of a stretch. */
-function commonOnce(a: Int32Array, b: Int32Array, stretch: Edit): readonly Match[] {
-  const inOld = placesOnce(a, stretch.oldStart, stretch.oldEnd)
-  const inYoung = placesOnce(b, stretch.youngStart, stretch.youngEnd)
+/** Returns the longest ordered sequence of matches among items that occur exactly once on each side of a range. */
+function uniqueAnchors(a: Int32Array, b: Int32Array, range: Edit): readonly Match[] {
+  const inOld = uniquePositions(a, range.oldStart, range.oldEnd)
+  const inNew = uniquePositions(b, range.newStart, range.newEnd)
   const matches: Match[] = []
   for (const [id, old] of inOld) {
-    const young = inYoung.get(id)
-    if (old >= 0 && young !== undefined && young >= 0) matches.push([old, young])
+    const updated = inNew.get(id)
+    if (old >= 0 && updated !== undefined && updated >= 0) matches.push([old, updated])
   }
-  return longestInOrder(matches)
+  return longestIncreasingSubsequence(matches)
 }
 
-/** Where each text stands that is there once, in order; −1 for one that is there more often. */
-function placesOnce(ids: Int32Array, start: number, end: number): Map<number, number> {
+/** Maps each item to its position, in order, or to −1 if it occurs more than once. */
+function uniquePositions(ids: Int32Array, start: number, end: number): Map<number, number> {
   const places = new Map<number, number>()
   for (let at = start; at < end; at++) {
     const id = ids[at] ?? 0
@@ -99,16 +97,16 @@ function placesOnce(ids: Int32Array, start: number, end: number): Map<number, nu
   return places
 }
 
-/** Of matches in the order of the old row, the most that are in the order of the young one, too. */
-function longestInOrder(matches: readonly Match[]): readonly Match[] {
-  /** For each length, the match that ends a row of it earliest; and for each match the one before it in its row. */
+/** Returns the longest increasing subsequence by new position. `matches` must be sorted by old position. */
+function longestIncreasingSubsequence(matches: readonly Match[]): readonly Match[] {
+  /** `ends` holds the earliest-ending match for each subsequence length. `before` holds each match's predecessor. */
   const ends: number[] = []
   const before = new Int32Array(matches.length)
-  for (const [at, [, young]] of matches.entries()) {
+  for (const [at, [, updated]] of matches.entries()) {
     let [low, high] = [0, ends.length]
     while (low < high) {
       const middle = (low + high) >> 1
-      if ((matches[ends[middle] ?? 0]?.[1] ?? 0) < young) low = middle + 1
+      if ((matches[ends[middle] ?? 0]?.[1] ?? 0) < updated) low = middle + 1
       else high = middle
     }
     before[at] = ends[low - 1] ?? -1
@@ -119,24 +117,24 @@ function longestInOrder(matches: readonly Match[]): readonly Match[] {
   return row.toReversed()
 }
 
-function between(stretch: Edit, anchors: readonly Match[]): Edit[] {
-  const stretches: Edit[] = []
-  let [oldStart, youngStart] = [stretch.oldStart, stretch.youngStart]
-  for (const [old, young] of [...anchors, [stretch.oldEnd, stretch.youngEnd] as const]) {
-    if (old > oldStart || young > youngStart)
-      stretches.push({ oldStart, oldEnd: old, youngStart, youngEnd: young })
+function between(range: Edit, anchors: readonly Match[]): Edit[] {
+  const ranges: Edit[] = []
+  let [oldStart, newStart] = [range.oldStart, range.newStart]
+  for (const [old, updated] of [...anchors, [range.oldEnd, range.newEnd] as const]) {
+    if (old > oldStart || updated > newStart)
+      ranges.push({ oldStart, oldEnd: old, newStart, newEnd: updated })
     oldStart = old + 1
-    youngStart = young + 1
+    newStart = updated + 1
   }
-  return stretches
+  return ranges
 }
 
-/** The shortest way from one stretch to the other, as Myers found it: furthest first, one more change each round. */
-function fewestChanges(a: Int32Array, b: Int32Array, stretch: Edit): readonly Edit[] {
-  const { oldStart, youngStart } = stretch
-  const [length, width] = [stretch.oldEnd - oldStart, stretch.youngEnd - youngStart]
+/** Myers diff: extends the furthest-reaching path on each diagonal, with one more edit per round. */
+function myersDiff(a: Int32Array, b: Int32Array, range: Edit): readonly Edit[] {
+  const { oldStart, newStart } = range
+  const [length, width] = [range.oldEnd - oldStart, range.newEnd - newStart]
   const changesMax = Math.min(CHANGES_MAX, length + width, Math.ceil(STEPS_MAX / (length + width)))
-  /** How far into the old stretch one comes on each diagonal, after each number of changes. */
+  /** The furthest old position on each diagonal, for each edit distance. */
   const rounds: Int32Array[] = []
   let furthest = new Int32Array(2 * changesMax + 3)
   const middle = changesMax + 1
@@ -144,21 +142,21 @@ function fewestChanges(a: Int32Array, b: Int32Array, stretch: Edit): readonly Ed
     for (let diagonal = -changes; diagonal <= changes; diagonal += 2) {
       const [below, above] = [furthest[middle + diagonal - 1] ?? 0, furthest[middle + diagonal + 1] ?? 0]
       let x = diagonal === -changes || (diagonal !== changes && below < above) ? above : below + 1
-      while (x < length && x - diagonal < width && a[oldStart + x] === b[youngStart + x - diagonal]) x++
+      while (x < length && x - diagonal < width && a[oldStart + x] === b[newStart + x - diagonal]) x++
       furthest[middle + diagonal] = x
-      if (x >= length && x - diagonal >= width) return wayBack(rounds, stretch, middle)
+      if (x >= length && x - diagonal >= width) return backtrack(rounds, range, middle)
     }
     rounds.push(furthest)
     furthest = furthest.slice()
   }
-  return [stretch]
+  return [range]
 }
 
-/** Walks the rounds of a search backwards, and notes what it removed and added on its way. */
-function wayBack(rounds: readonly Int32Array[], stretch: Edit, middle: number): readonly Edit[] {
-  const { oldStart, youngStart } = stretch
+/** Backtracks through the rounds of a Myers search and collects the edits. */
+function backtrack(rounds: readonly Int32Array[], range: Edit, middle: number): readonly Edit[] {
+  const { oldStart, newStart } = range
   const edits: Edit[] = []
-  let [x, y] = [stretch.oldEnd - oldStart, stretch.youngEnd - youngStart]
+  let [x, y] = [range.oldEnd - oldStart, range.newEnd - newStart]
   for (let changes = rounds.length; changes > 0; changes--) {
     const furthest = rounds[changes - 1] ?? new Int32Array()
     const diagonal = x - y
@@ -170,12 +168,12 @@ function wayBack(rounds: readonly Int32Array[], stretch: Edit, middle: number): 
     const edit = {
       oldStart: oldStart + fromX,
       oldEnd: oldStart + fromX + (isAdded ? 0 : 1),
-      youngStart: youngStart + fromY,
-      youngEnd: youngStart + fromY + (isAdded ? 1 : 0),
+      newStart: newStart + fromY,
+      newEnd: newStart + fromY + (isAdded ? 1 : 0),
     }
-    // Changes beside one another are one.
-    if (last !== undefined && last.oldStart === edit.oldEnd && last.youngStart === edit.youngEnd)
-      edits[edits.length - 1] = { ...last, oldStart: edit.oldStart, youngStart: edit.youngStart }
+    // Merge adjacent edits.
+    if (last !== undefined && last.oldStart === edit.oldEnd && last.newStart === edit.newEnd)
+      edits[edits.length - 1] = { ...last, oldStart: edit.oldStart, newStart: edit.newStart }
     else edits.push(edit)
     ;[x, y] = [fromX, fromY]
   }

@@ -1,48 +1,48 @@
 import { diffSequence, type Edit } from './diff-sequence.ts'
 import { type Hunk, hunksOf } from './hunks-of.ts'
 
-/** What differs between two texts of many lines, as people know it from `diff -u`. */
+/** A line diff of two texts, similar to `diff -u`. */
 export interface TextDiff {
-  /** Lines that stand in the place of others, that came, and that went. */
+  /** Counts of replaced, added and removed lines. */
   readonly changed: number
   readonly added: number
   readonly removed: number
   readonly hunks: readonly Hunk[]
-  /** Lines that came or went and are in no hunk, since there are too many. */
+  /** Number of added or removed lines that exceed the limit and are in no hunk. */
   readonly unshown: number
-  /** What the lines do not show, each as a sentence without its stop. */
+  /** Differences that the lines do not show, each as a sentence without a period. */
   readonly notes: readonly string[]
 }
 
 export interface TextBounds {
-  /** Lines that came or went and are shown. */
+  /** Maximum number of added and removed lines to show. */
   readonly linesMax: number
-  /** Characters of a line; a longer one is cut to what differs. */
+  /** Maximum line width. A longer line is truncated around the difference. */
   readonly widthMax: number
-  /** Lines around a change that say where it is; 3, unless given. */
+  /** Lines of context around a change. Default: 3. */
   readonly context?: number
 }
 
 const CONTEXT = 3
 
-export function diffText(old: string, young: string, bounds: TextBounds): TextDiff {
+export function diffText(old: string, updated: string, bounds: TextBounds): TextDiff {
   const { linesMax, widthMax, context = CONTEXT } = bounds
-  const [before, after] = [linesOf(old), linesOf(young)]
+  const [before, after] = [linesOf(old), linesOf(updated)]
   const edits = slideEdits(diffSequence(before.lines, after.lines), before.lines, after.lines)
   const shown = firstLines(edits, linesMax)
   const unshown = sizeOf(edits) - sizeOf(shown)
   const hunks = hunksOf(shown, before.lines, after.lines, { widthMax, context, isCut: unshown > 0 })
   return {
-    changed: sum(edits, (gone, come) => Math.min(gone, come)),
-    added: sum(edits, (gone, come) => Math.max(come - gone, 0)),
-    removed: sum(edits, (gone, come) => Math.max(gone - come, 0)),
+    changed: sum(edits, (removedCount, addedCount) => Math.min(removedCount, addedCount)),
+    added: sum(edits, (removedCount, addedCount) => Math.max(addedCount - removedCount, 0)),
+    removed: sum(edits, (removedCount, addedCount) => Math.max(removedCount - addedCount, 0)),
     hunks,
     unshown,
-    notes: [...(unshown > 0 ? [] : unseenNotes(hunks)), ...endNotes(before, after, edits)],
+    notes: [...(unshown > 0 ? [] : invisibleChangeNotes(hunks)), ...endNotes(before, after, edits)],
   }
 }
 
-/** How much of a text differs: `2 lines changed, 1 added; all lines end in CRLF now`. */
+/** Summarizes a diff: `2 lines changed, 1 added; all lines end in CRLF now`. */
 export function extentText({ changed, added, removed, notes }: TextDiff): string {
   const counts = Object.entries({ changed, added, removed }).filter(([, count]) => count > 0)
   const [first, ...others] = counts.map(
@@ -55,35 +55,35 @@ export function extentText({ changed, added, removed, notes }: TextDiff): string
   return [...(lines === undefined ? [] : [lines.join(', ')]), ...notes].join('; ')
 }
 
-function sum(edits: readonly Edit[], count: (gone: number, come: number) => number): number {
-  return edits.reduce((all, one) => all + count(one.oldEnd - one.oldStart, one.youngEnd - one.youngStart), 0)
+function sum(edits: readonly Edit[], count: (removedCount: number, addedCount: number) => number): number {
+  return edits.reduce((all, one) => all + count(one.oldEnd - one.oldStart, one.newEnd - one.newStart), 0)
 }
 
 function sizeOf(edits: readonly Edit[]): number {
-  return sum(edits, (gone, come) => gone + come)
+  return sum(edits, (removedCount, addedCount) => removedCount + addedCount)
 }
 
-/** The first edits, and of the last of them the first lines. */
+/** Returns the edits that fit in `linesMax` lines. The last one may be truncated. */
 function firstLines(edits: readonly Edit[], linesMax: number): readonly Edit[] {
   const first: Edit[] = []
   let left = linesMax
   for (const edit of edits) {
     if (left <= 0) break
-    const { oldStart, youngStart } = edit
-    const isReplaced = oldStart < edit.oldEnd && youngStart < edit.youngEnd
-    // Of a replaced text as much of what is there now as of what was.
+    const { oldStart, newStart } = edit
+    const isReplaced = oldStart < edit.oldEnd && newStart < edit.newEnd
+    // For a replacement, split the remaining lines evenly between old and new.
     const share = isReplaced && sizeOf([edit]) > left ? Math.ceil(left / 2) : left
-    const [oldEnd, youngEnd] = [
+    const [oldEnd, newEnd] = [
       Math.min(edit.oldEnd, oldStart + share),
-      Math.min(edit.youngEnd, youngStart + share),
+      Math.min(edit.newEnd, newStart + share),
     ]
-    first.push({ oldStart, oldEnd, youngStart, youngEnd })
+    first.push({ oldStart, oldEnd, newStart, newEnd })
     left -= sizeOf([edit])
   }
   return first
 }
 
-function unseenNotes(hunks: readonly Hunk[]): readonly string[] {
+function invisibleChangeNotes(hunks: readonly Hunk[]): readonly string[] {
   const counts = new Map<string, number>()
   for (const { op, unseen } of hunks.flatMap(({ lines }) => lines))
     if (op === 'added' && unseen !== undefined) counts.set(unseen, (counts.get(unseen) ?? 0) + 1)
@@ -92,35 +92,35 @@ function unseenNotes(hunks: readonly Hunk[]): readonly string[] {
   )
 }
 
-/** Places that lines which came or went are tried at. */
+/** Maximum distance that an insertion or deletion slides. */
 const SLIDE_MAX = 100
 
 /**
- * Lines that came or went can often stand in more than one place: a new block between two like it begins with its own
- * first line, or with the closing bracket of the one before it. Puts each where it reads as a whole.
+ * Slides each insertion or deletion to its most readable position. The position is often ambiguous: a new block
+ * between two similar ones can start with its own first line or with the previous block's closing bracket.
  */
 export function slideEdits(
   edits: readonly Edit[],
   old: readonly string[],
-  young: readonly string[],
+  updated: readonly string[],
 ): readonly Edit[] {
   const slid: Edit[] = []
   for (const [index, edit] of edits.entries()) {
-    const { oldStart, oldEnd, youngStart, youngEnd } = edit
+    const { oldStart, oldEnd, newStart, newEnd } = edit
     const isAdded = oldStart === oldEnd
-    if (!isAdded && youngStart < youngEnd) {
+    if (!isAdded && newStart < newEnd) {
       slid.push(edit)
       continue
     }
     const before = slid.at(-1)?.oldEnd ?? -1
     const after = edits[index + 1]?.oldStart ?? old.length + 1
-    const [lines, start, end] = isAdded ? [young, youngStart, youngEnd] : [old, oldStart, oldEnd]
+    const [lines, start, end] = isAdded ? [updated, newStart, newEnd] : [old, oldStart, oldEnd]
     const by = bestSlide(lines, start, end, oldStart - before - 1, after - oldEnd - 1)
     slid.push({
       oldStart: oldStart + by,
       oldEnd: oldEnd + by,
-      youngStart: youngStart + by,
-      youngEnd: youngEnd + by,
+      newStart: newStart + by,
+      newEnd: newEnd + by,
     })
   }
   return slid
@@ -143,7 +143,10 @@ function bestSlide(lines: readonly string[], start: number, end: number, upMax: 
   return best
 }
 
-/** How much a cut before this line takes apart: a block from its end most of all, the lines within one less. */
+/**
+ * Returns the cost of a split before this line. Separating a block from its closing line costs most, and splitting
+ * inside a block costs less.
+ */
 function costOfCut(lines: readonly string[], at: number): number {
   const [before, line] = [lines[at - 1], lines[at]]
   if (before === undefined || line === undefined) return 0
@@ -156,15 +159,15 @@ function indentOf(line: string): number {
   return line.length - line.trimStart().length
 }
 
-/** The lines of a text without their ends, and how they end. */
+/** The lines of a text without terminators, and their line endings. */
 export interface TextLines {
   readonly lines: readonly string[]
-  /** Which of them end in CRLF. */
+  /** Whether each line ends in CRLF. */
   readonly isCrlf: readonly boolean[]
   readonly hasLastBreak: boolean
 }
 
-/** Lines that a note names by their numbers. */
+/** Maximum number of line numbers that a note lists. */
 const NAMED_MAX = 5
 
 export function linesOf(text: string): TextLines {
@@ -172,42 +175,42 @@ export function linesOf(text: string): TextLines {
   const last = pieces.pop() ?? ''
   const isCrlf = pieces.map(piece => piece.endsWith('\r'))
   const lines = pieces.map((piece, at) => (isCrlf[at] === true ? piece.slice(0, -1) : piece))
-  // What follows the last line break is no line when it is empty.
+  // An empty remainder after the last newline is not a line.
   return last === ''
     ? { lines, isCrlf, hasLastBreak: lines.length > 0 }
     : { lines: [...lines, last], isCrlf: [...isCrlf, false], hasLastBreak: false }
 }
 
-/** How the ends of lines differ, which the lines themselves do not show. */
-function endNotes(old: TextLines, young: TextLines, edits: readonly Edit[]): readonly string[] {
+/** Describes changes to line endings, which the diff lines do not show. */
+function endNotes(old: TextLines, updated: TextLines, edits: readonly Edit[]): readonly string[] {
   const isMostlyCrlf = 2 * old.isCrlf.filter(Boolean).length > old.lines.length
   const other: Record<'CRLF' | 'LF', number[]> = { CRLF: [], LF: [] }
   const compare = (from: number, to: number, isOldCrlf: (at: number) => boolean): void => {
     for (let at = from; at < to; at++) {
-      const isCrlf = young.isCrlf[at] === true
-      if (isBroken(young, at) && isCrlf !== isOldCrlf(at)) other[isCrlf ? 'CRLF' : 'LF'].push(at + 1)
+      const isCrlf = updated.isCrlf[at] === true
+      if (hasTerminator(updated, at) && isCrlf !== isOldCrlf(at)) other[isCrlf ? 'CRLF' : 'LF'].push(at + 1)
     }
   }
   let [at, shift] = [0, 0]
   for (const edit of [...edits, undefined]) {
     const isOldCrlf = (line: number): boolean =>
-      isBroken(old, line - shift) ? old.isCrlf[line - shift] === true : isMostlyCrlf
-    compare(at, edit?.youngStart ?? young.lines.length, isOldCrlf)
+      hasTerminator(old, line - shift) ? old.isCrlf[line - shift] === true : isMostlyCrlf
+    compare(at, edit?.newStart ?? updated.lines.length, isOldCrlf)
     if (edit === undefined) break
-    // A new line should end as the others did.
-    compare(edit.youngStart, edit.youngEnd, () => isMostlyCrlf)
-    ;[at, shift] = [edit.youngEnd, edit.youngEnd - edit.oldEnd]
+    // Compare new lines with the old text's predominant line ending.
+    compare(edit.newStart, edit.newEnd, () => isMostlyCrlf)
+    ;[at, shift] = [edit.newEnd, edit.newEnd - edit.oldEnd]
   }
   const notes = (['CRLF', 'LF'] as const).flatMap(end =>
-    other[end].length === 0 ? [] : [`${linesText(other[end], young.lines.length)} in ${end} now`],
+    other[end].length === 0 ? [] : [`${linesText(other[end], updated.lines.length)} in ${end} now`],
   )
-  if (old.lines.length === 0 || young.lines.length === 0 || old.hasLastBreak === young.hasLastBreak)
+  if (old.lines.length === 0 || updated.lines.length === 0 || old.hasLastBreak === updated.hasLastBreak)
     return notes
-  return [...notes, young.hasLastBreak ? 'newline added at end of file' : 'newline removed at end of file']
+  return [...notes, updated.hasLastBreak ? 'newline added at end of file' : 'newline removed at end of file']
 }
 
-/** Whether a line has an end at all: the last one may have none. */
-function isBroken({ lines, hasLastBreak }: TextLines, at: number): boolean {
+/** Returns whether a line has a terminator. The last line may lack one. */
+function hasTerminator({ lines, hasLastBreak }: TextLines, at: number): boolean {
   return hasLastBreak || at < lines.length - 1
 }
 

@@ -31,13 +31,13 @@ const { value } = fc.letrec(tie => ({
   map: fc.dictionary(fc.constantFrom('a', 'b.c', 'd', '', 'name'), tie('value'), { maxKeys: 4 }),
 }))
 
-test('whatever differs is told, and what is told never reads the same before and after', t => {
+test('every difference is reported, and the before and after texts never look the same', t => {
   fc.assert(
     fc.property(value, value, (before, after) => {
       const { parts } = diffValues({ key: 'k', before, after }, BOUNDS)
       t.is(parts.length === 0, JSON.stringify(before) === JSON.stringify(after))
-      for (const { before: old, after: young, note, text } of parts) {
-        if (text === undefined) t.true(old !== young || note !== undefined)
+      for (const { before: old, after: updated, note, text } of parts) {
+        if (text === undefined) t.true(old !== updated || note !== undefined)
         else {
           const lines = text.hunks.flatMap(hunk => hunk.lines)
           const [gone, come] = ['removed', 'added'].map(wanted =>
@@ -50,13 +50,13 @@ test('whatever differs is told, and what is told never reads the same before and
   )
 })
 
-test('the lines that are shown, applied to the old text, give the new one', t => {
+test('applying the hunks to the old text yields the new text', t => {
   const line = fc.constantFrom<string>('', 'a {', '}', 'b', 'c', 'd')
   const words = fc.array(line, { maxLength: 60 })
   const textOf = (lines: readonly string[]): string => lines.map(one => `${one}\n`).join('')
   fc.assert(
-    fc.property(words, words, (old, young) => {
-      const { hunks } = diffText(textOf(old), textOf(young), BOUNDS)
+    fc.property(words, words, (old, updated) => {
+      const { hunks } = diffText(textOf(old), textOf(updated), BOUNDS)
       const result = [...old]
       for (const { oldStart, lines } of hunks.toReversed()) {
         const texts = (left: string): string[] => lines.filter(({ op }) => op !== left).map(line => line.text)
@@ -64,7 +64,7 @@ test('the lines that are shown, applied to the old text, give the new one', t =>
         t.deepEqual(result.slice(start, start + texts('added').length), texts('added'))
         result.splice(start, texts('added').length, ...texts('removed'))
       }
-      t.deepEqual(result, young)
+      t.deepEqual(result, updated)
     }),
   )
 })

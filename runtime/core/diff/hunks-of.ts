@@ -1,8 +1,8 @@
 import type { Edit } from './diff-sequence.ts'
-import { lookOf } from './tell-apart.ts'
+import { appearanceOf } from './disambiguate.ts'
 import { commonEnds, cutText, textPair } from './text-pair.ts'
 
-/** Lines that differ, with some around them that do not. Lines are counted from 1. */
+/** Changed lines with their context. Line numbers start at 1. */
 export interface Hunk {
   readonly oldStart: number
   readonly youngStart: number
@@ -11,34 +11,34 @@ export interface Hunk {
 
 export interface HunkLine extends ShownLine {
   readonly op: 'same' | 'removed' | 'added'
-  /** Lines that it stands for, where that is not one. */
+  /** Number of lines that this entry represents, if not one. */
   readonly count?: number
 }
 
-/** Certificates and other bytes as text: of such lines the first tells as much as all. */
-const CODE = /^[A-Za-z0-9+/=]{32,}$/
-const CODE_END = /^[A-Za-z0-9+/=]+$/
-const CODE_LINES_MAX = 4
+/** Matches base64 lines, such as certificates. Only the first line of a run is shown. */
+const BASE64_LINE = /^[A-Za-z0-9+/=]{32,}$/
+const BASE64_TAIL = /^[A-Za-z0-9+/=]+$/
+const BASE64_LINES_MAX = 4
 
 interface HunkOptions {
   readonly widthMax: number
-  /** Lines around a change that say where it is. */
+  /** Lines of context around a change. */
   readonly context: number
-  /** Whether more edits follow that are not shown. */
+  /** Whether further edits were omitted. */
   readonly isCut: boolean
 }
 
 export function hunksOf(
   edits: readonly Edit[],
   old: readonly string[],
-  young: readonly string[],
+  updated: readonly string[],
   options: HunkOptions,
 ): readonly Hunk[] {
-  const hunks = nearEdits(edits, options.context).map(near => hunkOf(near, old, young, options))
+  const hunks = nearEdits(edits, options.context).map(near => hunkOf(near, old, updated, options))
   return options.isCut ? hunks.map((hunk, at) => (at === hunks.length - 1 ? withoutEnd(hunk) : hunk)) : hunks
 }
 
-/** Edits whose surroundings meet are read at once. */
+/** Groups edits whose context overlaps into one hunk. */
 function nearEdits(edits: readonly Edit[], context: number): readonly (readonly Edit[])[] {
   const hunks: Edit[][] = []
   for (const edit of edits) {
@@ -52,7 +52,7 @@ function nearEdits(edits: readonly Edit[], context: number): readonly (readonly 
 function hunkOf(
   edits: readonly Edit[],
   old: readonly string[],
-  young: readonly string[],
+  updated: readonly string[],
   { widthMax, context }: HunkOptions,
 ): Hunk {
   const [first] = edits
@@ -60,7 +60,7 @@ function hunkOf(
   const start = (first?.oldStart ?? 0) - lead
   const lines: HunkLine[] = []
   const push = (op: HunkLine['op'], shown: readonly ShownLine[]): void => {
-    for (const line of foldCode(shown)) lines.push({ op, ...line })
+    for (const line of collapseBase64(shown)) lines.push({ op, ...line })
   }
   const keep = (from: number, to: number): void =>
     push('same', pairLines(old.slice(from, to), [], widthMax).removed)
@@ -68,41 +68,41 @@ function hunkOf(
   for (const edit of edits) {
     keep(at, edit.oldStart)
     const gone = old.slice(edit.oldStart, edit.oldEnd)
-    const { removed, added } = pairLines(gone, young.slice(edit.youngStart, edit.youngEnd), widthMax)
+    const { removed, added } = pairLines(gone, updated.slice(edit.newStart, edit.newEnd), widthMax)
     push('removed', removed)
     push('added', added)
     at = edit.oldEnd
   }
   keep(at, at + context)
-  return { oldStart: start + 1, youngStart: (first?.youngStart ?? 0) - lead + 1, lines }
+  return { oldStart: start + 1, youngStart: (first?.newStart ?? 0) - lead + 1, lines }
 }
 
-/** A hunk that is cut: what follows its last change is not what follows it in the text. */
+/** Removes the trailing context of a truncated hunk, because those lines do not really follow the last shown change. */
 function withoutEnd(hunk: Hunk): Hunk {
   const last = hunk.lines.findLastIndex(({ op }) => op !== 'same')
   return { ...hunk, lines: hunk.lines.slice(0, last + 1) }
 }
 
-function foldCode(lines: readonly ShownLine[]): readonly (ShownLine & Pick<HunkLine, 'count'>)[] {
+function collapseBase64(lines: readonly ShownLine[]): readonly (ShownLine & Pick<HunkLine, 'count'>)[] {
   const folded: (ShownLine & Pick<HunkLine, 'count'>)[] = []
   for (let at = 0; at < lines.length;) {
     const line = lines[at] ?? { text: '' }
     let end = at + 1
-    if (CODE.test(line.text)) while (CODE_END.test(lines[end]?.text ?? '')) end++
+    if (BASE64_LINE.test(line.text)) while (BASE64_TAIL.test(lines[end]?.text ?? '')) end++
     const count = end - at - 1
-    if (count < CODE_LINES_MAX) folded.push(...lines.slice(at, end))
+    if (count < BASE64_LINES_MAX) folded.push(...lines.slice(at, end))
     else folded.push(line, { text: `… ${count} more similar lines`, count })
     at = end
   }
   return folded
 }
 
-/** A line as it is shown. */
+/** A line as displayed. */
 export interface ShownLine {
   readonly text: string
-  /** Where in the text it differs from the line in whose place it stands, or that stands in its place. */
+  /** The range in `text` that differs from the paired line. */
   readonly differs?: readonly [start: number, end: number]
-  /** What it differs in from such a line that looks the same. */
+  /** The kind of invisible difference from a paired line that looks the same. */
   readonly unseen?: string
 }
 
@@ -111,10 +111,10 @@ interface ShownLines {
   readonly added: readonly ShownLine[]
 }
 
-/** Two lines have that much of the longer one in common when one is an edit of the other. */
+/** Share of the longer line that two lines must have in common to count as an edit. */
 const ALIKE_SHARE = 0.4
 
-/** Lines that went and those that came in their place, each beside the one that it was, where there is such a one. */
+/** Renders removed and added lines, and marks the differences between paired lines. */
 function pairLines(removed: readonly string[], added: readonly string[], widthMax: number): ShownLines {
   const plain = (text: string): ShownLine => ({ text: cutText(text, widthMax) })
   const shown = { removed: removed.map(plain), added: added.map(plain) }
@@ -125,34 +125,35 @@ function pairLines(removed: readonly string[], added: readonly string[], widthMa
   return shown
 }
 
-/** Of as many lines each with the one at its place; of others, those that look the same. */
+/** Pairs lines by position if the counts are equal, and otherwise by identical appearance. */
 function partners(
   removed: readonly string[],
   added: readonly string[],
 ): readonly (readonly [number, number])[] {
   if (removed.length === added.length) return removed.map((_, at) => [at, at])
-  const looks = new Map(added.map((text, at) => [lookOf(text), at]))
+  const byAppearance = new Map(added.map((text, at) => [appearanceOf(text), at]))
   return removed.flatMap((text, at) => {
-    const look = lookOf(text)
-    const partner = looks.get(look)
-    looks.delete(look)
+    const appearance = appearanceOf(text)
+    const partner = byAppearance.get(appearance)
+    byAppearance.delete(appearance)
     return partner === undefined ? [] : [[at, partner] as const]
   })
 }
 
 function editedLine(before: string, after: string, widthMax: number) {
-  const { old, young, unseen } = textPair(before, after, widthMax)
-  const [start, end] = commonEnds(old, young)
-  if (unseen === undefined && start + end < ALIKE_SHARE * Math.max(old.length, young.length)) return undefined
+  const { old, updated, unseen } = textPair(before, after, widthMax)
+  const [start, end] = commonEnds(old, updated)
+  if (unseen === undefined && start + end < ALIKE_SHARE * Math.max(old.length, updated.length))
+    return undefined
   const lineOf = (text: string): ShownLine => ({
     text,
     differs: wholeWords(text, start, text.length - end),
     ...(unseen === undefined ? {} : { unseen }),
   })
-  return [lineOf(old), lineOf(young)] as const
+  return [lineOf(old), lineOf(updated)] as const
 }
 
-/** `80` that became `8080` is another number, not one with more digits. */
+/** Expands a range to whole words, so that `80` to `8080` shows as a different number instead of added digits. */
 function wholeWords(text: string, start: number, end: number): readonly [start: number, end: number] {
   const [before, after] = [
     /[\p{L}\p{N}_]*$/u.exec(text.slice(0, start)),

@@ -2,24 +2,24 @@ import { isSecretReference } from '../manifest/secret-reference.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { diffSequence } from './diff-sequence.ts'
 
-/** Something inside a value that differs, by its path: `routes.orders.timeout`, `hosts[2]`. */
+/** A changed member of a value, identified by a path such as `routes.orders.timeout` or `hosts[2]`. */
 export interface MemberChange {
   readonly path: string
-  /** Undefined where it was not there. */
+  /** Undefined if the member does not exist on that side. */
   readonly before?: unknown
   readonly after?: unknown
-  /** Where nothing but the order of its members differs. */
+  /** Set if only the order of its members changed. */
   readonly isReordered?: boolean
 }
 
 type Members = Readonly<Record<string, unknown>>
 
-/** Lists of plain values that are shown as a whole: `["eu","us"] → ["eu"]` says more than places in it. */
+/** Lists of scalars up to this text length are shown whole: `["eu","us"] → ["eu"]` is clearer than indexes. */
 const LIST_LENGTH_MAX = 60
-/** What things in a list are known by, when some came or went. */
-const NAMES = ['name', 'id', 'key'] as const
+/** Fields that identify list items when items were added or removed. */
+const IDENTITY_FIELDS = ['name', 'id', 'key'] as const
 
-/** What differs between two values, as deep inside of them as it does. */
+/** Returns the differences between two values, each at the deepest possible path. */
 export function memberChanges(path: string, before: unknown, after: unknown): readonly MemberChange[] {
   if (before === after) return []
   if (isTree(before) && isTree(after)) {
@@ -29,22 +29,22 @@ export function memberChanges(path: string, before: unknown, after: unknown): re
   return JSON.stringify(before) === JSON.stringify(after) ? [] : [{ path, before, after }]
 }
 
-/** Whether a value has members that can be compared one by one. */
+/** Returns whether a value has members that can be compared individually. */
 export function isTree(value: unknown): value is Members {
   return typeof value === 'object' && value !== null && !isSealed(value) && !isSecretReference(value)
 }
 
 function mapChanges(path: string, before: Members, after: Members): readonly MemberChange[] {
   const has = (members: Members, name: string): boolean => Object.hasOwn(members, name)
-  const [old, young] = [Object.keys(before), Object.keys(after)]
-  const changes = [...young, ...old.filter(name => !has(after, name))].flatMap(name => {
+  const [old, updated] = [Object.keys(before), Object.keys(after)]
+  const changes = [...updated, ...old.filter(name => !has(after, name))].flatMap(name => {
     const at = memberPath(path, name)
     if (!has(before, name)) return [{ path: at, after: after[name] }]
     return has(after, name)
       ? memberChanges(at, before[name], after[name])
       : [{ path: at, before: before[name] }]
   })
-  const common = young.filter(name => has(before, name))
+  const common = updated.filter(name => has(before, name))
   const isReordered = old.filter(name => has(after, name)).some((name, at) => name !== common[at])
   return isReordered ? [...changes, { path, isReordered }] : changes
 }
@@ -54,16 +54,16 @@ function listChanges(
   before: readonly unknown[],
   after: readonly unknown[],
 ): readonly MemberChange[] {
-  const [old, young] = [before.map(textOf), after.map(textOf)]
-  const edits = diffSequence(old, young)
+  const [old, updated] = [before.map(textOf), after.map(textOf)]
+  const edits = diffSequence(old, updated)
   if (edits.length === 0) return []
   const isPlain = ![...before, ...after].some(isTree)
-  if (isPlain && Math.max(old.join().length, young.join().length) <= LIST_LENGTH_MAX)
+  if (isPlain && Math.max(old.join().length, updated.join().length) <= LIST_LENGTH_MAX)
     return [{ path, before, after }]
-  return edits.flatMap(({ oldStart, oldEnd, youngStart, youngEnd }) => {
-    const partners = partnersOf(before.slice(oldStart, oldEnd), after.slice(youngStart, youngEnd))
+  return edits.flatMap(({ oldStart, oldEnd, newStart, newEnd }) => {
+    const partners = partnersOf(before.slice(oldStart, oldEnd), after.slice(newStart, newEnd))
     return partners.flatMap(([from, to]) => {
-      const [was, is] = [oldStart + (from ?? 0), youngStart + (to ?? 0)]
+      const [was, is] = [oldStart + (from ?? 0), newStart + (to ?? 0)]
       if (from === undefined) return [{ path: `${path}[${is}]`, after: after[is] }]
       if (to === undefined) return [{ path: `${path}[${was}]`, before: before[was] }]
       return memberChanges(`${path}[${is}]`, before[was], after[is])
@@ -77,27 +77,27 @@ function textOf(item: unknown): string {
 
 type Partners = readonly (readonly [old: number | undefined, young: number | undefined])[]
 
-/** Which of the items that went is which of those that came: as many by their places, others by their names. */
-function partnersOf(old: readonly unknown[], young: readonly unknown[]): Partners {
-  if (old.length === young.length) return old.map((_, at) => [at, at])
+/** Matches removed items with added items: by position if the counts are equal, and otherwise by name. */
+function partnersOf(old: readonly unknown[], updated: readonly unknown[]): Partners {
+  if (old.length === updated.length) return old.map((_, at) => [at, at])
   const names = new Map(old.map((item, at) => [nameOf(item), at]))
-  const come = young.map((item, at) => {
+  const added = updated.map((item, at) => {
     const name = nameOf(item)
     const from = name === undefined ? undefined : names.get(name)
     if (name !== undefined) names.delete(name)
     return [from, at] as const
   })
-  const found = new Set(come.map(([from]) => from))
-  const gone = old.flatMap((_, at) => (found.has(at) ? [] : [[at, undefined] as const]))
-  return [...gone, ...come]
+  const found = new Set(added.map(([from]) => from))
+  const removed = old.flatMap((_, at) => (found.has(at) ? [] : [[at, undefined] as const]))
+  return [...removed, ...added]
 }
 
 function nameOf(item: unknown): string | undefined {
-  const name = isTree(item) ? NAMES.map(one => item[one]).find(one => one !== undefined) : undefined
+  const name = isTree(item) ? IDENTITY_FIELDS.map(one => item[one]).find(one => one !== undefined) : undefined
   return typeof name === 'string' ? name : undefined
 }
 
-/** A name with a dot in it would read as two. */
+/** Quotes a name that would be ambiguous in a path, such as one with a dot. */
 function memberPath(path: string, name: string): string {
   return /^[^\s.[\]"]+$/.test(name) ? `${path}.${name}` : `${path}[${JSON.stringify(name)}]`
 }

@@ -1,28 +1,28 @@
-import { tellApart, unseenDifference } from './tell-apart.ts'
+import { disambiguate, invisibleDifference } from './disambiguate.ts'
 
-/** Of a long text that much stands before the first difference, so that one sees where it is. */
+/** Share of a truncated text that shows context before the first difference. */
 const SAME_SHARE = 1 / 3
 
-/** Two texts, one in the place of the other, as they are shown: cut to what differs, and never looking the same. */
+/** An old and a new text for display. They are truncated around the difference and never look the same. */
 export interface TextPair {
   readonly old: string
-  readonly young: string
-  /** What they differ in where they would look the same. */
+  readonly updated: string
+  /** The kind of difference, if the raw texts look the same. */
   readonly unseen?: string
 }
 
 export function textPair(before: string, after: string, lengthMax: number): TextPair {
-  const unseen = unseenDifference(before, after)
-  const [old, young] = unseen === undefined ? [before, after] : tellApart(before, after, true)
-  const from = startOfCut(old, young, lengthMax)
+  const unseen = invisibleDifference(before, after)
+  const [old, updated] = unseen === undefined ? [before, after] : disambiguate(before, after, true)
+  const from = startOfCut(old, updated, lengthMax)
   return {
     old: cutText(old, lengthMax, from),
-    young: cutText(young, lengthMax, from),
+    updated: cutText(updated, lengthMax, from),
     ...(unseen === undefined ? {} : { unseen }),
   }
 }
 
-/** How many characters two texts begin and end with alike; a pair of surrogates stays together. */
+/** Returns the lengths of the common prefix and suffix, without splitting a surrogate pair. */
 export function commonEnds(one: string, other: string): readonly [start: number, end: number] {
   const shorter = Math.min(one.length, other.length)
   const isHalf = (text: string, at: number, first: number): boolean =>
@@ -37,13 +37,13 @@ export function commonEnds(one: string, other: string): readonly [start: number,
   return [start, end]
 }
 
-/** A text of at most that many characters, an ellipsis at each side that is cut. */
+/** Truncates a text to `lengthMax` characters, with an ellipsis on each truncated side. */
 export function cutText(text: string, lengthMax: number, start = 0): string {
   const rest = start === 0 ? text : `…${text.slice(start + 1)}`
   return rest.length <= lengthMax ? rest : `${rest.slice(0, lengthMax - 1)}…`
 }
 
-/** Where to begin two texts that are too long to be shown whole, so that both show what differs. */
+/** Returns the offset at which to truncate two long texts so that both show the first difference. */
 export function startOfCut(one: string, other: string, lengthMax: number): number {
   if (Math.max(one.length, other.length) <= lengthMax) return 0
   let same = 0

@@ -11,13 +11,13 @@ function linesOf(before: unknown, after: unknown) {
 
 const hosts = Array.from({ length: 30 }, (_, at) => `host-${at}`)
 
-test('an item at the end of a list is one line, also in a text that holds JSON', t => {
+test('appending a list item adds one line, also for JSON in a string', t => {
   const [before, after] = [{ hosts }, { hosts: [...hosts, 'new'] }]
   for (const found of [linesOf(before, after), linesOf(JSON.stringify(before), JSON.stringify(after))])
     t.like(found, { text: { changed: 0, added: 1, removed: 0 }, members: ['hosts[30]'] })
 })
 
-test('what lines would not show is left to the paths', t => {
+test('returns undefined when paths show the change better than lines', t => {
   t.is(linesOf({ a: 1 }, { a: 2 }), undefined)
   t.is(linesOf({ hosts, file: 'a\nb\nc' }, { hosts, file: 'a\nB\nc' }), undefined)
   t.is(linesOf({ hosts }, JSON.stringify({ hosts: [] })), undefined)

@@ -1,35 +1,35 @@
 import type { TextBounds, TextDiff } from './diff-text.ts'
 import type { ValuePair } from './value-pair.ts'
 
-/** A key before and after a change; undefined where it is not there. */
+/** A key's value before and after a change. A side is undefined if the key does not exist there. */
 export interface ValueChange {
   readonly key: string
   readonly before?: unknown
   readonly after?: unknown
-  /** Of a sealed value: whether it stayed, and only its seal is new; left out where nobody knows. */
+  /** For a sealed value, whether it was re-encrypted with the same plaintext. Omitted if unknown. */
   readonly resealed?: boolean
-  /** Whether the values stay out of the answer. Left out: what looks like a secret does, and no more. */
+  /** Whether to omit the values from the result. By default, only likely secrets are redacted. */
   readonly isHidden?: boolean
 }
 
-/** What differs between two values, for people: the one answer that the command line and the inspector show. */
+/** A human-readable diff of two values, shared by the CLI and the inspector. */
 export interface ValueDiff {
   readonly parts: readonly DiffPart[]
-  /** Parts that are left out, since there are too many. */
+  /** Number of parts that exceed the limit and are omitted. */
   readonly unshown: number
 }
 
-/** One thing that differs: the value itself, a member of it, or a place in a long line. */
+/** One difference: in the whole value, in a member, or in a span of a long line. */
 export interface DiffPart extends Partial<ValuePair> {
   /** `limit`, `routes.orders.timeout`, `options, character 1204`. */
   readonly path: string
   readonly op: 'added' | 'changed' | 'removed'
-  /** Of texts with many lines, in place of `before` and `after`. */
+  /** Replaces `before` and `after` for multi-line texts. */
   readonly text?: TextDiff
 }
 
-/** `linesMax` bounds the parts of a value, too. */
+/** `linesMax` also limits the number of parts per value. */
 export interface DiffBounds extends TextBounds {
-  /** Characters of a value in a line; of a longer one there is what differs. */
+  /** Maximum length of a single-line value. A longer one is truncated around the difference. */
   readonly lengthMax: number
 }

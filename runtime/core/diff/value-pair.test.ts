@@ -1,7 +1,7 @@
 import test from 'ava'
 import { valuePair } from './value-pair.ts'
 
-test('two values never read the same, however long they are, and whatever differs', t => {
+test('two different values never render the same, whatever their length or type', t => {
   const [x, y] = ['x'.repeat(500), 'y'.repeat(500)]
   const pairs = [
     ['100', 100],

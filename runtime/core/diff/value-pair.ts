@@ -1,35 +1,35 @@
 import { isSecretReference } from '../manifest/secret-reference.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { cutText, startOfCut } from './text-pair.ts'
-import { tellApart, unseenDifference } from './tell-apart.ts'
+import { disambiguate, invisibleDifference } from './disambiguate.ts'
 
-/** Two values as short texts, which differ for every reader wherever the values do. */
+/** Two values as short texts that look different whenever the values differ. */
 export interface ValuePair {
   readonly before: string
   readonly after: string
-  /** What is easily overlooked: `text became a number`, as after a typing mistake, or `only blanks differ`. */
+  /** Points out a difference that is easy to miss, such as `text became a number` or a whitespace-only change. */
   readonly note?: string
 }
 
-/** @param lengthMax of each of the two texts; longer ones are cut around their first difference. */
+/** @param lengthMax maximum length of each text. Longer ones are truncated around their first difference. */
 export function valuePair(before: unknown, after: unknown, lengthMax: number): ValuePair {
-  const became = becameText(before, after)
-  const unseen = became === undefined ? unseenDifference(rawText(before), rawText(after)) : undefined
-  // Text in quotes where it would look like what it became, or was.
+  const became = typeChangeText(before, after)
+  const unseen = became === undefined ? invisibleDifference(rawText(before), rawText(after)) : undefined
+  // Quote strings if they would otherwise look like the other value.
   const textOf = became === undefined && unseen === undefined ? plainText : quotedText
   const texts = [textOf(before), textOf(after)] as const
-  const [old, young] = unseen === undefined ? texts : tellApart(...texts, false)
-  const start = old === young ? 0 : startOfCut(old, young, lengthMax)
+  const [old, updated] = unseen === undefined ? texts : disambiguate(...texts, false)
+  const start = old === updated ? 0 : startOfCut(old, updated, lengthMax)
   const note = became ?? (unseen && `only ${unseen} differ`)
   return {
     before: cutText(old, lengthMax, start),
-    after: cutText(young, lengthMax, start),
+    after: cutText(updated, lengthMax, start),
     ...(note === undefined ? {} : { note }),
   }
 }
 
-/** `text became a number`; undefined where the type is the same. */
-export function becameText(before: unknown, after: unknown): string | undefined {
+/** Describes a change of type, such as `text became a number`. Returns `undefined` if the type is the same. */
+export function typeChangeText(before: unknown, after: unknown): string | undefined {
   const [was, is] = [typeOf(before), typeOf(after)]
   return was === is ? undefined : `${was} became ${is}`
 }
@@ -38,7 +38,7 @@ function rawText(value: unknown): string {
   return typeof value === 'string' ? value : quotedText(value)
 }
 
-/** A value in a line: text without quotes where nobody can take it for something else. */
+/** Formats a value on one line. Omits the quotes of a string if it is unambiguous without them. */
 export function plainText(value: unknown): string {
   const isPlain = typeof value === 'string' && /^[^\s"]+$/.test(value) && !readsAsOther(value)
   return isPlain ? value : quotedText(value)

@@ -3,15 +3,15 @@ import test from 'ava'
 import fc from 'fast-check'
 import type { DependenciesView, DependencyNode } from '../contract/platform-views.ts'
 import { pictureOf } from './dependency-picture.ts'
-import { ARROWS_MAX, BOXES_MAX, foldDependencies } from './fold-dependencies.ts'
-import { placeHere } from './lay-out-here.ts'
+import { ARROWS_MAX, BOXES_MAX, collapseDependencies } from './collapse-dependencies.ts'
+import { layOutGraph } from './lay-out-in-process.ts'
 import { COLOURS, svgFile } from './shapes.ts'
 
 function node(path: string, uses: string, step: number): DependencyNode {
   return { path, uses, step, state: 'ready', for: [] }
 }
 
-test('thousands of siblings are one box that tells of each state, and names stay text', t => {
+test('thousands of siblings collapse into one box with a count per state, and names are escaped', t => {
   const users = Array.from({ length: 1_240 }, (_, at) => node(`/shop/db-${at}`, 'postgres', 1))
   const view: DependenciesView = {
     nodes: [
@@ -22,7 +22,7 @@ test('thousands of siblings are one box that tells of each state, and names stay
     unconnected: 0,
   }
   const picture = pictureOf(view)
-  const svg = svgFile(picture.shapes(placeHere(picture.graph)))
+  const svg = svgFile(picture.shapes(layOutGraph(picture.graph)))
   for (const text of [
     '/net',
     '1,240 × postgres below /shop',
@@ -33,7 +33,7 @@ test('thousands of siblings are one box that tells of each state, and names stay
     t.true(svg.includes(`>${text}<`), text)
 })
 
-test('folding loses no deployment and no edge, keeps its bounds, and leaves the one that is asked for alone', t => {
+test('collapsing keeps all deployments and edges, respects the limits and isolates the selected one', t => {
   const orders = fc.record({
     folder: fc.nat(9),
     offer: fc.nat(3),
@@ -50,8 +50,8 @@ test('folding loses no deployment and no edge, keeps its bounds, and leaves the 
         nodes.push(node(`/f${folder}/d${at}`, `o${offer}`, step))
         return needed.map(({ path }) => ({ from: `/f${folder}/d${at}`, to: path, outputs: ['id'] }))
       })
-      const asked = nodes[pick % nodes.length]?.path
-      const { boxes, arrows } = foldDependencies({ nodes, edges, unconnected: 0 }, asked)
+      const selected = nodes[pick % nodes.length]?.path
+      const { boxes, arrows } = collapseDependencies({ nodes, edges, unconnected: 0 }, selected)
       const places = new Map(boxes.flatMap((box, at) => box.map(({ path }) => [path, at] as const)))
       const drawn = new Set(arrows.map(({ from, to }) => `${from} ${to}`))
       const between = edges.filter(({ from, to }) => places.get(from) !== places.get(to))
@@ -59,13 +59,13 @@ test('folding loses no deployment and no edge, keeps its bounds, and leaves the 
       t.true(boxes.length <= BOXES_MAX && arrows.length <= ARROWS_MAX)
       t.deepEqual([places.size, boxes.flat().length], [nodes.length, nodes.length])
       t.deepEqual([...drawn].sort(), [...wanted].sort())
-      t.is(boxes[places.get(asked ?? '') ?? -1]?.length, 1)
+      t.is(boxes[places.get(selected ?? '') ?? -1]?.length, 1)
     },
   )
   fc.assert(law, { numRuns: 40 })
 })
 
-test('a picture in a file has the colours that the inspector gives it', t => {
+test("an exported SVG uses the inspector's colors", t => {
   const tokens = readFileSync('runtime/inspector/styles/tokens.css', 'utf8')
   for (const [name, sides] of Object.entries(COLOURS))
     t.true(tokens.includes(`--${name}: light-dark(${sides.join(', ')});`), name)

@@ -1,19 +1,19 @@
 import { DEPLOYMENT_STATES, DEPLOYMENT_TONES } from '../contract/deployment-views.ts'
 import type { DependenciesView } from '../contract/platform-views.ts'
-import { type DrawnBorder, drawingOf, type DrawnTransition, type Placed } from './chart-drawing.ts'
-import type { GraphNode } from './chart-graph.ts'
-import { type Arrow, type Box, foldDependencies, folderOf } from './fold-dependencies.ts'
+import { type DrawnBorder, drawingOf, type DrawnTransition, type Placed } from './statechart-drawing.ts'
+import type { GraphNode } from './statechart-graph.ts'
+import { type Arrow, type Box, collapseDependencies, folderOf } from './collapse-dependencies.ts'
 import type { Colour, Shape } from './shapes.ts'
 
-/** Every letter of the font is as wide, so the size of a box is known without a browser. */
+/** A monospace font, so that box sizes can be computed without a browser. */
 const FONT = "ui-monospace, 'SF Mono', 'Cascadia Mono', Menlo, Consolas, monospace"
 const FONT_SIZE = 13
-const LETTER = 7.9
+const CHAR_WIDTH = 7.9
 const LINE = 18
 const PADDING = 10
-/** Of a longer line the middle is left out; the box has the whole as its title. */
+/** A longer line is truncated in the middle. The box's title has the full text. */
 const LETTERS_MAX = 44
-/** With more arrows, the names of outputs would take more room than the boxes. */
+/** With more arrows, output names would take more space than the boxes. */
 const NAMED_ARROWS_MAX = 12
 const STATE_LETTERS = Math.max(...DEPLOYMENT_STATES.map(state => state.length))
 const WORST_FIRST = ['bad', 'warn', 'busy', 'good'] as const
@@ -22,7 +22,7 @@ const LAYOUT = {
   'elk.algorithm': 'layered',
   'elk.direction': 'RIGHT',
   'elk.edgeRouting': 'ORTHOGONAL',
-  // Each box stands in the first column in which it can be made.
+  // Place each box in the earliest column that its dependencies allow.
   'elk.layered.layering.strategy': 'LONGEST_PATH_SOURCE',
   'elk.layered.considerModelOrder.strategy': 'NODES_AND_EDGES',
   'elk.layered.nodePlacement.bk.fixedAlignment': 'LEFTUP',
@@ -34,33 +34,33 @@ const LAYOUT = {
   'elk.layered.spacing.edgeEdgeBetweenLayers': '6',
 } as const
 
-interface Words {
+interface TextSpan {
   readonly text: string
   readonly fill: Colour
 }
 
-/** What a box says. Its first line is its name. */
+/** The text of a box. The first line is its name. */
 interface Card {
   readonly box: Box
-  readonly lines: readonly (readonly Words[])[]
+  readonly lines: readonly (readonly TextSpan[])[]
   readonly tone: Colour
 }
 
 export interface DependencyPicture {
-  /** For ELK to place. It stays the same while only states of single deployments change. */
+  /** The input for ELK. It does not change when only the states of individual deployments change. */
   readonly graph: GraphNode
   readonly isFolded: boolean
-  /** The `svg` element. `linkOf`: where a box leads, in a page that has links. */
+  /** Returns the `svg` element. `linkOf` returns a box's link target, for use in a page. */
   shapes(placed: Placed, linkOf?: (box: Box) => string): Shape
 }
 
-/** Dependencies from left to right in the order of making. `asked` is the path that the view was asked with. */
-export function pictureOf(view: DependenciesView, asked?: string): DependencyPicture {
-  const { boxes, arrows } = foldDependencies(view, asked)
+/** Draws dependencies from left to right in creation order. `selected` is the path that the view was requested for. */
+export function pictureOf(view: DependenciesView, selected?: string): DependencyPicture {
+  const { boxes, arrows } = collapseDependencies(view, selected)
   const cards = boxes.map(cardOf)
   const labelOf = ({ outputs }: Arrow) => {
     const text = shortened(outputs.join(', '), LETTERS_MAX / 2)
-    return arrows.length > NAMED_ARROWS_MAX ? [] : [{ text, width: text.length * LETTER, height: 16 }]
+    return arrows.length > NAMED_ARROWS_MAX ? [] : [{ text, width: text.length * CHAR_WIDTH, height: 16 }]
   }
   const graph: GraphNode = {
     id: 'dependencies',
@@ -83,12 +83,12 @@ export function pictureOf(view: DependenciesView, asked?: string): DependencyPic
     const { states, transitions, ...size } = drawingOf(placed)
     const [width, height] = [Math.ceil(size.width), Math.ceil(size.height)]
     const borders = new Map(states.map(({ id, borders: [outer] }) => [id, outer]))
-    const ways = new Map(transitions.map(way => [way.id, way]))
+    const edges = new Map(transitions.map(edge => [edge.id, edge]))
     const drawnCards = cards.flatMap((card, at): Shape[] => {
       const border = borders.get(`box-${at}`)
       const link = linkOf && { tag: 'a', attributes: { href: linkOf(card.box) } }
-      const isAsked = card.box[0]?.path === asked
-      return border ? [{ tag: 'g', ...link, children: cardShapes(card, border, isAsked) }] : []
+      const isSelected = card.box[0]?.path === selected
+      return border ? [{ tag: 'g', ...link, children: cardShapes(card, border, isSelected) }] : []
     })
     const font = { 'font-family': FONT, 'font-size': FONT_SIZE }
     return {
@@ -97,7 +97,7 @@ export function pictureOf(view: DependenciesView, asked?: string): DependencyPic
       children: [
         { tag: 'defs', children: [headOf('link'), headOf('ink-quiet')] },
         { tag: 'rect', attributes: { width, height }, fill: 'ground' },
-        ...arrows.flatMap((arrow, at) => arrowShapes(arrow, ways.get(`arrow-${at}`))),
+        ...arrows.flatMap((arrow, at) => arrowShapes(arrow, edges.get(`arrow-${at}`))),
         ...drawnCards,
       ],
     }
@@ -116,13 +116,16 @@ function cardOf(box: Box): Card {
           : [{ text: box.length === 1 ? state : `${numberText(count)} ${state}`, fill: tone }]
       }),
   )
-  const name: Words = { text: shortened(nameOf(box), LETTERS_MAX), fill: 'ink' }
-  const offer: Words = { text: shortened(`${box[0]?.uses} `, LETTERS_MAX - STATE_LETTERS), fill: 'ink-quiet' }
-  const below = box.length === 1 ? [[offer, ...counted]] : counted.map(words => [words])
+  const name: TextSpan = { text: shortened(nameOf(box), LETTERS_MAX), fill: 'ink' }
+  const offer: TextSpan = {
+    text: shortened(`${box[0]?.uses} `, LETTERS_MAX - STATE_LETTERS),
+    fill: 'ink-quiet',
+  }
+  const below = box.length === 1 ? [[offer, ...counted]] : counted.map(spans => [spans])
   return { box, lines: [[name], ...below], tone: counted[0]?.fill ?? 'good' }
 }
 
-/** The path of one deployment; of several, as in `1,240 × postgres below /shop`. */
+/** Returns the path of a single deployment, or a summary such as `1,240 × postgres below /shop`. */
 function nameOf(box: Box): string {
   const folder = folderOf(box)
   if (box.length === 1) return folder
@@ -131,40 +134,40 @@ function nameOf(box: Box): string {
   return `${numberText(box.length)} ${what}${folder === '' ? '' : ` below ${folder}`}`
 }
 
-/** The offer that all of a box use, where they use the same. */
+/** Returns the offer of a box's deployments, if they all use the same one. */
 export function offerOf(box: Box): string | undefined {
   return box.every(({ uses }) => uses === box[0]?.uses) ? box[0]?.uses : undefined
 }
 
 function sizeOf({ box, lines }: Card): { readonly width: number; readonly height: number } {
-  // The state of one deployment has the room of the longest: the picture must not move when it changes.
+  // Reserve space for the longest state name, so that a state change does not move the layout.
   const letters = lines.map(([first, state]) => (first?.text.length ?? 0) + (state ? STATE_LETTERS : 0))
   const least = box.length === 1 ? 0 : numberText(box.length).length + 1 + STATE_LETTERS
-  const width = Math.ceil(Math.max(least, ...letters) * LETTER) + 2 * PADDING
+  const width = Math.ceil(Math.max(least, ...letters) * CHAR_WIDTH) + 2 * PADDING
   return { width, height: lines.length * LINE + PADDING }
 }
 
-function cardShapes({ box, lines, tone }: Card, border: DrawnBorder, isAsked: boolean): readonly Shape[] {
+function cardShapes({ box, lines, tone }: Card, border: DrawnBorder, isSelected: boolean): readonly Shape[] {
   const { x, y } = border
   const frame = (offset: number): Shape => ({
     tag: 'rect',
-    attributes: { ...border, x: x + offset, y: y + offset, 'stroke-width': isAsked ? 3.5 : 1.25 },
+    attributes: { ...border, x: x + offset, y: y + offset, 'stroke-width': isSelected ? 3.5 : 1.25 },
     fill: tone === 'bad' || tone === 'warn' ? `${tone}-ground` : 'raised',
     stroke: tone,
   })
-  const texts = lines.map((words, at): Shape => ({
+  const texts = lines.map((spans, at): Shape => ({
     tag: 'text',
     attributes: { x: x + PADDING, y: y + (at + 1) * LINE, 'font-weight': at === 0 ? 600 : 400 },
-    children: words.map(({ text, fill }) => ({ tag: 'tspan', fill, text })),
+    children: spans.map(({ text, fill }) => ({ tag: 'tspan', fill, text })),
   }))
-  // A folded box is a pile.
+  // Draw a collapsed box as a stack.
   return [{ tag: 'title', text: nameOf(box) }, ...(box.length === 1 ? [0] : [4, 0]).map(frame), ...texts]
 }
 
-function arrowShapes({ outputs, isTouched }: Arrow, way: DrawnTransition | undefined): readonly Shape[] {
-  if (way === undefined) return []
+function arrowShapes({ outputs, isTouched }: Arrow, edge: DrawnTransition | undefined): readonly Shape[] {
+  if (edge === undefined) return []
   const colour = isTouched ? 'link' : 'ink-quiet'
-  const line = { d: way.path, fill: 'none', 'stroke-width': isTouched ? 2 : 1 }
+  const line = { d: edge.path, fill: 'none', 'stroke-width': isTouched ? 2 : 1 }
   return [
     {
       tag: 'path',
@@ -172,7 +175,7 @@ function arrowShapes({ outputs, isTouched }: Arrow, way: DrawnTransition | undef
       stroke: colour,
       children: [{ tag: 'title', text: outputs.join(', ') }],
     },
-    ...way.lines.map(({ text, x, y }): Shape => ({
+    ...edge.lines.map(({ text, x, y }): Shape => ({
       tag: 'text',
       attributes: { x, y, 'text-anchor': 'middle' },
       fill: colour,

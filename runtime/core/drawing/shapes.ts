@@ -1,4 +1,4 @@
-/** Light and dark. They are those of the inspector's `tokens.css`, which paints the same shapes in a page. */
+/** Light and dark values. They match the inspector's `tokens.css`, which styles the same shapes in a page. */
 export const COLOURS = {
   ground: ['#f7f7f5', '#15171a'],
   raised: ['#ffffff', '#1d2024'],
@@ -15,7 +15,7 @@ export const COLOURS = {
 
 export type Colour = keyof typeof COLOURS
 
-/** An element of SVG whose colours are names: a file and a page paint it each in their way. */
+/** An SVG element with symbolic colors. A file and a page resolve them differently. */
 export interface Shape {
   readonly tag: string
   readonly attributes?: Readonly<Record<string, string | number>>
@@ -25,7 +25,7 @@ export interface Shape {
   readonly children?: readonly Shape[]
 }
 
-/** An `svg` shape as a file that stands by itself: light, and dark in a viewer that says that it is. */
+/** Renders an `svg` shape as a standalone file. It is light by default, and dark if the viewer prefers that. */
 export function svgFile({ attributes, children = [] }: Shape): string {
   const rules = Object.entries(COLOURS).map(
     ([name, [, dark]]) => `.fill-${name} { fill: ${dark} } .stroke-${name} { stroke: ${dark} }`,
@@ -52,7 +52,7 @@ function attributesText(attributes: NonNullable<Shape['attributes']>): string {
     .join('')
 }
 
-/** Names are text of an author, and stay text. XML has no way to write most control characters. */
+/** Escapes user-provided text for XML, and replaces control characters, most of which XML cannot represent. */
 export function escaped(text: string): string {
   return text
     .replaceAll('&', '&amp;')

@@ -1,6 +1,6 @@
-// The cluster's access mode, and which Namespace owns what.
+// The cluster's access mode, and ownership by Namespaces.
 
-import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextAt, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
@@ -12,19 +12,22 @@ export function accessOf(view: StateView): AccessMode | undefined {
 }
 
 /**
- * Whether the rules of fold version 12 apply: owners, authorized references and approvals for groups. The state says
- * so itself, so an old journal replays under the rules that it was written with.
+ * Returns true if the rules of fold version 12 apply: owners, authorized references and approvals for groups. The
+ * state itself carries this flag, so an old journal replays under its original rules.
  */
 export function hasOwnership(view: StateView): boolean {
   return accessOf(view) !== undefined
 }
 
-/** Whether everything outside a Namespace is for operators only. */
+/** Returns true if everything outside a Namespace is restricted to operators. */
 export function isStrict(view: StateView): boolean {
   return accessOf(view)?.strict === true
 }
 
-/** Whether callers need roles at all. With `--operators` they do, or any key could add itself to that team. */
+/**
+ * Returns true if callers need roles. `--operators` implies this, because any key could otherwise add itself to that
+ * team.
+ */
 export function isGoverned(view: StateView): boolean {
   return view.count('namespace') > 0 || isStrict(view) || typeof accessOf(view)?.operators === 'string'
 }
@@ -36,14 +39,14 @@ export function ownerOf(view: StateView, address: Address): string | undefined {
   return (record.snapshot.context as { readonly namespace?: string }).namespace
 }
 
-/** To spread into a record or a view, which omit `namespace` where there is no owner. */
+/** Returns the `namespace` field to spread into a record or view, or no field if there is no owner. */
 export function ownerField({ namespace }: { readonly namespace?: string | undefined }): {
   readonly namespace?: string
 } {
   return namespace === undefined ? {} : { namespace }
 }
 
-/** The paths whose roles decide about a group: its owning Namespace, or else its layers. */
+/** Returns the paths whose roles govern a group: its owning Namespace, or else its layers. */
 export function groupPaths(view: StateView, group: string): readonly string[] {
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return []

@@ -19,7 +19,7 @@ async function shop(t: Parameters<typeof governed>[0], rollback: string) {
   return { first, ana, bo }
 }
 
-test('publishers bring back what was published before, without approvals unless the namespace says no', async t => {
+test('publishers roll back without approvals unless the Namespace requires them', async t => {
   const { first, ana, bo } = await shop(t, 'instant')
   const back = { namespace: '/shop/web' }
   t.is((await ana('POST', 'admin/rollback', back)).status, 403)
@@ -40,7 +40,7 @@ test('publishers bring back what was published before, without approvals unless 
   })
 })
 
-test('the audit of a namespace has values before and after, and who asked from where', async t => {
+test('the audit log of a Namespace shows old and new values, the caller and the IP address', async t => {
   const { first, ana } = await shop(t, 'instant')
   await ana('PUT', 'config/shop/web/limit', { value: 'not-published' })
   const { items } = (await ana('GET', 'admin/audit/shop')).body
@@ -66,14 +66,14 @@ test('the audit of a namespace has values before and after, and who asked from w
   t.like(status, { status: 'healthy', leader: { role: 'leading' }, raftTerm: 1, frozen: false })
 })
 
-test('of versions that are not kept any more the audit has no values', async t => {
+test('the audit log has no values for compacted versions', async t => {
   const path = (): never => {
     throw new KonorError('KONOR_ENGINE_COMPACTED', 'version 1 is not kept any more')
   }
   t.deepEqual(await changedValues({ path }, { path: '/app', before: 1, after: 2, digest: 'aa' }), {})
 })
 
-test('a namespace that alone keeps something from others is deleted only when somebody insists', async t => {
+test('deleting the only Namespace that protects a path requires force', async t => {
   const { first } = await governed(t)
   const declared = await first(
     'POST',

@@ -9,20 +9,20 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { REGISTRY, KINDS_URL } from '../../modules.ts'
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number
-  /** Of any route: a test knows the members that it looks at. */
+  /** Untyped, because each test knows the fields that it reads. */
   readonly body: ReturnType<typeof JSON.parse>
 }
 
-export type Ask = (
+export type ApiCall = (
   method: string,
   path: string,
   body?: unknown,
   headers?: Readonly<Record<string, string>>,
-) => Promise<Answer>
+) => Promise<TestResponse>
 
-/** A central on ports of the system's choice, which ends with the test. */
+/** Starts a central on ephemeral ports and stops it when the test finishes. */
 export async function startTestCentral(t: ExecutionContext, more: Partial<CentralOptions> = {}) {
   const running = await startCentral({
     registry: REGISTRY,
@@ -42,11 +42,11 @@ export async function startTestCentral(t: ExecutionContext, more: Partial<Centra
   return running
 }
 
-/** A central of its own with people who have a key each. */
+/** Starts a central and returns helpers that create users with their own API keys. */
 export async function governed(t: ExecutionContext, more: Partial<CentralOptions> = {}) {
   const running = await startTestCentral(t, more)
   const withKey =
-    (key: string): Ask =>
+    (key: string): ApiCall =>
     async (method, path, body, headers = {}) => {
       const isText = typeof body === 'string'
       const response = await fetch(`${running.httpUrl}/api/v1/${path}`, {
@@ -63,14 +63,14 @@ export async function governed(t: ExecutionContext, more: Partial<CentralOptions
     }
   const rootKey = readFileSync(running.adminKeyFile, 'utf8').trim()
   const first = withKey(rootKey)
-  const withNewKey = async (asked: object): Promise<Ask> =>
-    withKey(String((await first('POST', 'keys', asked)).body['key']))
-  const person = (name: string, ...teams: readonly string[]): Promise<Ask> => withNewKey({ name, teams })
+  const withNewKey = async (request: object): Promise<ApiCall> =>
+    withKey(String((await first('POST', 'keys', request)).body['key']))
+  const person = (name: string, ...teams: readonly string[]): Promise<ApiCall> => withNewKey({ name, teams })
   const { control, httpUrl: url } = running
   return { first, rootKey, person, withNewKey, withKey, control, url, close: () => running.close() }
 }
 
-/** Manifests from `KIND NAME-OR-PATH {spec}` lines. `NAME@/bank` gives a document an owning Namespace. */
+/** Builds manifests from `KIND NAME-OR-PATH {spec}` lines. `NAME@/bank` sets a document's owning Namespace. */
 export function manifests(...lines: readonly string[]): string {
   return lines
     .map(line => {

@@ -2,58 +2,61 @@ import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ClaimRule, TeamSpec } from './vocabulary.ts'
 
-/** What a token says, as its issuer signed it. */
+/** The claims of a token, as signed by its issuer. */
 export type Claims = Readonly<Record<string, unknown>>
 
-/** A rule as the state notes that somebody fitted it: equal rules have one text. */
+/** Returns the canonical text of a rule, which the state stores for each user who matched it. */
 export function ruleText(rule: ClaimRule): string {
   return JSON.stringify(Object.fromEntries(Object.entries(rule).sort(([a], [b]) => (a < b ? -1 : 1))))
 }
 
 /**
- * How long somebody keeps the teams of their last whole sign-in while the provider does not tell the claims that they
- * follow from: time to mend that there, and not for ever, since nobody hears of what is taken from them meanwhile.
+ * How long a user retains the teams of their last complete sign-in while the provider omits the relevant claims. This
+ * leaves time to fix the provider. It is bounded because central cannot see revocations in the meantime.
  */
-export const UNTOLD_MS = 7 * 24 * 60 * 60 * 1_000
+export const MISSING_CLAIMS_GRACE_MS = 7 * 24 * 60 * 60 * 1_000
 
-/** Rules that a person fitted so far, and which claims may be missing since; left out: any of them. */
-interface Before {
+/**
+ * The rules that a user matched before, and the claims that may be missing since. If `untold` is omitted, any claim
+ * may be missing.
+ */
+interface PreviousMatches {
   readonly fits: readonly string[]
   readonly untold?: readonly string[]
 }
 
 /**
- * The rules of all teams that these claims fit. One that the person fitted `before` still counts when the claims that
- * it asks for are missing, and none of the others contradicts it.
+ * Returns the team rules that these claims match. A rule that the user matched `before` still counts if its claims are
+ * missing and no present claim contradicts it.
  */
-export function fittingRules(
+export function matchingRules(
   view: StateView,
   claims: Claims,
-  before: Before = { fits: [] },
+  before: PreviousMatches = { fits: [] },
 ): readonly string[] {
   const rules = view
     .list('team')
     .filter(record => !isIn(record, 'deleted'))
     .flatMap(record => (contextOf(record).spec as unknown as TeamSpec).claims ?? [])
-  return [...new Set(rules.filter(rule => isFittedBy(rule, claims, before)).map(ruleText))].sort()
+  return [...new Set(rules.filter(rule => matchesRule(rule, claims, before)).map(ruleText))].sort()
 }
 
-/** Every claim that the rule names has its value, or holds it in a list. */
-function isFittedBy(rule: ClaimRule, claims: Claims, { fits, untold }: Before): boolean {
-  const isFitted = fits.includes(ruleText(rule))
+/** A rule matches if each claim that it names equals the expected value or is a list that contains it. */
+function matchesRule(rule: ClaimRule, claims: Claims, { fits, untold }: PreviousMatches): boolean {
+  const matchedBefore = fits.includes(ruleText(rule))
   return Object.entries(rule).every(([name, wanted]) => {
-    const told = claimNamed(claims, name)
-    if (told === undefined) return isFitted && (untold?.includes(name.split('.')[0] ?? '') ?? true)
+    const claim = claimNamed(claims, name)
+    if (claim === undefined) return matchedBefore && (untold?.includes(name.split('.')[0] ?? '') ?? true)
     return (
-      [told]
+      [claim]
         .flat()
-        // What is a number in a manifest may be a text in a token.
+        // A number in a manifest may be a string in a token.
         .some(value => typeof value !== 'object' && value !== undefined && String(value) === String(wanted))
     )
   })
 }
 
-/** A claim by its name, or with dots by its way through objects: `realm_access.roles`. */
+/** Looks up a claim by name, or by a dotted path such as `realm_access.roles`. */
 function claimNamed(claims: Claims, name: string): unknown {
   if (Object.hasOwn(claims, name)) return claims[name]
   let found: unknown = claims

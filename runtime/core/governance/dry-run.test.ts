@@ -1,11 +1,11 @@
 import test from 'ava'
-import { type Answer, governed, manifests } from './central.test.kit.ts'
+import { type TestResponse, governed, manifests } from './central.test.kit.ts'
 
 const STRICT = 'Schema /rules { schema: { properties: { limit: { type: integer, minimum: 1 } } } }'
 /** Commits before any node has the value. */
-const HASTY = `{ initial: first, states: { first: { entry: [commit], type: final } } }`
+const EARLY_COMMIT_POLICY = `{ initial: first, states: { first: { entry: [commit], type: final } } }`
 
-/** Who applies what, and the code of the refusal. */
+/** The caller, the case, the expected error code and the manifests. */
 const REFUSED: readonly (readonly [who: string, what: string, code: string, ...lines: string[]])[] = [
   [
     'first',
@@ -33,7 +33,12 @@ const REFUSED: readonly (readonly [who: string, what: string, code: string, ...l
     'KONOR_PLAN_SET_UNKNOWN',
     'Group new { sets: [/none], policy: eventual }',
   ],
-  ['first', 'a policy that breaks a promise', 'KONOR_POLICY_REFUTED', `Policy hasty { machine: ${HASTY} }`],
+  [
+    'first',
+    'a policy that breaks a promise',
+    'KONOR_POLICY_REFUTED',
+    `Policy hasty { machine: ${EARLY_COMMIT_POLICY} }`,
+  ],
   [
     'first',
     'a spec that no kind has',
@@ -74,10 +79,10 @@ const REFUSED: readonly (readonly [who: string, what: string, code: string, ...l
   ],
 ]
 
-test('whatever refuses an apply refuses its dry run, diff and plan in the same words', async t => {
+test('dry run, diff and plan fail with the same error as the apply', async t => {
   const { first, person, withNewKey } = await governed(t)
   const people = { first, ana: await person('ana', 'devs'), vic: await person('vic') }
-  const eye = await withNewKey({ name: 'eye', readOnly: true })
+  const reader = await withNewKey({ name: 'eye', readOnly: true })
   const declared = await first(
     'POST',
     'apply',
@@ -95,7 +100,7 @@ test('whatever refuses an apply refuses its dry run, diff and plan in the same w
     { prefer: 'wait=5' },
   )
   t.like(declared, { status: 200, body: { state: 'succeeded' } })
-  const said = ({ status, body }: Answer) => {
+  const said = ({ status, body }: TestResponse) => {
     const { traceId: _, instance: __, ...rest } = body
     return { status, ...rest }
   }
@@ -116,6 +121,13 @@ test('whatever refuses an apply refuses its dry run, diff and plan in the same w
   const moved = said(await first('POST', `apply?dryRun=true&${other}`, fine))
   t.deepEqual(moved, said(await first('POST', `apply?${other}`, fine)))
   t.is(moved.code, 'KONOR_ENGINE_PLAN_MOVED')
-  t.like(await eye('POST', 'apply?dryRun=true', fine), { status: 403, body: { code: 'KONOR_ENGINE_DENIED' } })
-  t.like(await eye('POST', 'diff', fine), { status: 200, body: { changed: true } }, 'who only looks may look')
+  t.like(await reader('POST', 'apply?dryRun=true', fine), {
+    status: 403,
+    body: { code: 'KONOR_ENGINE_DENIED' },
+  })
+  t.like(
+    await reader('POST', 'diff', fine),
+    { status: 200, body: { changed: true } },
+    'who only looks may look',
+  )
 })

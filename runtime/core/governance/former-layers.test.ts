@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava'
-import { type Ask, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, governed, manifests } from './central.test.kit.ts'
 
-const apply = (ask: Ask, ...lines: readonly string[]) =>
+const apply = (ask: ApiCall, ...lines: readonly string[]) =>
   ask('POST', 'apply', manifests(...lines), { prefer: 'wait=30' })
 const layering = (sets: string): string => `Group web {sets: [${sets}], policy: eventual}`
 
-/** The group `web` runs a ConfigSet of the shop and one of the bank. */
+/** The group `web` layers one ConfigSet of the shop and one of the bank. */
 async function twoTeams(t: ExecutionContext) {
   const { first, person } = await governed(t)
   const shop = await person('ana', 'shop')
@@ -20,7 +20,7 @@ async function twoTeams(t: ExecutionContext) {
   return { first, shop }
 }
 
-test('a rollback to a revision with the path of another team needs a role at that path', async t => {
+test("a rollback to a revision with another team's path requires a role at that path", async t => {
   const { first, shop } = await twoTeams(t)
   await apply(first, layering('/shop/app'))
   for (const body of [{}, { to: 1 }])
@@ -29,7 +29,7 @@ test('a rollback to a revision with the path of another team needs a role at tha
   t.is((await shop('POST', 'groups/web/rollback', {})).status, 202)
 })
 
-test('a group that still runs the path of another team gives no token without a role there', async t => {
+test("creating a token for a group that still runs another team's path requires a role there", async t => {
   const { first, shop } = await twoTeams(t)
   await apply(first, layering('/shop/app'))
   const { id } = (await shop('POST', 'tokens', { group: 'web' })).body

@@ -12,7 +12,7 @@ const LEDGER = [
 const step = (who: Member, id: string, name: string, body = {}) =>
   who.ask('POST', `requests/${id}/${name}`, body, { prefer: 'wait=30' })
 
-test('every change to what a protected group runs needs a request, which then publishes it', async t => {
+test('every change to what a protected group runs must go through a change request', async t => {
   const { bank } = await twoTeams(t, LEDGER)
   for (const line of [
     'ConfigSet /common { entries: { region: us } }',
@@ -29,12 +29,12 @@ test('every change to what a protected group runs needs a request, which then pu
     t.is((await step(bank.publisher, request.id, 'approve')).body.state, 'approved', line)
     const { body: published } = await step(bank.publisher, request.id, 'publish')
     t.is(published.state, 'published', `${line}: ${published.detail}`)
-    // A pipeline repeats its manifests.
+    // CI pipelines reapply unchanged manifests.
     t.is(outcome(await bank.publisher.apply(line)), 'ok', line)
   }
 })
 
-test("a shared layer needs the approval of each protected group's Namespace, and nobody overrules that", async t => {
+test("a shared layer requires approval from each protected group's Namespace, with no override", async t => {
   const { shop, bank } = await twoTeams(t, [
     ...LEDGER,
     'ConfigSet /shop/base { entries: { a: 1 } }',
@@ -54,7 +54,7 @@ test("a shared layer needs the approval of each protected group's Namespace, and
   )
 })
 
-test('a request is not published when a Namespace has begun to ask for approvals since its review', async t => {
+test('a change request cannot be published if a Namespace started to require approvals after review', async t => {
   const { root, shop } = await twoTeams(t, [
     'Namespace /cards { approvals: 0 }',
     'ConfigSet /shop/base { entries: { a: 1 } }',
@@ -88,7 +88,7 @@ test('only an operator lowers approvals, at a Namespace or below it', async t =>
   t.is(outcome(await root.apply('Namespace /bank/lab { approvals: 0 }')), 'ok')
 })
 
-test('only an operator deletes a Check of a Namespace with approvals, and the refusal says so', async t => {
+test('only an operator deletes a Check of a Namespace with approvals, and the error explains that', async t => {
   const { root, bank } = await twoTeams(t, ['Check spare@/bank { all: [{ metric: errors, max: 1 }] }'])
   const refused = await bank.admin.ask('DELETE', 'checks/spare')
   t.is(outcome(refused), NEEDS_REQUEST)

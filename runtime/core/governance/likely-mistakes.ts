@@ -5,17 +5,17 @@ import { hintFor } from '../manifest/nearest-name.ts'
 import type { NamespaceSpec } from './vocabulary.ts'
 import { EVERYONE } from './person.ts'
 
-/** What is valid in these documents, and likely a mistake, each in a sentence. */
+/** Returns a one-sentence warning for each valid but probably mistaken setting in these documents. */
 export function likelyMistakes(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
   return [
     ...unknownTeams(view, documents),
-    ...schemasForNothing(view, documents),
-    ...documents.flatMap(readOtherwise),
+    ...unusedSchemas(view, documents),
+    ...documents.flatMap(ambiguousYamlValues),
   ]
 }
 
-/** Values that programs get, and that their author may have meant as YAML 1.1 reads them: `debug: no` as false. */
-function readOtherwise({ kind, origin: { file, asides = [] } }: ManifestDocument): readonly string[] {
+/** Warns about values that the author may have meant as YAML 1.1 reads them, such as `debug: no` for false. */
+function ambiguousYamlValues({ kind, origin: { file, asides = [] } }: ManifestDocument): readonly string[] {
   if (kind !== 'ConfigSet') return []
   return asides
     .filter(({ pointer }) => pointer.startsWith('/spec/entries/'))
@@ -23,10 +23,10 @@ function readOtherwise({ kind, origin: { file, asides = [] } }: ManifestDocument
 }
 
 /**
- * Schemas that a Namespace names for a path where no ConfigSet is, there or here. It may follow; after a slip of the
- * keyboard the path that was meant goes unchecked, and its passwords are written down in plain.
+ * Warns if a Namespace sets a schema for a path with no ConfigSet, either stored or in these documents. The set may
+ * come later. After a typo, though, the intended path is not validated and its passwords are stored in plaintext.
  */
-function schemasForNothing(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
+function unusedSchemas(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
   const places = documents.flatMap(document => {
     if (document.kind !== 'Plain' || document.of !== 'namespace') return []
     const { name, spec } = document
@@ -49,8 +49,8 @@ function schemasForNothing(view: StateView, documents: readonly ManifestDocument
 }
 
 /**
- * Warns of teams that namespaces among these documents give a role, and that nobody is in: no Team declares them, there
- * or here, and no key was made with them. It may be right, since both can follow; a slip locks people out.
+ * Warns if a Namespace grants a role to a team that no Team resource or API key defines. Either may come later, but a
+ * typo locks users out.
  */
 function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
   const isOf = (document: ManifestDocument, kind: string): document is PlainDocument =>
@@ -70,7 +70,7 @@ function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): 
   })
 }
 
-/** Those that a Team declares, or that a key was made with. */
+/** Returns the teams that a Team resource declares or that an API key belongs to. */
 export function teamsIn(view: StateView): readonly string[] {
   const declared = view.list('team').filter(record => !isIn(record, 'deleted'))
   const keys = view.list('key').filter(record => !isDone(record))

@@ -5,16 +5,16 @@ import { decodeCentralMessage, encodeAgentMessage } from '../../network/links/li
 import { createKeyPair } from '../../network/links/secret-stream.ts'
 import type { AgentMessage, CentralMessage } from '../../network/links/protocol.ts'
 import { createTcpTransport } from '../../network/links/tcp-link.ts'
-import { type Ask, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, governed, manifests } from './central.test.kit.ts'
 
 const WEB = { role: 'web' }
 
-/** The least of an agent: it redeems tokens, says hello, and keeps what it hears. */
-async function machine(t: ExecutionContext, name: string, tokens: readonly string[], hello: object = {}) {
+/** A minimal agent that redeems tokens, sends a hello and records the messages that it receives. */
+async function fakeAgent(t: ExecutionContext, name: string, tokens: readonly string[], hello: object = {}) {
   const { address, key, cluster } = decodeToken(tokens[0] ?? '')
-  const heard: CentralMessage[] = []
+  const received: CentralMessage[] = []
   const onMessage = (bytes: Uint8Array): void =>
-    void heard.push(decodeCentralMessage(bytes) as CentralMessage)
+    void received.push(decodeCentralMessage(bytes) as CentralMessage)
   const keyPair = createKeyPair()
   const dial = { address, keyPair, remotePublicKey: key, timeoutMs: 30_000, handler: () => ({ onMessage }) }
   const link = await createTcpTransport().dial(dial)
@@ -25,22 +25,22 @@ async function machine(t: ExecutionContext, name: string, tokens: readonly strin
   for (const token of tokens) redeem(decodeToken(token))
   const facts = { timeline: 0, epoch: 0, labels: {}, platform: {}, version: '0', regroups: true }
   say({ t: 'hello', protocol: [1, 1], cluster, name, ...facts, ...hello })
-  await pollUntil(`${name} is welcomed`, () => heard.some(one => one.t === 'welcome'))
-  return { heard, link, say, redeem: (token: string) => redeem(decodeToken(token)) }
+  await pollUntil(`${name} is welcomed`, () => received.some(one => one.t === 'welcome'))
+  return { heard: received, link, say, redeem: (token: string) => redeem(decodeToken(token)) }
 }
 
-const tokenOf = async (ask: Ask, body: object): Promise<string> =>
+const tokenOf = async (ask: ApiCall, body: object): Promise<string> =>
   (await ask('POST', 'tokens', body)).body.token
 const group = (name: string, set: string, more = ''): string =>
   `Group ${name} {sets: [${set}], policy: eventual, ${more}}`
-const apply = (ask: Ask, ...lines: readonly string[]) => ask('POST', 'apply', manifests(...lines))
+const apply = (ask: ApiCall, ...lines: readonly string[]) => ask('POST', 'apply', manifests(...lines))
 
-async function members(ask: Ask, name: string): Promise<readonly string[]> {
+async function members(ask: ApiCall, name: string): Promise<readonly string[]> {
   const { items } = (await ask('GET', `groups/${name}/nodes`)).body
   return items.map((one: { node: string; via: string }) => `${one.node} by ${one.via}`)
 }
 
-test('a selector takes nodes by what tokens bound, says so first, and leaves a token its node', async t => {
+test('a selector matches token labels, warns before moving nodes, and keeps nodes that joined by token', async t => {
   const { first } = await governed(t)
   const selecting = (labels: string): string => group('shop', '/shop', `nodes: {${labels}}`)
   const made = await apply(first, 'ConfigSet /shop {entries: {a: 1}}', selecting('role: web'))
@@ -48,10 +48,10 @@ test('a selector takes nodes by what tokens bound, says so first, and leaves a t
   await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
 
   const web = await tokenOf(first, { labels: WEB, uses: 2 })
-  const n1 = await machine(t, 'n1', [web], { labels: { role: 'db', zone: 'a' } })
-  await machine(t, 'n2', [web, await tokenOf(first, { group: 'shop' })])
-  const db = await machine(t, 'db', [await tokenOf(first, { labels: { role: 'db' } })])
-  await machine(t, 'claims', [await tokenOf(first, { labels: { rack: '1' } })], { labels: { role: 'db' } })
+  const n1 = await fakeAgent(t, 'n1', [web], { labels: { role: 'db', zone: 'a' } })
+  await fakeAgent(t, 'n2', [web, await tokenOf(first, { group: 'shop' })])
+  const db = await fakeAgent(t, 'db', [await tokenOf(first, { labels: { role: 'db' } })])
+  await fakeAgent(t, 'claims', [await tokenOf(first, { labels: { rack: '1' } })], { labels: { role: 'db' } })
   t.deepEqual(await members(first, 'shop'), ['n1 by labels', 'n2 by token'])
   t.like((await first('GET', 'nodes/n1')).body, { labels: { ...WEB, zone: 'a' }, bound: { labels: WEB } })
 
@@ -63,9 +63,9 @@ test('a selector takes nodes by what tokens bound, says so first, and leaves a t
   await apply(first, selecting('role: db'))
   t.deepEqual(await members(first, 'shop'), ['db by labels', 'n2 by token'])
   await pollUntil('n1 loses it', () => n1.heard.some(one => one.t === 'desire' && one.desire.removed))
-  const told = await pollUntil('db gains it', () => db.heard.find(one => one.t === 'groups'))
+  const update = await pollUntil('db gains it', () => db.heard.find(one => one.t === 'groups'))
   t.deepEqual(
-    told.bundleKeys?.map(one => one.group),
+    update.bundleKeys?.map(one => one.group),
     ['shop'],
   )
 
@@ -76,19 +76,19 @@ test('a selector takes nodes by what tokens bound, says so first, and leaves a t
   await pollUntil('a newer token moves db out', async () => (await members(first, 'shop')).length === 1)
 })
 
-/** A group `shop` that runs on `w1`, beside a machine `d1` of another role. */
+/** Sets up a group `shop` that runs on `w1`, and a node `d1` with another role. */
 async function runningShop(t: ExecutionContext) {
   const central = await governed(t)
   const { first } = central
   const sets = ['/shop', '/open'].map(path => `ConfigSet ${path} {entries: {a: 1}}`)
   const made = await apply(first, ...sets, group('shop', '/shop', 'nodes: {role: web}'))
   await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
-  await machine(t, 'w1', [await tokenOf(first, { labels: WEB })])
-  await machine(t, 'd1', [await tokenOf(first, { labels: { role: 'db' } })])
+  await fakeAgent(t, 'w1', [await tokenOf(first, { labels: WEB })])
+  await fakeAgent(t, 'd1', [await tokenOf(first, { labels: { role: 'db' } })])
   return central
 }
 
-test('a selector is refused that would match nobody any more, or hand out a path that was dropped', async t => {
+test('a selector is rejected if it would match no node or expose a dropped path', async t => {
   const { first } = await runningShop(t)
   const typo = await apply(first, group('shop', '/shop', 'nodes: {role: wbe}'))
   t.regex(typo.body.detail, /role=wbe matches no node.*omit spec\.nodes/)
@@ -106,24 +106,24 @@ test('a selector is refused that would match nobody any more, or hand out a path
   t.deepEqual(await members(first, 'shop'), [])
 })
 
-test('a group that is taken from a node gets another key for peers, which only its nodes are told', async t => {
+test('removing a node from a group rotates the peer key, and only remaining nodes receive it', async t => {
   const { first } = await runningShop(t)
   const tokenOfShop = () => tokenOf(first, { group: 'shop' })
   const before = await tokenOfShop()
   const [stays, lost] = [
-    await machine(t, 'stays', [before]),
-    await machine(t, 'lost', [await tokenOf(first, { labels: WEB })]),
+    await fakeAgent(t, 'stays', [before]),
+    await fakeAgent(t, 'lost', [await tokenOf(first, { labels: WEB })]),
   ]
   await apply(first, group('shop', '/shop', 'nodes: {role: db}'))
-  const told = await pollUntil('it is told', () => stays.heard.find(one => one.t === 'groups'))
-  const key = told.bundleKeys?.[0]?.key
+  const update = await pollUntil('it is told', () => stays.heard.find(one => one.t === 'groups'))
+  const key = update.bundleKeys?.[0]?.key
   t.notDeepEqual(key, decodeToken(before).bundleKey)
   t.deepEqual(key, decodeToken(await tokenOfShop()).bundleKey)
   await pollUntil('it is lost', () => lost.heard.some(one => one.t === 'desire' && one.desire.removed))
   t.false(lost.heard.some(one => one.t === 'groups'))
 })
 
-test('the digest of a plan, and so an approval, holds for one change of a selector', async t => {
+test('a plan digest, and therefore an approval, covers exactly one selector change', async t => {
   const { first } = await runningShop(t)
   const [same, moved, none] = ['nodes: {role: web}', 'nodes: {role: db}', ''].map(more =>
     manifests(group('shop', '/shop', more)),
@@ -139,12 +139,15 @@ test('the digest of a plan, and so an approval, holds for one change of a select
   t.deepEqual(await members(first, 'shop'), ['d1 by labels'])
 })
 
-test('a node that is away, draining or of an older agent is selected as what it is', async t => {
+test('a selected node keeps its status when it is offline, draining or on an older agent', async t => {
   const { first } = await governed(t)
   const web = await tokenOf(first, { labels: WEB, uses: 3 })
-  const [away, old] = [await machine(t, 'away', [web]), await machine(t, 'old', [web], { regroups: false })]
-  await machine(t, 'drained', [web])
-  away.say({ t: 'leave' })
+  const [offline, old] = [
+    await fakeAgent(t, 'away', [web]),
+    await fakeAgent(t, 'old', [web], { regroups: false }),
+  ]
+  await fakeAgent(t, 'drained', [web])
+  offline.say({ t: 'leave' })
   await pollUntil('it has left', async () => (await first('GET', 'nodes/away')).body.liveness === 'left')
   await first('POST', 'nodes/drained/drain', {})
   await apply(first, 'ConfigSet /shop {entries: {a: 1}}', group('shop', '/shop', 'nodes: {role: web}'))
@@ -161,7 +164,7 @@ test('a node that is away, draining or of an older agent is selected as what it 
   )
 })
 
-test('a team neither configures the machines of another team nor gets its values by labels', async t => {
+test("a team can neither configure another team's nodes nor get its values through labels", async t => {
   const { first, person } = await governed(t)
   await apply(
     first,
@@ -176,7 +179,7 @@ test('a team neither configures the machines of another team nor gets its values
   t.is((await apply(bo, on('b', '/b'))).status, 202)
   t.is((await apply(cy, on('c', '/a'))).status, 202, 'a publisher there puts a group on its machines')
   const made = (await ana('POST', 'tokens', { labels: WEB, namespace: '/a' })).body
-  const a1 = await machine(t, 'a1', [made.token])
+  const a1 = await fakeAgent(t, 'a1', [made.token])
   t.deepEqual([await members(first, 'b'), await members(first, 'c')], [[], ['a1 by labels']])
 
   const refused = [

@@ -11,11 +11,11 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { type Ask, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, governed, manifests } from './central.test.kit.ts'
 
-/** Begins every text that only the bank may read. */
+/** Prefix of every string that only the bank may read. */
 export const PRIVATE = 'zqprivate'
-/** Begins every name of the bank that other callers may see unless access is strict. */
+/** Prefix of every bank name that other callers may see unless access is strict. */
 export const NAMED = 'zqnamed'
 
 export const BANK = {
@@ -37,15 +37,15 @@ export const BANK = {
 } as const
 
 const WAIT = { prefer: 'wait=60' }
-const because = (what: string) => ({ ...WAIT, 'konor-message': `${PRIVATE}-message-of-${what}` })
+const withMessage = (what: string) => ({ ...WAIT, 'konor-message': `${PRIVATE}-message-of-${what}` })
 
 export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
   const central = await governed(t, { access: { strict: isStrict, operators: null } })
   const must =
-    (ask: Ask): Ask =>
-    async (...asked) => {
-      const answer = await ask(...asked)
-      if (answer.status >= 300) throw new Error(`${asked[0]} ${asked[1]}: ${JSON.stringify(answer.body)}`)
+    (ask: ApiCall): ApiCall =>
+    async (...request) => {
+      const answer = await ask(...request)
+      if (answer.status >= 300) throw new Error(`${request[0]} ${request[1]}: ${JSON.stringify(answer.body)}`)
       return answer
     }
   const root = must(central.first)
@@ -60,10 +60,10 @@ export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
   const bank = must(central.withKey(keys.bank))
 
   const binds = { group: BANK.group, labels: { role: NAMED }, namespace: BANK.namespace }
-  const token = (await bank('POST', 'tokens', binds, because('token'))).body
+  const token = (await bank('POST', 'tokens', binds, withMessage('token'))).body
   await startRejectingProcess(t, token.token)
   const set = (value: unknown, what: string) =>
-    central.withKey(keys.bank)('PUT', `config${BANK.set}/limit`, { value }, because(what))
+    central.withKey(keys.bank)('PUT', `config${BANK.set}/limit`, { value }, withMessage(what))
   await set(2, 'change')
   const rejected = (await set(`${PRIVATE}-quoted`, 'rejected-change')).body
   await pollUntil('an alert quotes the rejection', async () =>
@@ -73,10 +73,10 @@ export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
     title: `${PRIVATE}-title`,
     changes: [{ path: BANK.set, set: { next: `${PRIVATE}-draft` } }],
   }
-  const request = (await bank('POST', 'requests', draft, because('request'))).body
+  const request = (await bank('POST', 'requests', draft, withMessage('request'))).body
   const order = { path: BANK.deployment, uses: BANK.offer, with: { note: `${PRIVATE}-order` } }
   const ordered = (await bank('POST', 'deploy', order, { 'konor-message': `${PRIVATE}-why` })).body
-  await bank('POST', `nodes/${BANK.node}/drain`, undefined, because('drain'))
+  await bank('POST', `nodes/${BANK.node}/drain`, undefined, withMessage('drain'))
   const ids = {
     jobs: [String(rejected.id), String(ordered.id)],
     request: String(request.id),
@@ -111,7 +111,7 @@ function declarations(sourceDirectory: string): string {
   ].join('---\n')
 }
 
-/** A node of the bank with an application, and a process that quotes the value that it rejects. */
+/** Starts a bank node with an application, and a process that quotes the value that it rejects. */
 async function startRejectingProcess(t: ExecutionContext, token: string): Promise<void> {
   const directory = tempDir(t)
   const commit = 'a'.repeat(40)
@@ -127,7 +127,7 @@ async function startRejectingProcess(t: ExecutionContext, token: string): Promis
     apps: {
       list: () => [{ ...app, reason: PRIVATE }],
       onChanged: () => undefined,
-      steer: async () => undefined,
+      control: async () => undefined,
     },
     clock: nodeClock,
     random: nodeRandom,

@@ -10,22 +10,22 @@ export interface Namespace {
   readonly spec: NamespaceSpec
 }
 
-/** With strict access, a path in no Namespace is in this one. Nobody has a role in it. */
+/** With strict access, this Namespace contains every path that no other does. It grants no roles. */
 export const OUTSIDE: Namespace = { path: '/', spec: { approvals: 0 } }
 
 /**
- * The namespaces that a path is in, the nearest first, up to one that inherits nothing. Those of `instead` are as they
- * say there.
+ * Returns the Namespaces that contain a path, nearest first, up to one with `inherit: false`. Specs in `overrides`
+ * replace the stored ones.
  */
 export function namespacesOf(
   view: StateView,
   path: string,
-  instead: ReadonlyMap<string, NamespaceSpec> = new Map(),
+  overrides: ReadonlyMap<string, NamespaceSpec> = new Map(),
 ): readonly Namespace[] {
   const found: Namespace[] = []
-  const hasAny = view.count('namespace') + instead.size > 0
+  const hasAny = view.count('namespace') + overrides.size > 0
   for (let at = hasAny ? path : ''; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
-    const spec = instead.get(at) ?? declaredAt(view, at)
+    const spec = overrides.get(at) ?? declaredAt(view, at)
     if (spec === undefined) continue
     found.push({ path: at, spec })
     if (spec.inherit === false) break
@@ -33,15 +33,18 @@ export function namespacesOf(
   return found.length === 0 && isStrict(view) ? [OUTSIDE] : found
 }
 
-/** The rules at a path, each with the namespace that names it, from the top. `inherit: false` sheds none. */
+/**
+ * Returns the rules at a path with the Namespace that names each, outermost first. `inherit: false` does not exclude
+ * rules.
+ */
 export function rulesAt(
   view: StateView,
   path: string,
-  instead: ReadonlyMap<string, NamespaceSpec> = new Map(),
+  overrides: ReadonlyMap<string, NamespaceSpec> = new Map(),
 ): readonly { readonly rule: string; readonly namespace: string }[] {
   const found: { readonly rule: string; readonly namespace: string }[] = []
   for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) {
-    const { rules = [] } = instead.get(at) ?? declaredAt(view, at) ?? {}
+    const { rules = [] } = overrides.get(at) ?? declaredAt(view, at) ?? {}
     found.unshift(...rules.map(rule => ({ rule, namespace: at })))
   }
   return found
@@ -53,7 +56,7 @@ function declaredAt(view: StateView, path: string): NamespaceSpec | undefined {
   return contextOf(record).spec as unknown as NamespaceSpec
 }
 
-/** Where namespaces are declared now. */
+/** Returns the paths of all declared Namespaces. */
 export function namespacePaths(view: StateView): readonly string[] {
   return view
     .list('namespace')
@@ -61,7 +64,7 @@ export function namespacePaths(view: StateView): readonly string[] {
     .map(record => contextOf(record).name)
 }
 
-/** The highest role that a person has in any of these namespaces. */
+/** Returns the user's highest role in any of these Namespaces. */
 export function roleIn(namespaces: readonly Namespace[], person: Person): Role | undefined {
   if (person.isOperator || namespaces.some(({ path }) => path === person.adminOf)) return 'admin'
   const has = (role: Role): boolean =>
@@ -74,18 +77,21 @@ export function isAtLeast(role: Role | undefined, needed: Role): boolean {
   return role !== undefined && ROLES.indexOf(role) >= ROLES.indexOf(needed)
 }
 
-/** Approvals that a change needs: as the nearest namespace says that says anything, otherwise one. */
+/**
+ * Returns the number of approvals that a change requires. The nearest Namespace that sets it wins, and the default is
+ * one.
+ */
 export function approvalsIn(namespaces: readonly Namespace[]): number {
   if (namespaces.length === 0) return 0
   return namespaces.find(({ spec }) => spec.approvals !== undefined)?.spec.approvals ?? 1
 }
 
-/** Whether to go back is a change like any other. */
-export function needsApprovalToGoBack(namespaces: readonly Namespace[]): boolean {
+/** Returns true if a rollback requires approvals like any other change. */
+export function rollbackNeedsApproval(namespaces: readonly Namespace[]): boolean {
   return namespaces.find(({ spec }) => spec.rollback !== undefined)?.spec.rollback === 'approval'
 }
 
-/** The path of the schema that a ConfigSet has to fit: of the nearest namespace that names one for it. */
+/** Returns the path of the schema for a ConfigSet, from the nearest Namespace that names one for it. */
 export function schemaPathFor(namespaces: readonly Namespace[], path: string): string | undefined {
   for (const { path: at, spec } of namespaces) {
     const { schema } = spec

@@ -5,26 +5,26 @@ import type { AddressInfo } from 'node:net'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { everythingIn } from '../../journal/everything-in.test.kit.ts'
+import { allBytesIn } from '../../journal/all-bytes.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { governed, manifests } from './central.test.kit.ts'
 
-interface Got {
+interface ReceivedRequest {
   readonly path: string
   readonly headers: IncomingHttpHeaders
   readonly body: string
 }
 
-/** A receiver that does not take what comes first. */
+/** Starts a webhook receiver that fails the first request. */
 async function receiver(t: ExecutionContext) {
-  const got: Got[] = []
+  const received: ReceivedRequest[] = []
   const server = createServer((request, response) => {
     let body = ''
     request.setEncoding('utf8').on('data', (part: string) => (body += part))
     request.on('end', () => {
-      got.push({ path: request.url ?? '', headers: request.headers, body })
-      response.writeHead(got.length === 1 ? 500 : 204).end()
+      received.push({ path: request.url ?? '', headers: request.headers, body })
+      response.writeHead(received.length === 1 ? 500 : 204).end()
     })
   })
   server.listen(0, '127.0.0.1')
@@ -33,11 +33,11 @@ async function receiver(t: ExecutionContext) {
     server.closeAllConnections()
     server.close()
   })
-  return { got, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
+  return { got: received, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
-test('webhooks of the nearest namespace hear of a request, signed, and again when they did not take it', async t => {
-  const { got, url } = await receiver(t)
+test('webhooks of the nearest Namespace receive signed notifications, with a retry after a failure', async t => {
+  const { got: received, url } = await receiver(t)
   const dataDir = join(tempDir(t), 'data')
   const { first, person } = await governed(t, { dataDir })
   const [ana, bo] = [await person('ana', 'devs'), await person('bo', 'leads')]
@@ -55,15 +55,15 @@ test('webhooks of the nearest namespace hear of a request, signed, and again whe
   const { id } = (await ana('POST', 'requests', { title: 'more', changes, submit: true })).body
   await bo('POST', `requests/${id}/approve`)
   await bo('POST', `requests/${id}/publish`)
-  await pollUntil('all were told', () => got.length === 5)
+  await pollUntil('all were told', () => received.length === 5)
   const secret = readFileSync(join(dataDir, 'webhook.secret'), 'utf8').trim().slice('whsec_'.length)
-  for (const { headers, body } of got) {
+  for (const { headers, body } of received) {
     const { 'webhook-id': delivery, 'webhook-timestamp': at, 'webhook-signature': signature } = headers
     const key = Buffer.from(secret, 'base64')
     const wanted = createHmac('sha256', key).update(`${delivery}.${at}.${body}`).digest('base64')
     t.is(signature, `v1,${wanted}`)
   }
-  const all = got
+  const all = received
     .filter(({ path }) => path === '/all')
     .map(({ headers, body }) => ({
       id: headers['webhook-id'],
@@ -74,14 +74,14 @@ test('webhooks of the nearest namespace hear of a request, signed, and again whe
     new Set(all.map(one => one.event)),
     new Set(['request.submitted', 'request.approved', 'request.published']),
   )
-  t.is(got.filter(({ path }) => path === '/chat').length, 1)
+  t.is(received.filter(({ path }) => path === '/chat').length, 1)
   await pollUntil('nothing is owed', async () => {
     const { items } = (await first('GET', 'actors?kind=notice')).body
     return items.length === 0
   })
 })
 
-test('the address of a webhook is for admins of its namespace', async t => {
+test('only admins of a Namespace can see its webhook URLs', async t => {
   const { first, person } = await governed(t)
   const [ana, vic] = [await person('ana', 'leads'), await person('vic')]
   const namespace = (secret: string) =>
@@ -109,8 +109,8 @@ test('the address of a webhook is for admins of its namespace', async t => {
   t.false(JSON.stringify(await ana('POST', 'diff', namespace('other'))).includes('other'))
 })
 
-test('addresses are written down sealed, outlive their keys, and may be given back', async t => {
-  const { got, url } = await receiver(t)
+test('webhook URLs are stored sealed, survive key changes and can be reapplied', async t => {
+  const { got: received, url } = await receiver(t)
   const dataDir = join(tempDir(t), 'data')
   const { first, close } = await governed(t, { dataDir })
   const namespace = (address: string) =>
@@ -132,15 +132,15 @@ test('addresses are written down sealed, outlive their keys, and may be given ba
   t.is((await first('DELETE', `seal/keys/${old.id}`)).status, 204)
   t.notDeepEqual(await shown(), before)
   await first('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
-  await pollUntil('it is told', () => got.length > 0)
-  t.is(got[0]?.path, '/hook?key=of-theirs')
+  await pollUntil('it is told', () => received.length > 0)
+  t.is(received[0]?.path, '/hook?key=of-theirs')
   await close()
-  const written = await everythingIn(dataDir)
+  const written = await allBytesIn(dataDir)
   t.true(written.includes(url), 'the search finds what is there')
   t.false(written.includes('of-theirs'))
 })
 
-test('a webhook that could not be reached safely is refused where it is declared', async t => {
+test('an unsafe webhook URL is rejected when it is declared', async t => {
   const { first } = await governed(t)
   for (const url of ['http://hooks.example/x', 'https://u:p@hooks.example/x', 'no url'])
     t.like(await first('POST', 'apply', manifests(`Namespace /app { notify: [{ url: '${url}' }] }`)), {
@@ -150,7 +150,7 @@ test('a webhook that could not be reached safely is refused where it is declared
 })
 
 test('a webhook receives only the paths of its own Namespace', async t => {
-  const { got, url } = await receiver(t)
+  const { got: received, url } = await receiver(t)
   const { first, person } = await governed(t)
   const namespace = (name: string): string =>
     `Namespace /${name} { roles: { editor: [devs] }, notify: [{ url: ${url}/${name} }] }`
@@ -159,6 +159,6 @@ test('a webhook receives only the paths of its own Namespace', async t => {
   await (
     await person('ana', 'devs')
   )('POST', 'requests', { changes, submit: true })
-  await pollUntil('both webhooks were called', () => new Set(got.map(({ path }) => path)).size === 2)
-  for (const { path, body } of got) t.deepEqual(JSON.parse(body).request.changes, [`${path}/app`])
+  await pollUntil('both webhooks were called', () => new Set(received.map(({ path }) => path)).size === 2)
+  for (const { path, body } of received) t.deepEqual(JSON.parse(body).request.changes, [`${path}/app`])
 })

@@ -1,27 +1,27 @@
 import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Notice } from '../../../actors/notice/chart.ts'
+import type { Notice } from '../../../actors/notice/statechart.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { groupPaths } from './access.ts'
 import { namespacesOf } from './namespaces.ts'
 import type { NotifySpec } from './vocabulary.ts'
 
-/** A receiver of notices: a webhook of a Namespace, and what it wants to hear of. */
+/** A Namespace's webhook and the events that it subscribes to. */
 export interface NoticeTarget extends Pick<Notice, 'namespace' | 'target'> {
   readonly events: readonly Notice['event'][]
 }
 
 const ALL: readonly Notice['event'][] = ['submitted', 'approved', 'rejected', 'published']
 
-/** What a webhook is called where its address must not stand. */
+/** Returns an ID for a webhook, for use where its URL must not appear. */
 export function notifyId({ url, as = 'json' }: NotifySpec): string {
   return digestOf([url, as]).slice(0, 16)
 }
 
 /**
- * The webhooks for a change of these paths: as the nearest namespace of each says that says anything. A webhook that is
- * named more than once hears each event that any of them names.
+ * Returns the webhooks for a change to these paths, from the nearest Namespace of each that sets `notify`. A webhook
+ * that is listed more than once receives the union of its events.
  */
 export function noticeTargets(view: StateView, paths: readonly string[]): readonly NoticeTarget[] {
   const targets = new Map<string, NoticeTarget>()
@@ -38,8 +38,8 @@ export function noticeTargets(view: StateView, paths: readonly string[]): readon
 }
 
 /**
- * A notice as its webhook may receive it: with only the paths and groups of the Namespaces that name the webhook.
- * A request can span several Namespaces, and each has its own webhooks.
+ * Filters a notification to the paths and groups of the Namespaces that name its webhook. A change request can span
+ * several Namespaces, each with its own webhooks.
  */
 export function visibleTo(view: StateView, notice: Notice): Notice {
   const isOwn = (change: string): boolean => {
@@ -52,8 +52,8 @@ export function visibleTo(view: StateView, notice: Notice): Notice {
 }
 
 /**
- * A webhook by its id, as its Namespace has it now; undefined when it was taken out. The id is of the address as it was
- * written down then: `textsOf` an address of now says what that may have been.
+ * Finds a webhook by ID in its Namespace's current spec, or returns undefined if it was removed. The ID derives from
+ * the URL as it was stored at the time. `textsOf` returns the possible stored forms of a current URL.
  */
 export function notifyNamed(
   view: StateView,
@@ -66,7 +66,7 @@ export function notifyNamed(
   return own.spec.notify?.find(one => textsOf(one.url).some(url => notifyId({ ...one, url }) === target))
 }
 
-/** The webhooks that a document names; only a Namespace names any. */
+/** Returns the webhooks of a document. Only a Namespace has any. */
 export function notifyIn(kind: string, spec: Readonly<Record<string, CborValue>>): readonly NotifySpec[] {
   return kind === 'namespace' ? ((spec['notify'] ?? []) as unknown as readonly NotifySpec[]) : []
 }

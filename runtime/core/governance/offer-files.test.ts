@@ -3,7 +3,7 @@ import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../platform/offers/kind.ts'
 import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'
 import { governed, manifests } from './central.test.kit.ts'
 
-test('spec.files has the limits of a module folder, and the rest of an offer keeps its own', async t => {
+test('spec.files has the size limits of a module folder, and the rest of an offer has its own', async t => {
   const { first } = await governed(t)
   const apply = (more: object) =>
     first(

@@ -10,7 +10,7 @@ const RUNNERS = ['shop', 'bank', 'open'].flatMap(team => [
   `Group ${team}-runners { sets: [/${team}/runners], policy: eventual }`,
 ])
 
-test('a document names only what its author has a right to, in an apply, a diff and a request', async t => {
+test('a document may reference only what its author can access, in apply, diff and change requests', async t => {
   const owned = 'owner: shop-admin'
   const { shop } = await twoTeams(t, [
     ...RUNNERS,
@@ -49,14 +49,14 @@ test('a document names only what its author has a right to, in an apply, a diff 
   t.is(outcome(await shop.admin.ask('POST', `requests/${id}/publish`, { breakGlass: 'now' })), DENIED)
 })
 
-test('a reference that an operator added stays when its team edits the document', async t => {
+test("a reference that an operator added survives the team's edits to the document", async t => {
   const offer = (about: string) =>
     scriptOffer('cache', 'runners: open-runners', `owner: shop-editor, about: ${about}`)
   const { shop } = await twoTeams(t, [...RUNNERS, offer('old')])
   t.is(outcome(await shop.editor.apply(offer('new'))), 'ok')
 })
 
-test('the publishers of an owning Namespace govern its documents, which keep their owner when exported', async t => {
+test('publishers of the owning Namespace govern its documents, and exports keep the owner', async t => {
   const { root, shop, bank, nobody } = await twoTeams(t, [...RUNNERS, 'ConfigSet /common { entries: {} }'])
   for (const [route, line, changed] of [
     ['groups/web', 'Group web@/shop { sets: [/common], policy: eventual }', ['eventual', 'strong']],
@@ -95,7 +95,7 @@ test('the approvals of an owning Namespace cover its documents', async t => {
   }
 })
 
-test('a policy without an owner belongs to its users, or else to its author', async t => {
+test('an unowned policy belongs to the groups and offers that use it, or else to its author', async t => {
   const { shop, nobody } = await twoTeams(t, [
     ...RUNNERS,
     'Policy waves { uses: gradual }',
@@ -109,7 +109,7 @@ test('a policy without an owner belongs to its users, or else to its author', as
   t.is(outcome(await shop.editor.ask('DELETE', 'policies/spare')), 'ok')
 })
 
-test("a deployment's outputs reach a protected group only from under the same approvals", async t => {
+test("a deployment's outputs reach a protected group only from a path with the same approvals", async t => {
   const { key } = await twoTeams(t, [
     ...RUNNERS,
     'ConfigSet /bank/app { entries: {} }',
@@ -123,7 +123,7 @@ test("a deployment's outputs reach a protected group only from under the same ap
   t.is(outcome(await order('/bank/cache')), 'ok')
 })
 
-test('a Source with an owner declares only what belongs to that Namespace', async t => {
+test('an owned Source can declare only documents of its Namespace', async t => {
   const folder = join(tempDir(t), 'shop')
   mkdirSync(folder)
   const files = {
@@ -146,7 +146,7 @@ test('a Source with an owner declares only what belongs to that Namespace', asyn
   t.is(outcome(await shop.admin.apply(source('').replace('@/shop', ''))), DENIED)
 })
 
-test('strict access leaves everything outside a Namespace to the operators', async t => {
+test('strict access restricts everything outside a Namespace to operators', async t => {
   const access = { strict: true, operators: 'ops' }
   const { shop, key, withNewKey } = await twoTeams(t, RUNNERS, { access })
   const operator = await key('olga', 'ops')

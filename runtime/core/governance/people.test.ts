@@ -32,7 +32,7 @@ async function withProvider(t: Parameters<typeof governed>[0]) {
   return { ...central, at, as, ...browserOf(central.url) }
 }
 
-/** What the page in a browser does. */
+/** Simulates the requests of the web UI in a browser. */
 function browserOf(url: string) {
   const post = (path: string, body: object, cookie = '') =>
     fetch(`${url}/api/v1/${path}`, {
@@ -41,18 +41,18 @@ function browserOf(url: string) {
       body: JSON.stringify(body),
     })
   const cookieOf = (answer: Response) => answer.headers.get('set-cookie')?.split(';', 1)[0] ?? ''
-  /** To the provider and back. */
-  const go = async () => {
+  /** Follows the redirect to the provider and its callback. */
+  const visitProvider = async () => {
     const begun = await post('sign-in', { returnTo: `${url}/sign-in` })
     const { url: there } = (await begun.json()) as { url: string }
     const back = await fetch(there, { redirect: 'manual' })
     const returned = new URL(back.headers.get('location') ?? '').search.slice(1)
     return { returned, cookie: cookieOf(begun) }
   }
-  return { post, cookieOf, go }
+  return { post, cookieOf, go: visitProvider }
 }
 
-test('people have the teams that their tokens fit, and nobody else gets in', async t => {
+test('users get the teams that their claims match, and all others are denied', async t => {
   const { first, as } = await withProvider(t)
   const [ana, bo] = [await as(ANA), await as(BO)]
   t.like((await ana('GET', 'whoami')).body, { name: 'ana@example.com', kind: 'person', teams: ['devs'] })
@@ -65,7 +65,7 @@ test('people have the teams that their tokens fit, and nobody else gets in', asy
 
   await first('POST', 'apply', manifests('Namespace /app { approvals: 0, roles: { editor: [devs] } }'))
   t.is((await ana('PATCH', 'config/app/', { set: { limit: 1 } })).status, 202)
-  // The provider says something else of her now; what the older token says does not count any more.
+  // The provider now issues different claims for her, so the older token's claims no longer count.
   const moved = await as({ ...ANA, groups: ['sales'] }, 1_000)
   t.is((await moved('GET', 'whoami')).status, 403)
   t.is((await ana('PATCH', 'config/app/', { set: { limit: 2 } })).status, 403)
@@ -79,7 +79,7 @@ test('people have the teams that their tokens fit, and nobody else gets in', asy
   t.like((await bo('GET', 'whoami')).body, { teams: ['leads'] })
 })
 
-test('somebody who signs in again keeps for a session from there what only a browser is told', async t => {
+test('each sign-in retains browser-only claims for one more session', async t => {
   const { first, control } = await withProvider(t)
   await first('GET', 'whoami')
   const whole = { name: 'di@example.com', claims: { groups: ['developers'] }, isComplete: true as const }
@@ -90,7 +90,7 @@ test('somebody who signs in again keeps for a session from there what only a bro
   t.is(await control.meet({ ...bare, issuedAtMs: 24 * hourMs + SESSION_MS }), undefined)
 })
 
-test('somebody with two keys and a token is one person: they neither approve their own, nor twice', async t => {
+test('a user with two keys and a token can neither self-approve nor approve twice', async t => {
   const { first, withKey, as } = await withProvider(t)
   const keyOf = async (name: string, person: string) =>
     withKey((await first('POST', 'keys', { name, person, teams: ['leads'] })).body['key'])
@@ -120,12 +120,12 @@ test('somebody with two keys and a token is one person: they neither approve the
   )
   const di = await as({ ...BO, sub: '4', email: 'di@example.com' })
   t.like((await di('POST', `requests/${id}/approve`)).body, { state: 'approved' })
-  // Nobody is a lead by claims now: what somebody approved who is away counts no more.
+  // No claims match the leads team now, so earlier approvals by those users no longer count.
   await first('POST', 'apply', manifests('Team leads { members: [cy-1] }'))
   t.regex((await cy('POST', `requests/${id}/publish`)).body.detail, /1 of 2 approvals/)
 })
 
-test('a name passes to somebody else, and a person to another name: neither takes the other along', async t => {
+test('identity follows the subject when a name is reassigned or a user is renamed', async t => {
   const { first, as, withKey } = await withProvider(t)
   await first(
     'POST',
@@ -152,8 +152,8 @@ test('a name passes to somebody else, and a person to another name: neither take
   t.is(items[0].actor, 'person/bo@example.com~2')
 })
 
-test('somebody who is locked out is out everywhere at once, and comes in again when an admin says so', async t => {
-  const { first, as, withKey, url, at, post, cookieOf, go } = await withProvider(t)
+test('a lockout applies everywhere immediately, until an admin lifts it', async t => {
+  const { first, as, withKey, url, at, post, cookieOf, go: visitProvider } = await withProvider(t)
   const governed = 'Namespace /app { approvals: 1, roles: { publisher: [leads] } }'
   await first('POST', 'apply', manifests('ConfigSet /app { entries: { limit: 1 } }', governed))
   const { id } = (
@@ -164,14 +164,15 @@ test('somebody who is locked out is out everywhere at once, and comes in again w
   const { key } = (await first('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
   at.as = BO
   const signIn = async () => {
-    const { returned, cookie } = await go()
+    const { returned, cookie } = await visitProvider()
     return post('session', { returned }, cookie)
   }
-  // By the provider, and by the link of `konor ui`; a further link waits to be opened.
+  // One session through the provider and one through a `konor ui` link. A second link stays unused.
   const links = await Promise.all([1, 2].map(async () => (await withKey(key)('POST', 'session/codes')).body))
   const browsers = [await signIn(), await post('session', { code: links[0].code })].map(cookieOf)
-  const look = async (cookie: string) => (await fetch(`${url}/api/v1/whoami`, { headers: { cookie } })).status
-  t.deepEqual(await Promise.all(browsers.map(look)), [200, 200])
+  const whoamiStatus = async (cookie: string) =>
+    (await fetch(`${url}/api/v1/whoami`, { headers: { cookie } })).status
+  t.deepEqual(await Promise.all(browsers.map(whoamiStatus)), [200, 200])
   const streams = await Promise.all(
     browsers.map(cookie => fetch(`${url}/api/v1/events`, { headers: { cookie } })),
   )
@@ -180,7 +181,7 @@ test('somebody who is locked out is out everywhere at once, and comes in again w
   t.is((await first('DELETE', `keys/${person}`)).status, 204)
   await t.notThrowsAsync(Promise.all(streams.map(stream => stream.text())), 'what was open ends')
   const isOut = async () => {
-    t.deepEqual(await Promise.all(browsers.map(look)), [401, 401])
+    t.deepEqual(await Promise.all(browsers.map(whoamiStatus)), [401, 401])
     t.is((await post('session', { code: links[1].code })).status, 401)
   }
   await isOut()
@@ -206,7 +207,7 @@ test('somebody who is locked out is out everywhere at once, and comes in again w
   )
 })
 
-test('somebody of an earlier release, of whom the state has the name alone, keeps what they had', async t => {
+test('a user that an earlier release stored by name only keeps their teams', async t => {
   const { first, control, as } = await withProvider(t)
   await first('GET', 'whoami')
   const issuedAtMs = nodeClock.wallMs() - 60_000
@@ -217,7 +218,7 @@ test('somebody of an earlier release, of whom the state has the name alone, keep
   t.like((await heir('GET', 'whoami')).body, { name: `${ANA.email}~2` })
 })
 
-test('more groups than a token holds are not no groups: teams stay for a week, and then it is said why', async t => {
+test('when a token omits groups for its size, teams last a week and then the error explains why', async t => {
   const { first, control, as } = await withProvider(t)
   await first('GET', 'whoami')
   const dayMs = 24 * 60 * 60 * 1_000
@@ -252,26 +253,26 @@ test('more groups than a token holds are not no groups: teams stay for a week, a
   )
 })
 
-test('a browser signs in at the provider, comes back with proof, and is signed in here', async t => {
-  const { url, at, as, post, cookieOf, go } = await withProvider(t)
+test('a browser signs in through the provider and gets a session', async t => {
+  const { url, at, as, post, cookieOf, go: visitProvider } = await withProvider(t)
   t.like(await (await fetch(`${url}/api/v1/sign-in`)).json(), { provider: { name: new URL(at.issuer).host } })
   at.as = BO
-  // As far as the same token may be ahead as a bearer.
+  // The clock skew that is also allowed for a bearer token.
   at.aheadMs = 55_000
-  const { returned, cookie } = await go()
+  const { returned, cookie } = await visitProvider()
   t.is((await post('session', { returned })).status, 401, 'another browser')
-  t.is((await post('session', { returned }, (await go()).cookie)).status, 401, 'another sign-in')
+  t.is((await post('session', { returned }, (await visitProvider()).cookie)).status, 401, 'another sign-in')
   const signedIn = await post('session', { returned }, cookie)
   t.like(await signedIn.json(), { name: 'bo@example.com', role: 'admin' })
   const who = await fetch(`${url}/api/v1/whoami`, { headers: { cookie: cookieOf(signedIn) } })
   t.like(await who.json(), { teams: ['devs', 'leads'] })
   t.is((await post('session', { returned }, cookie)).status, 401, 'a second time')
 
-  // The provider tells groups to browsers alone: another token says nothing of them.
+  // The provider includes groups only in browser sign-ins. Other tokens omit them.
   const bare = { sub: '2', email: 'bo@example.com' }
   t.is((await (await as(bare, 1_000))('GET', 'whoami')).status, 200)
   at.as = bare
-  const moved = await go()
+  const moved = await visitProvider()
   t.is(
     (await post('session', { returned: moved.returned }, moved.cookie)).status,
     403,
@@ -279,13 +280,13 @@ test('a browser signs in at the provider, comes back with proof, and is signed i
   )
 
   at.as = undefined
-  const refused = await go()
+  const refused = await visitProvider()
   t.regex(
     await (await post('session', { returned: refused.returned }, refused.cookie)).text(),
     /access_denied/,
   )
   at.as = { sub: '9', email: 'eve@example.com' }
-  const stranger = await go()
+  const stranger = await visitProvider()
   t.is((await post('session', { returned: stranger.returned }, stranger.cookie)).status, 403)
   for (const returnTo of ['https://konor.example/', 'javascript:alert(1)', '/sign-in'])
     t.is((await post('sign-in', { returnTo })).status, 400)

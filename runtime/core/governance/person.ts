@@ -6,30 +6,32 @@ import { accessOf, ownerOf } from './access.ts'
 import { ruleText } from './claim-rules.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
-/** Who asks for something, as far as rights go. */
+/** A caller, as seen by authorization. */
 export interface Person {
-  /** What they came with: `key/ana`, `person/ana@example.com`. */
+  /** The credential that the caller used, such as `key/ana` or `person/ana@example.com`. */
   readonly principal: string
-  /** Who it is, whichever key or token they came with: nobody counts twice. */
+  /** The same for all of a user's keys and tokens, so that no user counts twice. */
   readonly identity: string
   readonly teams: ReadonlySet<string>
-  /** Admin everywhere: the root key, the team of `--operators`, Sources without an owner, and the cluster itself. */
+  /** Admin everywhere. True for the root key, the `--operators` team, unowned Sources and central itself. */
   readonly isOperator: boolean
-  /** Of a Source: the Namespace that owns it. */
+  /** For a Source, its owning Namespace. */
   readonly adminOf?: string
-  /** A key that was made to read only, whatever its teams may do. */
+  /** True for a read-only key, regardless of its teams' roles. */
   readonly isReader: boolean
 }
 
-/** Every key is in this team, and everybody whom a team takes in by their claims. */
+/** The team of every API key, and of every user whose claims match some team. */
 export const EVERYONE = 'everyone'
 
-/** Stands for a member of this team and of no other, where a question is about the team. Nobody signs in as it. */
+/**
+ * Returns a synthetic principal in only this team, for checking the team's permissions. No caller can sign in as it.
+ */
 export function memberOf(team: string): string {
   return `team/${team}`
 }
 
-/** Whether rights are asked of this principal at all: nodes and the cluster itself have their own. */
+/** Returns true if roles apply to this principal. Nodes and central itself have their own permissions. */
 export function isPerson(principal: string): boolean {
   const kind = kindOf(principal as Address)
   return kind === 'key' || kind === 'person' || kind === 'team'
@@ -50,12 +52,12 @@ export function personOf(view: StateView, principal: string): Person {
   const own = isPerson(principal) ? view.get(principal as Address<'key'>) : undefined
   const key = own === undefined ? undefined : contextOf(own)
   const identity = identityOf(view, key?.person ?? name)
-  // What somebody approved with a key that was revoked since counts no more.
+  // Approvals made with a key that has since been revoked no longer count.
   if (own !== undefined && (isDone(own) || isLockedOut(view, identity)))
     return { principal, identity, teams: new Set(), isOperator: false, isReader: true }
   const joined = teamsWhere(view, ({ members = [] }) => members.includes(name))
   const teams = [...(key?.teams ?? []), ...joined]
-  const isRoot = key === undefined && (principal === 'system' || isFirstKey(view, name))
+  const isRoot = key === undefined && (principal === 'system' || isRootKey(view, name))
   return {
     principal,
     identity,
@@ -65,17 +67,14 @@ export function personOf(view: StateView, principal: string): Person {
   }
 }
 
-/** Only an operator declares a Source. It acts for that operator, unless the operator gave it to a Namespace. */
+/** Only an operator can declare a Source. The Source has operator permissions unless a Namespace owns it. */
 function sourceAsPerson(view: StateView, principal: string): Person {
   const adminOf = ownerOf(view, principal as Address)
   const rights = adminOf === undefined ? { isOperator: true } : { isOperator: false, adminOf }
   return { principal, identity: principal, teams: new Set([EVERYONE]), isReader: false, ...rights }
 }
 
-/**
- * A person whom the identity provider vouches for. One that no team takes in has no rights, not even those of
- * `everyone`.
- */
+/** Resolves an SSO user. A user in no team has no permissions, not even those of `everyone`. */
 function signedIn(view: StateView, principal: string): Person {
   const identity = identityOf(view, restOf(principal as Address))
   const known = view.get(personAddress(identity))
@@ -98,94 +97,94 @@ function hasOperators(view: StateView, teams: readonly string[]): boolean {
   return typeof operators === 'string' && teams.includes(operators)
 }
 
-function teamsWhere(view: StateView, takesIn: (spec: TeamSpec) => boolean): readonly string[] {
+function teamsWhere(view: StateView, matches: (spec: TeamSpec) => boolean): readonly string[] {
   return view
     .list('team')
     .filter(record => !isIn(record, 'deleted'))
     .map(record => contextOf(record))
-    .filter(({ spec }) => takesIn(spec as unknown as TeamSpec))
+    .filter(({ spec }) => matches(spec as unknown as TeamSpec))
     .map(({ name }) => name)
 }
 
-/** Whether a key was made with the cluster: its owner gets in with it when all others are lost. */
-export function isFirstKey(view: StateView, name: string): boolean {
+/** Returns true for the root key. It is created with the cluster and still works when all other keys are lost. */
+export function isRootKey(view: StateView, name: string): boolean {
   const cluster = view.get(CLUSTER)
   return cluster !== undefined && contextOf(cluster).keys.some(({ id }) => id === name)
 }
 
-/** Somebody as a token tells of them. */
+/** A user's identity as stated in a token. */
 export interface NameInToken {
-  /** What the identity provider calls them now. */
+  /** The user's current name at the identity provider. */
   readonly name: string
   /**
-   * `PROVIDER.PERSON`, digests both: what the provider has for this one person, and gives to no other. Left out where a
-   * token says nothing but the name.
+   * `PROVIDER.PERSON`, both digests. The provider's unique, stable ID for the user. Omitted if the token has only a
+   * name.
    */
   readonly subject?: string
 }
 
-/** Where the state has somebody who comes with a token. */
-export interface Recognised {
-  /** How the audit is to call them: `ana`, or `ana~2` where somebody else had that name before. */
+/** The stored user that a token resolves to. */
+export interface ResolvedUser {
+  /** The name for the audit log: `ana`, or `ana~2` if another user had that name before. */
   readonly name: string
-  /** What is known of them, perhaps still under another name of theirs; undefined of a stranger. */
+  /** The user's record, possibly under an earlier name. Undefined for a new user. */
   readonly record: ActorRecord<'person'> | undefined
 }
 
-/** A name may pass to somebody else, and somebody may get another name: the subject of a token tells them apart. */
-export function recognise(view: StateView, told: NameInToken): Recognised {
-  const name = nameFor(view, told)
+/** Resolves a token to a user by its subject, because names can be reassigned and users can be renamed. */
+export function resolveUser(view: StateView, token: NameInToken): ResolvedUser {
+  const name = nameFor(view, token)
   const own = view.get(personAddress(name))
   if (own !== undefined && !isIn(own, 'renamed')) return { name, record: own }
-  const { subject } = told
+  const { subject } = token
   if (subject === undefined) return { name, record: undefined }
   const isTheirs = (one: ActorRecord<'person'>): boolean =>
     !isIn(one, 'renamed') && contextOf(one).subject === subject
   return { name, record: view.list('person').find(isTheirs) }
 }
 
-/** The first of `ana`, `ana~2`, `ana~3` and so on that is theirs, or nobody's. */
+/** Returns the first of `ana`, `ana~2`, `ana~3`… that belongs to this user or is unused. */
 function nameFor(view: StateView, { name, subject }: NameInToken): string {
   let newest = name
   for (let count = 1; ; count++) {
     const candidate = count === 1 ? name : `${name}~${count}`
     const record = view.get(personAddress(candidate))
-    // Without a subject they are taken for the person who has the name now.
+    // Without a subject, assume the current holder of the name.
     if (record === undefined) return subject === undefined ? newest : candidate
-    if (subject !== undefined && isFor(contextOf(record).subject, subject)) return candidate
+    if (subject !== undefined && matchesSubject(contextOf(record).subject, subject)) return candidate
     newest = candidate
   }
 }
 
 /**
- * Whether a record may be that of a subject. One of an earlier release says nothing of it, and one of a provider that
- * is not asked any more goes on with the person who comes under the same name.
+ * Returns true if a record may belong to a subject. A record from an earlier release has no subject. A record from a
+ * former provider passes to the user with the same name.
  */
-function isFor(known: string | undefined, subject: string): boolean {
+function matchesSubject(known: string | undefined, subject: string): boolean {
   const providerOf = (text: string): string => text.slice(0, text.indexOf('.'))
   return known === undefined || known === subject || providerOf(known) !== providerOf(subject)
 }
 
-/** The record under which somebody goes on who had this name; undefined where nobody came under it. */
+/** Follows renames to the current record of the user who had this name. Returns undefined for an unknown name. */
 export function currentRecord(view: StateView, name: string): ActorRecord<'person'> | undefined {
   const record = view.get(personAddress(name))
   if (record === undefined || !isIn(record, 'renamed')) return record
   return currentRecord(view, contextOf(record).now ?? name)
 }
 
-/** The one name that all names, keys and tokens of somebody lead to. */
+/** Returns the canonical name that all of a user's names, keys and tokens resolve to. */
 export function identityOf(view: StateView, name: string): string {
   const record = currentRecord(view, name)
   return record === undefined ? name : restOf(record.address as Address)
 }
 
-/** Whether an admin keeps somebody out, with all of their keys. */
+/** Returns true if an admin has locked out the user and all of their keys. */
 export function isLockedOut(view: StateView, name: string): boolean {
   const record = currentRecord(view, name)
   return record !== undefined && isIn(record, 'locked')
 }
 
-/** A test for the principals that are the same person as `principal`. It looks each principal up once. */
+/** Returns a memoized predicate for the principals that are the same user as `principal`. */
 export function sameIdentityAs(view: StateView, principal: string): (other: string) => boolean {
   const { identity } = personOf(view, principal)
   const known = new Map<string, boolean>()

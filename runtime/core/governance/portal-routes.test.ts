@@ -1,10 +1,10 @@
 import test, { type ExecutionContext } from 'ava'
-import { type Answer, governed, manifests } from './central.test.kit.ts'
+import { type TestResponse, governed, manifests } from './central.test.kit.ts'
 
 const db = (path: string, chosen: object = {}) => ({ path, uses: 'db', with: chosen })
 const from = (path: string) => ({ peer: { $output: `${path}#id` } })
 
-function checksIn({ body }: Answer): readonly string[] {
+function checksIn({ body }: TestResponse): readonly string[] {
   return body.violations
     .map(({ check, path = '' }: Record<string, string>) => `${check} ${path}`.trim())
     .sort()
@@ -28,7 +28,7 @@ async function start(t: ExecutionContext) {
   return { first, ci, ana: await person('ana'), ben: await person('ben', 'b') }
 }
 
-test('a validation tells every violation, changes nothing, and agrees with the order', async t => {
+test('validation reports every violation, changes nothing and agrees with a real deploy', async t => {
   const { first, ana, ben, ci } = await start(t)
   const audited = async () => (await first('GET', 'audit?limit=1')).body.items
   const before = await audited()
@@ -83,7 +83,7 @@ test('a validation tells every violation, changes nothing, and agrees with the o
   t.deepEqual((await ben('GET', 'dependencies/graph')).body.nodes, [])
 })
 
-test('a team is told with its roles and quotas, as far as the caller may see them', async t => {
+test('a team is returned with the roles and quotas that the caller may see', async t => {
   const { first, ana, ben } = await start(t)
   const [team] = (await ana('GET', 'teams')).body.items
   const roles = [
@@ -99,7 +99,7 @@ test('a team is told with its roles and quotas, as far as the caller may see the
   t.is((await first('GET', 'teams/typo/quotas')).status, 404)
 })
 
-test('a full quota names only the deployments that the caller may see, also to a key that only reads', async t => {
+test('a quota error names only the deployments that the caller may see, also for a read-only key', async t => {
   const { first, ci } = await start(t)
   await first('POST', 'apply', manifests('Namespace /org { quota: { db: 2 }, roles: { viewer: [nobody] } }'))
   await first('POST', 'deploy', db('/org/merger'))

@@ -8,7 +8,7 @@ import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
-import type { Wording } from '../../../actors/request/chart.ts'
+import type { Wording } from '../../../actors/request/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { groupPaths, isStrict, ownerOf } from './access.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
@@ -20,38 +20,37 @@ import {
   type ResourcePaths,
   resourcePaths,
 } from './resource-paths.ts'
-import type { Reader, Role, RoleAt, Sight } from './vocabulary.ts'
+import type { Reader, Role, RoleAt, DeploymentVisibility } from './vocabulary.ts'
 
 export const SEES_ALL: Reader = {
   seesAll: true,
   isStrict: false,
   may: () => true,
-  sightOf: () => 'all',
+  visibilityOf: () => 'all',
   seesOffer: () => true,
   seesJob: () => true,
   sees: () => true,
   reads: () => true,
   isClusterWide: () => false,
   isSelf: () => false,
-  isKept: () => false,
+  mentionsHidden: () => false,
   asOf: () => SEES_ALL,
 }
 /** Kinds whose addresses end with a path. */
 const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack', 'turn'])
-/** Addresses that belong to an offer, with its name. */
+/** Matches addresses that belong to an offer, and captures the offer's name. */
 const OF_OFFER = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
 
-/** Fields that name who did something. A resource is not hidden because of its author. */
+/** Fields that name an author. A resource is never hidden because of its author. */
 const AUTHOR_FIELDS: ReadonlySet<string> = new Set(['actor', 'author', 'by'])
 const IDENTITY_KINDS: ReadonlySet<string> = new Set(['key', 'person', 'team'])
 
 /**
- * Decides what a caller may see. Lists, counts, events and refusals all ask a reader.
- *
- * @param past the state that is read, when that is not the present. Roles always come from `view`.
+ * Returns the reader that decides what a caller may see. Lists, counts, events and errors all use it.
+ * @param past the historical state being read, if any. Roles always come from `view`.
  */
 export function readerOf(view: StateView, principal: string, past?: StateView): Reader {
-  // Every key may change every offer then, so `for` only chooses what its lists show.
+  // Every key may change every offer in this case, so `for` only filters its lists.
   if (namespacePaths(view).length === 0 && !isStrict(view))
     return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
   const person = personOf(view, principal)
@@ -66,7 +65,7 @@ interface ReaderOptions {
   readonly moment?: { readonly seq: number; readonly seesAll: boolean }
 }
 
-/** The reader of a caller who is no operator. Members are arrow functions because callers pass them as filters. */
+/** The reader for a caller who is not an operator. Members are arrow functions because callers pass them as filters. */
 class RoleReader implements Reader {
   readonly seesAll: boolean
   readonly isStrict: boolean
@@ -101,12 +100,12 @@ class RoleReader implements Reader {
 
   readonly #isViewer = (path: string): boolean => this.may('viewer', path)
 
-  readonly sightOf = (path: string): Sight =>
+  readonly visibilityOf = (path: string): DeploymentVisibility =>
     this.#isViewer(path) ? 'all' : isSharedWith(this.#view, this.#person, path) ? 'shared' : 'none'
 
   readonly seesOffer = (name: string): boolean => {
     const offer = offerAt(this.#view, name)
-    // The state no longer records whom a deleted offer was for.
+    // The state no longer records the audience of a deleted offer.
     return offer === undefined || (!offer.head.deleted && this.#isOffered(name))
   }
 
@@ -199,11 +198,12 @@ class RoleReader implements Reader {
     return !isScoped && this.#accessAsWhole(address) === undefined
   }
 
-  readonly isKept = (data: CborValue | undefined): boolean => {
+  readonly mentionsHidden = (data: CborValue | undefined): boolean => {
     if (typeof data === 'string') return this.#namesHidden(data as Address)
     if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
     return Object.entries(data).some(
-      ([key, value]) => this.isKept(key) || (!AUTHOR_FIELDS.has(key) && this.isKept(value as CborValue)),
+      ([key, value]) =>
+        this.mentionsHidden(key) || (!AUTHOR_FIELDS.has(key) && this.mentionsHidden(value as CborValue)),
     )
   }
 
@@ -236,7 +236,7 @@ function offerAt(view: StateView, name: string) {
   return contextAt(view, addressNamed('offer', name))
 }
 
-/** An order that adds a share has to pass the gate first; one that takes it away holds at once. */
+/** A new share takes effect only after the approval gate. Removing a share takes effect immediately. */
 function isSharedWith(view: StateView, { teams }: Person, path: string): boolean {
   const stack = contextAt(view, stackAddress(path))
   if (stack === undefined) return false
@@ -247,8 +247,8 @@ function isSharedWith(view: StateView, { teams }: Person, path: string): boolean
 }
 
 /**
- * Requests are for their authors, for people who may edit all that they change, and for those who publish a part of it:
- * these have a say. Of a request of no path no role says who else may see it.
+ * A change request is visible to its authors, to editors of all of its paths, and to publishers of any of them, who
+ * review it. No role grants access to a request without paths.
  */
 function maySeeRequest(
   view: StateView,
@@ -267,7 +267,7 @@ function maySeeRequest(
   return governed.every(path => may('editor', path)) || governed.some(path => may('publisher', path))
 }
 
-/** Where somebody has a role; `/` is everywhere that no namespace says otherwise. */
+/** Returns the paths at which a principal has a role. `/` covers everything that no Namespace governs. */
 export function rolesOf(view: StateView, principal: string, isReader: boolean): readonly RoleAt[] {
   const governed = namespacePaths(view)
   const person = personOf(view, principal)
@@ -280,8 +280,8 @@ export function rolesOf(view: StateView, principal: string, isReader: boolean): 
 }
 
 /**
- * The first ConfigSet that somebody declares without being allowed to look at its path. What they hear must not depend
- * on what is there: otherwise "nothing to change" would tell them that they guessed its values.
+ * Returns the first declared ConfigSet whose path the principal may not view. The response must not depend on the
+ * stored content, or "nothing to change" would confirm a guessed value.
  */
 export function hiddenFrom(
   view: StateView,
@@ -299,15 +299,18 @@ export function hiddenAt(view: StateView, principal: string, path: string): bool
   return isPerson(principal) && !readerOf(view, principal).may('viewer', path)
 }
 
-/** The refusal to show something. */
-export function kept(what: string): KonorError {
+/** Creates the error for a denied read. */
+export function viewDenied(what: string): KonorError {
   return new KonorError(
     'KONOR_ENGINE_DENIED',
     `permission denied: your roles do not allow you to view ${what}. Contact the owner or an operator`,
   )
 }
 
-/** Where the authors of a request need a role: at the paths that it changes, and at those that govern its documents. */
+/**
+ * Returns the paths at which a request's authors need a role: those that it changes, and those that govern its
+ * documents.
+ */
 export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): readonly string[] {
   const paths = Object.keys(base).flatMap(address =>
     address.startsWith('configset/')
@@ -317,7 +320,7 @@ export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): 
   return [...new Set(paths)]
 }
 
-/** Whose publishers review a request. */
+/** Returns the paths whose publishers review a change request. */
 export function reviewPaths(view: StateView, wording: Pick<Wording, 'base' | 'affects'>): readonly string[] {
   return [...new Set([...requestPaths(view, wording), ...(wording.affects ?? [])])]
 }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { type Ask, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, governed, manifests } from './central.test.kit.ts'
 
 const NAMESPACE = 'Namespace /app { approvals: 2, roles: { editor: [devs], publisher: [ops] } }'
 
@@ -22,12 +22,12 @@ async function app(t: Parameters<typeof governed>[0]) {
       NAMESPACE,
     ),
   )
-  const ask = async (by: Ask, set: object, submit = true): Promise<string> =>
+  const ask = async (by: ApiCall, set: object, submit = true): Promise<string> =>
     (await by('POST', 'requests', { title: 'more', changes: [{ path: '/app', set }], submit })).body['id']
   return { ...people, ask }
 }
 
-test('a request is published when enough others have agreed to its plan', async t => {
+test('a change request can be published once enough other users approve its plan', async t => {
   const { first, ana, bo, cy, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   t.like(await ana('POST', `requests/${id}/approve`), { status: 403, body: { code: 'KONOR_REQUEST_OWN' } })
@@ -45,7 +45,7 @@ test('a request is published when enough others have agreed to its plan', async 
   t.is((await bo('POST', `requests/${id}/reject`)).status, 409)
 })
 
-test('a request takes manifests as large as an apply does', async t => {
+test('a change request accepts manifests as large as an apply does', async t => {
   const { first } = await app(t)
   const entries = JSON.stringify({ text: 'x'.repeat(2 * 1024 * 1024) })
   const documents = manifests(`ConfigSet /apart { entries: ${entries} }`)
@@ -55,9 +55,9 @@ test('a request takes manifests as large as an apply does', async t => {
   t.like((await first('POST', `requests/${body.id}/publish`)).body, { state: 'published' })
 })
 
-test('a step whose answer was lost may be sent again', async t => {
+test('a step can be retried with an idempotency key after a lost response', async t => {
   const { ana, bo } = await app(t)
-  const twice = async (by: Ask, method: string, path: string, body?: object) => {
+  const twice = async (by: ApiCall, method: string, path: string, body?: object) => {
     const key = { 'idempotency-key': `${method} ${path}`.replaceAll(' ', '-') }
     const first = await by(method, path, body, key)
     t.deepEqual(await by(method, path, body, key), first, path)
@@ -73,7 +73,7 @@ test('a step whose answer was lost may be sent again', async t => {
   t.is((await ana('POST', `requests/${body.id}/withdraw`)).status, 409)
 })
 
-test('what somebody approved whose key was revoked does not count, and others make up for it', async t => {
+test('an approval from a revoked key does not count, and other users can replace it', async t => {
   const { first, person, ana, bo, cy, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   await bo('POST', `requests/${id}/approve`)
@@ -89,16 +89,16 @@ test('what somebody approved whose key was revoked does not count, and others ma
   t.like((await ana('POST', `requests/${id}/publish`)).body, { state: 'published' })
 })
 
-test('what somebody may not do, and why, is said before they try', async t => {
+test('a change request lists the actions that the caller may not perform, and why', async t => {
   const { first, ana, bo, di, ask } = await app(t)
   const id = await ask(di, { limit: 2 })
-  const unless = async (by: Ask) => (await by('GET', `requests/${id}`)).body['unless']
+  const unless = async (by: ApiCall) => (await by('GET', `requests/${id}`)).body['unless']
   t.regex((await unless(di)).approve, /is an author of request/)
   t.regex((await unless(di)).publish, /has the editor role at \/app, but this requires publisher/)
   t.deepEqual(Object.keys(await unless(bo)), ['withdraw'])
   await bo('POST', `requests/${id}/approve`)
   t.is((await unless(bo)).approve, 'you have already approved this request')
-  const about = async (by: Ask, address: string) =>
+  const about = async (by: ApiCall, address: string) =>
     (await by('GET', `whoami?about=${address}`)).body['unless']
   t.regex(await about(di, 'group/web'), /requires publisher/)
   t.deepEqual(
@@ -108,7 +108,7 @@ test('what somebody may not do, and why, is said before they try', async t => {
   t.is((await ana('POST', 'gossip/rotation')).status, 403, 'it is of the whole cluster')
 })
 
-test('an edit drops approvals, and a changed path makes a request stale', async t => {
+test('an edit clears approvals, and a change to one of its paths makes a request stale', async t => {
   const { first, ana, bo, cy, di, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   const seen = (await bo('GET', `requests/${id}`)).body['plan'].digest
@@ -130,7 +130,7 @@ test('an edit drops approvals, and a changed path makes a request stale', async 
   t.like(items[0], { actor: 'key/admin', detail: { request: { id: other, force: 'the shop is down' } } })
 })
 
-test('a draft may be wrong, and says what is; nobody can ask for its review', async t => {
+test('an invalid draft lists its problems and cannot be submitted for review', async t => {
   const { first, di, ask } = await app(t)
   const unfit = await ask(di, { limit: 2, $order: 1, secret: { $secret: '' } }, false)
   const found = (await di('GET', `requests/${unfit}`)).body
@@ -187,28 +187,28 @@ test('a draft may be wrong, and says what is; nobody can ask for its review', as
     t.is((await pattern(quick)).status, 202, quick)
 })
 
-test('many who approve and edit at once leave it in a state that its approvals agree with', async t => {
+test("concurrent approvals and edits leave a request's state consistent with its approvals", async t => {
   const { ana, bo, cy, di, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
-  const deeds = Array.from({ length: 50 }, (_, index) => {
+  const operations = Array.from({ length: 50 }, (_, index) => {
     if (index % 5 === 4)
       return di('PUT', `requests/${id}`, { changes: [{ path: '/app', set: { limit: index } }] })
     return (index % 2 === 0 ? bo : cy)('POST', `requests/${id}/approve`)
   })
-  for (const { status } of await Promise.all(deeds)) t.true([200, 409].includes(status), String(status))
+  for (const { status } of await Promise.all(operations)) t.true([200, 409].includes(status), String(status))
   const { state, approvals, plan } = (await ana('GET', `requests/${id}`)).body
   t.is(state, approvals.length === 2 ? 'approved' : 'pending-review')
   t.true(approvals.every(({ digest }: { digest: string }) => digest === plan.digest))
 })
 
-test('a draft that cannot be read is kept after a Schema was deleted', async t => {
+test('an unparsable draft is stored after a Schema was deleted', async t => {
   const { first } = await governed(t)
   await first('POST', 'apply', manifests('Schema /gone { schema: { type: object } }'))
   t.is((await first('DELETE', 'schemas/%2Fgone')).status, 202)
   t.like(await first('POST', 'requests', { documents: 'kind: [' }), { status: 201, body: { state: 'draft' } })
 })
 
-test('a draft with a mistake in its manifests is for those who may edit their paths', async t => {
+test('a draft with invalid manifests is accessible only to editors of their paths', async t => {
   const { first, person } = await governed(t)
   const ana = await person('ana', 'devs')
   const di = await person('di', 'devs')
@@ -231,7 +231,7 @@ test('a draft with a mistake in its manifests is for those who may edit their pa
   t.deepEqual(group.base, { 'group/new': 0 })
   const team = await draft(manifests('Team leads { members: [ana] }'))
   t.is((await ana('POST', `requests/${team.id}/publish`, { breakGlass: 'we need it' })).status, 422)
-  const statuses = async (id: string, by: Ask) => {
+  const statuses = async (id: string, by: ApiCall) => {
     const { items } = (await by('GET', 'requests')).body
     const isListed = items.some((one: { readonly id: string }) => one.id === id)
     const shown = await by('GET', `requests/${id}`)
@@ -249,7 +249,7 @@ test('a draft with a mistake in its manifests is for those who may edit their pa
   t.is((await ana('POST', `requests/${unread.id}/withdraw`)).status, 200)
 })
 
-test('a request says which version it starts from, where groups run different ones', async t => {
+test('a change request must name its base version when groups run different ones', async t => {
   const { first, ana, bo, cy } = await app(t)
   const twin = await first('POST', 'apply', manifests('Group twin { sets: [/app], policy: eventual }'))
   t.is(twin.status, 202)
@@ -280,7 +280,7 @@ test('a request says which version it starts from, where groups run different on
   t.is((await ana('GET', 'config/app/limit')).body['value'], 1)
 })
 
-test('an approval that could not lead to a publication any more is refused, and says what to do', async t => {
+test('approving a request that can no longer be published fails and explains what to do', async t => {
   const { first, ana, bo, cy, ask } = await app(t)
   const more = manifests(
     'ConfigSet /free { entries: { a: 1 } }',

@@ -7,13 +7,13 @@ import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { ownerOf } from './access.ts'
 
-/** A path that is in no Namespace: open to every caller, or with strict access to operators only. */
+/** Represents paths in no Namespace, which are open to every caller, or only to operators with strict access. */
 const ROOT = '/'
 
 export interface ResourcePaths {
   /** With strict access, a role at any of these paths lists the resource. */
   readonly listedBy: readonly string[]
-  /** Its free text needs a role at all of these paths. */
+  /** Reading the resource's free text requires a role at all of these paths. */
   readonly readBy: readonly string[]
 }
 
@@ -23,8 +23,7 @@ export const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'po
 export const OWNABLE_KINDS: ReadonlySet<string> = new Set(['policy', 'check', 'source'])
 
 /**
- * The paths of a group, node, token or owned document. Undefined when the state has no such resource.
- *
+ * Returns the paths of a group, node, token or owned document, or undefined if the state has no such resource.
  * @param seq the journal record that names the address. A resource that was created later only reuses the name.
  */
 export function resourcePaths(view: StateView, address: Address, seq?: number): ResourcePaths | undefined {
@@ -50,8 +49,8 @@ function ofGroup(
   if (group === undefined || (group.createdSeq ?? 0) > seq) return undefined
   const { namespace, sets, committed, candidate, revisions } = group
   const listedBy = namespace === undefined ? orRoot(sets) : [namespace]
-  const asked = revisions.find(one => one.revision === revision)
-  const pinned = [committed, candidate, asked].flatMap(one => Object.keys(one?.pins ?? {}))
+  const requested = revisions.find(one => one.revision === revision)
+  const pinned = [committed, candidate, requested].flatMap(one => Object.keys(one?.pins ?? {}))
   return { listedBy, readBy: [...listedBy, ...sets, ...pinned] }
 }
 
@@ -73,7 +72,9 @@ function ofToken(view: StateView, id: string): ResourcePaths | undefined {
   return paths.length === 0 ? undefined : only(paths)
 }
 
-/** The addresses of what a job declared. A job that declared nothing, such as a rollback, is about its groups. */
+/**
+ * Returns the addresses that a job declared. For a job that declared nothing, such as a rollback, returns its groups.
+ */
 export function jobSubjects(job: JobContext): readonly string[] {
   const { touched, relayered, groups, stacks = [], documents = [] } = job
   const declared = [

@@ -1,9 +1,9 @@
 import test from 'ava'
-import { type Ask, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, governed, manifests } from './central.test.kit.ts'
 
 const ROLES = ['nobody', 'viewer', 'editor', 'publisher', 'admin'] as const
 
-/** What each action needs at least, as the guide has it. The rest follows: who has less is refused, all others may. */
+/** The minimum role for each action, as documented in the guide. Lower roles must be denied and all others allowed. */
 const NEEDED: Readonly<Record<string, (typeof ROLES)[number]>> = {
   'read what is published': 'viewer',
   'read its history': 'viewer',
@@ -21,7 +21,7 @@ const NEEDED: Readonly<Record<string, (typeof ROLES)[number]>> = {
   'delete a ConfigSet': 'admin',
 }
 
-/** Where the roles are given, and where the path is that they are tried on. */
+/** Where the roles are granted, and the path that they are tested on. */
 const PLACES = {
   'in the namespace itself': { at: '/own', path: '/own/app', isGiven: true },
   'from a namespace above': { at: '/above', path: '/above/team/app', isGiven: true },
@@ -29,9 +29,9 @@ const PLACES = {
 }
 
 for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
-  test(`what each role may do, ${place}`, async t => {
+  test(`each role may perform exactly its actions, ${place}`, async t => {
     const { first, person } = await governed(t)
-    const people = new Map<string, Ask>()
+    const people = new Map<string, ApiCall>()
     for (const role of ROLES) people.set(role, await person(`one-${role}`, `${role}s`))
     const author = await person('author', 'authors')
     const other = await person('other', 'others')
@@ -68,7 +68,7 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
       return id
     }
     let floor = 1
-    const actions: Readonly<Record<string, (ask: Ask) => Promise<{ readonly status: number }>>> = {
+    const actions: Readonly<Record<string, (ask: ApiCall) => Promise<{ readonly status: number }>>> = {
       'read what is published': ask => ask('GET', `config${path}/limit`),
       'read its history': ask => ask('GET', `history${path}`),
       'read a draft': async ask => ask('GET', `requests/${await draft()}`),
@@ -100,14 +100,14 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
         const { status } = await act(people.get(role) ?? first)
         const needed = NEEDED[action] ?? 'admin'
         const may = isGiven && ROLES.indexOf(role) >= ROLES.indexOf(needed)
-        // What the state does not take is no question of rights: a group with one revision has nothing to go back to.
+        // Only 403 counts. An action can fail for other reasons, such as a rollback in a group with one revision.
         t.is(status !== 403, may, `${role}: ${action} gave ${status}`)
       }
     }
   })
 }
 
-test('nobody changes directly what others have to agree to, and a right that is taken away is gone at once', async t => {
+test('a change that needs approval cannot be made directly, and role revocation is immediate', async t => {
   const { first, person } = await governed(t)
   const ana = await person('ana', 'devs')
   let limit = 0
@@ -130,7 +130,7 @@ test('nobody changes directly what others have to agree to, and a right that is 
   t.is((await ana('PATCH', 'config/elsewhere/', { set: { limit: 3 } })).status, 202)
 })
 
-test('lists, counts, the audit and differences leave out what somebody may not read', async t => {
+test('lists, counts, the audit log and diffs omit what the caller may not read', async t => {
   const { first, person } = await governed(t)
   const bo = await person('bo', 'others')
   await first(
@@ -181,7 +181,7 @@ test('lists, counts, the audit and differences leave out what somebody may not r
   t.deepEqual((await first('GET', 'whoami')).body['roles'], [{ path: '/', role: 'admin' }])
 })
 
-test('a person who may not look at a path hears the same, whether they guess what is there or not', async t => {
+test('a user who may not view a path gets the same response for right and wrong guesses', async t => {
   const { first, person } = await governed(t)
   const bo = await person('bo', 'others')
   await first(
@@ -217,7 +217,7 @@ test('a person who may not look at a path hears the same, whether they guess wha
   t.true(items.length > 0, 'who tried is in the audit')
 })
 
-test('drafts are kept from people who may only look', async t => {
+test('drafts are hidden from viewers', async t => {
   const { first, person } = await governed(t)
   const ana = await person('ana', 'devs')
   const vic = await person('vic')
@@ -235,7 +235,7 @@ test('drafts are kept from people who may only look', async t => {
   }
 })
 
-test('a team that nobody is in or declares is warned of, and not refused', async t => {
+test('an unknown team causes a warning, not an error', async t => {
   const { first, person } = await governed(t)
   await person('ana', 'shop-devs')
   const namespace = (team: string) => `Namespace /shop { roles: { editor: [${team}, shop-devs, everyone] } }`
@@ -252,7 +252,7 @@ test('a team that nobody is in or declares is warned of, and not refused', async
   t.is((await first('POST', 'apply', right)).body['warnings'], undefined)
 })
 
-test('a person who approves a change sees it, though a group also layers what is kept from them', async t => {
+test('an approver sees a change even if a group also layers a path that is hidden from them', async t => {
   const { first, person, withNewKey } = await governed(t)
   const [ana, bo] = [await person('ana', 'devs'), await person('bo', 'leads')]
   const declared = await first(
@@ -295,7 +295,7 @@ test('a person who approves a change sees it, though a group also layers what is
   )
 })
 
-test('who publishes a part of what a request changes reviews that part, and sees nothing of the others', async t => {
+test('a publisher of one path in a request reviews that path and cannot see the others', async t => {
   const { first, person } = await governed(t)
   const [ana, bo, eve] = [await person('ana', 'devs'), await person('bo', 'leads'), await person('eve')]
   const declared = await first(
@@ -321,7 +321,7 @@ test('who publishes a part of what a request changes reviews that part, and sees
   t.false(JSON.stringify(all).includes('text of /b'))
 })
 
-test('a schema for a path that no ConfigSet can have is refused, with the path to write', async t => {
+test('a schema for an invalid ConfigSet path is rejected with the correct path as a hint', async t => {
   const { first } = await governed(t)
   const schema = 'Schema /schemas/app { schema: { properties: { pin: { x-confman-encrypted: true } } } }'
   const apply = (place: string) =>

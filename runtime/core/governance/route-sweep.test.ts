@@ -17,7 +17,7 @@ interface Parameter {
 }
 
 interface Operation {
-  /** As in `POST groups/{name}/rollback`. */
+  /** For example, `POST groups/{name}/rollback`. */
   readonly id: string
   readonly method: string
   readonly path: string
@@ -28,10 +28,10 @@ interface Operation {
 /** Reads that have no data in this cluster, which has no runner, no simulator and no browser session. */
 const WITHOUT_DATA = /^GET (engine-plans|engine-states|rehearsals|session$|fleet\/diff)/
 
-/** Writes that any caller may make. They change no team's state, but their answers are searched for markers too. */
+/** Writes that any caller may make. They change no team's state, but their responses are also searched for markers. */
 const OPEN_WRITES = /^(POST (session\/codes|policies\/check|validate-dependencies)|DELETE session)$/
 
-/** Writes that this cluster cannot serve to anybody, with the status that they answer. */
+/** Writes that this cluster cannot serve for any caller, with their response status. */
 const UNSERVED_WRITES: Readonly<Record<string, number>> = {
   'POST centrals/hand-over': 409,
   'POST rehearsals': 503,
@@ -190,7 +190,7 @@ async function call({ url }: Cluster, key: string, method: string, target: strin
   return { status: response.status, text }
 }
 
-/** The marked words of an answer that the caller did not send. */
+/** Returns the marked words in a response that the caller did not send. */
 function leaksIn(text: string, sent: string, markers: readonly string[]): readonly string[] {
   const words = text.replaceAll('%2F', '/').match(new RegExp(`(${markers.join('|')})[\\w-]*`, 'g')) ?? []
   const known: readonly string[] = sent.replaceAll('%2F', '/').match(/zq[\w-]*/g) ?? []
@@ -264,7 +264,7 @@ for (const isStrict of [false, true])
     t.is(who.body['elsewhere'], isStrict ? 'none' : 'admin')
   })
 
-test('a new group with the name of a deleted group gives no access to the history of that group', async t => {
+test("reusing a deleted group's name grants no access to its history", async t => {
   t.timeout(120_000)
   const cluster = await markedCluster(t, false)
   const { root, bank, keys, withKey } = cluster
@@ -297,7 +297,7 @@ test('a new group with the name of a deleted group gives no access to the histor
     )
 })
 
-test('a reused name of a Policy or Check gives no access to the audit entries of the deleted one', async t => {
+test("reusing a deleted Policy's or Check's name grants no access to its audit entries", async t => {
   const { root, shop } = await twoTeams(t, [])
   const owned = (namespace: string) =>
     [

@@ -17,13 +17,12 @@ import { type Namespace, namespacesOf, schemaPathFor } from './namespaces.ts'
 import type { NamespaceSpec, SchemaSpec } from './vocabulary.ts'
 import type { Evaluate } from '../manifest/evaluation.ts'
 
-/** A schema, and the path that it is declared at. */
 export interface SchemaAt {
   readonly at: string
   readonly schema: SchemaSpec['schema']
 }
 
-/** The schema that the entries of a path have to fit. What is declared in the same job counts already. */
+/** Returns the schema for a path's entries, including declarations in the same job. */
 export function schemaFor(
   view: StateView,
   path: string,
@@ -35,7 +34,7 @@ export function schemaFor(
   return at === undefined || schema === undefined ? undefined : { at, schema }
 }
 
-/** As `namespacesOf`, with what the job declares in the place of what is there. */
+/** Like `namespacesOf`, but the job's declarations override the stored ones. */
 function namespacesWith(
   view: StateView,
   path: string,
@@ -59,25 +58,25 @@ function schemaAt(
   return (contextOf(record).spec as unknown as SchemaSpec).schema
 }
 
-/** Problems that one refusal names. */
+/** Maximum number of problems in one error. */
 const PROBLEMS_MAX = 100
 
-type MisfitsOf = (entries: Entries, before: Entries) => readonly Problem[]
+type SchemaProblemsOf = (entries: Entries, before: Entries) => readonly Problem[]
 
-/** What a path had before a change. */
+/** The entries of a path before a change. */
 export interface EntriesBefore {
-  /** As declared; null where nothing is. */
+  /** The head version, or null if the path is not declared. */
   readonly head: Entries | null
-  /** Of each version that runs, or is on its way: a change may start from any of them. */
+  /** The entries of each version that is running or rolling out. A change may start from any of them. */
   live(): readonly Entries[]
 }
 
 /**
- * Refuses (`KONOR_ENGINE_INVALID`, with pointers) entries that the schema of their namespace does not allow. What is
- * declared in the same job counts already. A value that was there before the schema became stricter, and that stays,
- * refuses nobody: the person who changes another key did not set it.
+ * Throws `KONOR_ENGINE_INVALID`, with JSON pointers, if entries violate their Namespace's schema. Declarations in the
+ * same job count. An unchanged value that predates a stricter schema is tolerated, so it does not block edits to other
+ * keys.
  */
-export function refuseMisfits(
+export function refuseSchemaViolations(
   { view, evaluate }: { readonly view: StateView; readonly evaluate: Evaluate },
   { path, entries }: Pick<ConfigSetDocument, 'path' | 'entries'>,
   before: EntriesBefore,
@@ -85,17 +84,19 @@ export function refuseMisfits(
 ): void {
   const found = schemaFor(view, path, together)
   if (found === undefined) return
-  const misfitsOf: MisfitsOf = (version, earlier) =>
+  const problemsOf: SchemaProblemsOf = (version, earlier) =>
     evaluate({
       kind: 'misfits',
       subject: path,
       input: { schema: found.schema, entries: version, before: earlier },
     })
-  const misfits = misfitsOf(entries, before.head ?? {})
-  if (misfits.length === 0) return
-  // A job that changes the schema, too, has to mend the old values.
-  const isKept = isSchemaUnchanged(view, path, found) ? keptMisfits(misfitsOf, entries, before) : () => false
-  const problems = misfits.filter(one => !isKept(one))
+  const allProblems = problemsOf(entries, before.head ?? {})
+  if (allProblems.length === 0) return
+  // A job that also changes the schema must fix the old values.
+  const isPreexisting = isSchemaUnchanged(view, path, found)
+    ? preexistingProblems(problemsOf, entries, before)
+    : () => false
+  const problems = allProblems.filter(one => !isPreexisting(one))
   const [first] = problems
   if (first === undefined) return
   const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''
@@ -106,7 +107,7 @@ export function refuseMisfits(
   )
 }
 
-/** Whether a path has had this very schema already. */
+/** Returns true if the path already had this exact schema. */
 function isSchemaUnchanged(view: StateView, path: string, { at, schema }: SchemaAt): boolean {
   const current = schemaFor(view, path)
   return current?.at === at && (current.schema === schema || sameSchema(current.schema, schema))
@@ -116,14 +117,14 @@ function sameSchema(one: SchemaAt['schema'], other: SchemaAt['schema']): boolean
   return digestOf(one as CborValue) === digestOf(other as CborValue)
 }
 
-/** Tells the problems that there were before, with values that stay as they are. */
-function keptMisfits(
-  misfitsOf: MisfitsOf,
+/** Returns a predicate for problems that already existed and whose values are unchanged. */
+function preexistingProblems(
+  problemsOf: SchemaProblemsOf,
   entries: Entries,
   { head, live }: EntriesBefore,
 ): (problem: Problem) => boolean {
   const versions = head === null ? [] : [head, ...live()]
-  const known = versions.map(version => ({ version, problems: misfitsOf(version, version) }))
+  const known = versions.map(version => ({ version, problems: problemsOf(version, version) }))
   return problem => {
     const { pointer, message } = problem
     const key = entryOf(pointer)

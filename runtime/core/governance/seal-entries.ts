@@ -12,42 +12,42 @@ import {
   isHostOnly,
   isSealedAddress,
   openAddress,
-  sealings,
+  sealedForms,
 } from '../../lib/sealing/sealed-address.ts'
 import { type SchemaAt, schemaFor } from './schemas.ts'
 import type { NotifySpec } from './vocabulary.ts'
 
-export interface SealEntries {
+export interface SealEntriesOptions {
   readonly view: StateView
   readonly seals: Seals
   readonly evaluate: Evaluate
   readonly path: string
-  /** The entries that are there: a value that stays keeps the text that it is sealed as. */
+  /** The current entries. An unchanged value retains its ciphertext. */
   readonly before: Entries
-  /** What else an edit may start from, as groups may run another version; asked only where `before` does not tell. */
+  /** Other versions that an edit may start from, since groups may run them. Called only if `before` is inconclusive. */
   readonly standing?: () => readonly Entries[]
-  /** Keys to write in plain, though they were sealed; not where their schema seals them. */
+  /** Sealed keys to store in plaintext. Not allowed for keys that the schema seals. */
   readonly unseal?: readonly string[]
-  /** What is declared in the same job. */
+  /** Documents declared in the same job. */
   readonly together?: readonly ManifestDocument[]
   /**
-   * What becomes of what is sealed already. Left out: the text that stands for a value stays as long as the value does.
-   * `renew`: the newest key seals it. `keep`: it is as it was given, which is what was published before.
+   * How to treat values that are already sealed. By default, the ciphertext changes only when the value does. `renew`
+   * reseals with the newest key. `keep` stores the given ciphertext, which was published before.
    */
   readonly sealed?: 'renew' | 'keep'
 }
 
 /**
- * Entries as they may be written down: what their schema wants sealed is sealed, what was sealed before stays so with
- * its next values, and what was given back sealed stands for its value. The same object where that changes nothing.
- * Throws `KONOR_SEAL_KEY_UNKNOWN`.
+ * Returns the entries in their stored form. Seals the keys that the schema marks and the keys that were sealed before.
+ * A ciphertext in the input represents its value. Returns the same object if nothing changes. Throws
+ * `KONOR_SEAL_KEY_UNKNOWN`.
  */
-export function sealEntries(wish: SealEntries, entries: Entries): Entries {
-  const encrypted = encryptedIn(wish, Object.keys(entries))
-  const wasSealed = sealedBefore(wish)
+export function sealEntries(options: SealEntriesOptions, entries: Entries): Entries {
+  const encrypted = encryptedIn(options, Object.keys(entries))
+  const wasSealed = sealedBefore(options)
   const changed = Object.entries(entries).flatMap(([entry, value]): [string, CborValue][] => {
     if (!isSealed(value) && !encrypted.has(entry) && !wasSealed(entry)) return []
-    const sealed = sealEntry(wish, entry, value)
+    const sealed = sealEntry(options, entry, value)
     return sameValue(sealed, value) ? [] : [[entry, sealed]]
   })
   return changed.length === 0
@@ -55,40 +55,49 @@ export function sealEntries(wish: SealEntries, entries: Entries): Entries {
     : (Object.assign(Object.create(null), entries, Object.fromEntries(changed)) as Entries)
 }
 
-function sealEntry(wish: SealEntries, entry: string, value: CborValue): CborValue {
-  const { seals, path, before, sealed } = wish
+function sealEntry(options: SealEntriesOptions, entry: string, value: CborValue): CborValue {
+  const { seals, path, before, sealed } = options
   const old = Object.hasOwn(before, entry) ? before[entry] : undefined
-  // Also where its key is lost: what nobody touches stays as it is.
-  if (sealed !== 'renew' && isSealed(value) && isThere(wish, entry, value)) return value
+  // An untouched value stays as it is, even if its key is lost.
+  if (sealed !== 'renew' && isSealed(value) && isStored(options, entry, value)) return value
   const plain = isSealed(value) ? seals.open(path, entry, value) : value
   if (sealed === 'keep' && isSealed(value)) return value
-  if (sealed === undefined && isSealed(old) && sameBehind(seals, path)(entry, old, plain)) return old
+  if (sealed === undefined && isSealed(old) && samePlaintext(seals, path)(entry, old, plain)) return old
   return seals.seal(path, entry, plain)
 }
 
 /**
- * Tells whether an entry was sealed, so that its next value is, too. A key that is new to the path may still be sealed
- * in what groups run. A renewal and an undo leave in plain what was in plain.
+ * Returns a predicate for entries that were sealed, whose next values must be sealed too. A key that is new to the
+ * path may still be sealed in a running version. A renewal or an undo leaves plaintext values in plaintext.
  */
-function sealedBefore({ before, standing, unseal = [], sealed }: SealEntries): (entry: string) => boolean {
+function sealedBefore({
+  before,
+  standing: liveEntries,
+  unseal = [],
+  sealed,
+}: SealEntriesOptions): (entry: string) => boolean {
   if (sealed !== undefined) return () => false
   let running: readonly Entries[] | undefined
   return entry => {
     if (unseal.includes(entry)) return false
     if (Object.hasOwn(before, entry)) return isSealed(before[entry])
-    running ??= standing?.() ?? []
+    running ??= liveEntries?.() ?? []
     return running.some(entries => Object.hasOwn(entries, entry) && isSealed(entries[entry]))
   }
 }
 
-function isThere({ seals, path, before, standing }: SealEntries, entry: string, value: SealedValue): boolean {
+function isStored(
+  { seals, path, before, standing: liveEntries }: SealEntriesOptions,
+  entry: string,
+  value: SealedValue,
+): boolean {
   const isIn = (entries: Entries): boolean =>
     Object.hasOwn(entries, entry) && sameValue(entries[entry] ?? null, value)
-  return isIn(before) || (seals.secretOf(path, value) === undefined && standing?.().some(isIn) === true)
+  return isIn(before) || (seals.secretOf(path, value) === undefined && liveEntries?.().some(isIn) === true)
 }
 
-/** Whether two values of an entry are the same once opened, sealed or not, whatever key sealed them. */
-export function sameBehind(seals: Seals, path: string) {
+/** Returns a function that compares two values of an entry by plaintext, regardless of how they are sealed. */
+export function samePlaintext(seals: Seals, path: string) {
   return (entry: string, one: CborValue, other: CborValue): boolean => {
     if (sameValue(one, other)) return true
     const sealed = [one, other].filter(isSealed)
@@ -98,11 +107,11 @@ export function sameBehind(seals: Seals, path: string) {
   }
 }
 
-function encryptedIn(wish: SealEntries, entries: readonly string[]): ReadonlySet<string> {
-  const { view, path, together, unseal = [] } = wish
+function encryptedIn(options: SealEntriesOptions, entries: readonly string[]): ReadonlySet<string> {
+  const { view, path, together, unseal = [] } = options
   const found = schemaFor(view, path, together)
   if (found === undefined) return new Set()
-  const encrypted = encryptedAt(wish, found, entries)
+  const encrypted = encryptedAt(options, found, entries)
   const refused = unseal.find(entry => encrypted.has(entry))
   if (refused === undefined) return encrypted
   throw new KonorError(
@@ -115,14 +124,14 @@ function encryptedIn(wish: SealEntries, entries: readonly string[]): ReadonlySet
 }
 
 function encryptedAt(
-  { evaluate, path }: SealEntries,
+  { evaluate, path }: SealEntriesOptions,
   { at, schema }: SchemaAt,
   keys: readonly string[],
 ): ReadonlySet<string> {
   if (!hasNotes(schema)) return new Set()
   const notes = evaluate({ kind: 'notes', subject: path, input: { schema, keys } })
   if (!('exceeded' in notes)) return new Set(keys.filter((_, index) => notes[index]?.isEncrypted))
-  // Without an answer nothing may be written: it could be a secret in plain.
+  // Fail closed, because the write could store a secret in plaintext.
   throw new KonorError(
     'KONOR_ENGINE_INVALID',
     `cannot determine which keys ${at} seals in ${path}: ${notes.exceeded}`,
@@ -130,27 +139,27 @@ function encryptedAt(
 }
 
 /**
- * The webhooks of a Namespace as they may be written down: with sealed addresses. One that is there already keeps its
- * text, so that what is applied twice changes nothing. Throws `KONOR_SEAL_KEY_UNKNOWN` and `KONOR_ENGINE_INVALID`.
+ * Returns a Namespace's webhooks in their stored form, with sealed URLs. An existing webhook retains its ciphertext,
+ * so a repeated apply is a no-op. Throws `KONOR_SEAL_KEY_UNKNOWN` and `KONOR_ENGINE_INVALID`.
  */
 export function sealNotify(
   seals: Seals,
   before: readonly NotifySpec[],
   given: readonly NotifySpec[],
-  sealed?: SealEntries['sealed'],
+  sealed?: SealEntriesOptions['sealed'],
 ): readonly NotifySpec[] {
   const isRenewed = sealed === 'renew'
   const there = new Set(isRenewed ? [] : before.map(({ url }) => url).filter(isSealedAddress))
   return given.map(one => {
-    // Also where its key is lost: what nobody touches stays as it is.
+    // An untouched URL stays as it is, even if its key is lost.
     if (there.has(one.url)) return one
     const address = openAddress(seals, isHostOnly(one.url) ? plainAddress(before, one.url) : one.url)
-    const texts = sealings(seals, address)
+    const texts = sealedForms(seals, address)
     return { ...one, url: texts.find(text => there.has(text)) ?? texts.at(-1) ?? address }
   })
 }
 
-/** An address from before there were sealed ones: people see only its host, and give that back. */
+/** Resolves a URL that predates sealing. Users see only its host, and submit that host when they reapply. */
 function plainAddress(before: readonly NotifySpec[], shown: string): string {
   const there = new Set(
     before.map(({ url }) => url).filter(url => !isSealedAddress(url) && hostOf(url) === shown),

@@ -7,14 +7,14 @@ import { sealNotify } from './seal-entries.ts'
 const seals = new Seals(derivedRing(new Uint8Array(32)))
 const PLAIN = 'https://hooks.example/of-theirs'
 
-test('what is shown of an address from before there were sealed ones may be given back', t => {
+test('the displayed host of a legacy plaintext URL can be reapplied', t => {
   const [now] = sealNotify(seals, [{ url: PLAIN }], [{ url: hostOf(PLAIN), as: 'slack' }])
   t.is(now?.as, 'slack')
   t.true(isSealedAddress(now?.url ?? ''))
   t.is(openAddress(seals, now?.url ?? ''), PLAIN)
 })
 
-test('what is shown of an address stands for no other one', t => {
+test('a displayed host never resolves to a different URL', t => {
   const shown = [{ url: hostOf(PLAIN) }]
   const invalid = (message: RegExp) => ({ code: 'KONOR_ENGINE_INVALID', message })
   const sealed = sealNotify(seals, [], [{ url: PLAIN }])

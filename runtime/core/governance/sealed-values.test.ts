@@ -7,9 +7,9 @@ import { openRingFile, openSharedRing } from '../../server/central/keys/ring-fil
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { everythingIn } from '../../journal/everything-in.test.kit.ts'
+import { allBytesIn } from '../../journal/all-bytes.test.kit.ts'
 import { derivedSecret } from '../../lib/sealing/key-ring.ts'
-import { type Ask, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, governed, manifests } from './central.test.kit.ts'
 
 const SCHEMA = `Schema /schemas/app { schema: { properties: {
   password: { type: string, minLength: 8, x-confman-encrypted: true },
@@ -34,12 +34,12 @@ async function app(t: Parameters<typeof governed>[0], approvals = 0) {
   return { ...central, dataDir }
 }
 
-const shown = async (ask: Ask, path: string): Promise<unknown> => (await ask('GET', path)).body['value']
+const shown = async (ask: ApiCall, path: string): Promise<unknown> => (await ask('GET', path)).body['value']
 
-test('a sealed value is in nothing that central writes, whatever is done with it', async t => {
+test('a sealed value never appears in plaintext in anything that central writes', async t => {
   const { first, person, dataDir, close } = await app(t)
   const di = await person('di', 'devs')
-  const set = (by: Ask, value: unknown, key = 'password') => by('PUT', `config/app/${key}`, { value })
+  const set = (by: ApiCall, value: unknown, key = 'password') => by('PUT', `config/app/${key}`, { value })
   t.is((await set(di, 'hidden-marker-2')).status, 202)
   t.is((await set(di, 'hidden')).status, 422, 'it is checked before it is sealed')
   const inside = await set(di, { user: 1, pin: 'hidden-marker', 'hidden-marker': 1 }, 'database')
@@ -68,12 +68,12 @@ test('a sealed value is in nothing that central writes, whatever is done with it
   ])
     t.notRegex(JSON.stringify((await first('GET', route)).body), /hidden-marker/, route)
   await close()
-  const written = await everythingIn(dataDir)
+  const written = await allBytesIn(dataDir)
   t.true(written.includes('visible-marker'), 'the search finds what is there')
   t.false(written.includes('hidden-marker'))
 })
 
-test('a value is sealed without a schema when somebody says so, and stays sealed until they say otherwise', async t => {
+test('a value can be sealed without a schema, and stays sealed until it is explicitly unsealed', async t => {
   const dataDir = join(tempDir(t), 'data')
   const { first, close } = await governed(t, { dataDir })
   const patch = (path: string, body: object, headers = {}) => first('PATCH', `config/${path}/`, body, headers)
@@ -86,7 +86,7 @@ test('a value is sealed without a schema when somebody says so, and stays sealed
     JSON.stringify(await shown(first, 'config/app/db-password')).startsWith('{"$sealed"')
   t.true(await isSealedNow())
   t.is(await shown(first, 'config/app/db-password?reveal=true'), 'hidden-marker-1')
-  // Each way of changing it leaves it sealed, though none says so.
+  // Every kind of write leaves the value sealed, although none requests that.
   await first('PUT', 'config/app/db-password', { value: 'hidden-marker-2' })
   await first('POST', 'apply', manifests('ConfigSet /app { entries: { db-password: hidden-marker-3 } }'))
   const changes = [{ path: '/app', set: { 'db-password': 'hidden-marker-4' } }]
@@ -103,31 +103,37 @@ test('a value is sealed without a schema when somebody says so, and stays sealed
   )
   await first('PUT', 'config/app/token', { value: 'hidden-marker-7', seal: true })
   await close()
-  const written = await everythingIn(dataDir)
+  const written = await allBytesIn(dataDir)
   t.true(written.includes('visible-marker'), 'the search finds what is there')
   t.false(written.includes('hidden-'))
 })
 
-test('what was in plain is sealed where it is; in plain again it needs its value, and no schema against it', async t => {
+test('a plaintext value can be sealed in place; unsealing needs the value and a schema that allows it', async t => {
   const { first } = await app(t)
   const patch = (body: object) => first('PATCH', 'config/app/', body)
-  const looks = (key: string) => [
+  const secretWarning = (key: string) => [
     `${key} in /app looks like a secret but is not sealed: use konor config set /app KEY=VALUE --seal`,
   ]
-  t.deepEqual((await patch({ set: { token: 'abc', 'token-ttl': '5m' } })).body['warnings'], looks('token'))
+  t.deepEqual(
+    (await patch({ set: { token: 'abc', 'token-ttl': '5m' } })).body['warnings'],
+    secretWarning('token'),
+  )
   t.like(await patch({ seal: ['token'] }), { status: 202, body: { warnings: undefined } })
   t.regex(JSON.stringify(await shown(first, 'config/app/token')), /^\{"\$sealed"/)
   t.is((await first('GET', 'config/app/token')).body['version'], 2, 'its value stayed')
   t.like(await patch({ seal: ['none'] }), { status: 422 })
   t.like(await patch({ unseal: ['token'] }), { status: 422, body: { details: { key: 'token' } } })
   t.like(await patch({ set: { password: 'hidden-marker-2' }, unseal: ['password'] }), { status: 422 })
-  t.deepEqual((await patch({ set: { token: 'def' }, unseal: ['token'] })).body['warnings'], looks('token'))
+  t.deepEqual(
+    (await patch({ set: { token: 'def' }, unseal: ['token'] })).body['warnings'],
+    secretWarning('token'),
+  )
   t.is(await shown(first, 'config/app/token'), 'def')
   await patch({ set: { token: 'ghi' } })
   t.is(await shown(first, 'config/app/token'), 'ghi')
 })
 
-test('a publisher may see a sealed value, and the audit tells who did', async t => {
+test('a publisher can reveal a sealed value, and the audit log records who did', async t => {
   const { first, person } = await app(t)
   const url = 'config/app/password?reveal=true'
   for (const [name, team, status] of [
@@ -147,7 +153,7 @@ test('a publisher may see a sealed value, and the audit tells who did', async t 
   t.like(items[0], { actor: 'key/al', resource: 'configset/app', detail: { keys: ['password'] } })
 })
 
-test('what was saved may be applied again, and only where it was', async t => {
+test('an exported sealed value can be reapplied, but only at its original location', async t => {
   const { first } = await app(t)
   const password = await shown(first, 'config/app/password')
   const apply = (set: object) =>
@@ -165,7 +171,7 @@ test('what was saved may be applied again, and only where it was', async t => {
   t.is((await apply({ limit: 2, password: { $sealed: 'hidden' } })).status, 422)
 })
 
-test('a value that is plain or too old is told, and who changes it has it sealed', async t => {
+test('a plaintext or overdue secret causes a warning, and the next change seals it', async t => {
   const clock = { ...nodeClock, wallMs: () => nodeClock.wallMs() + aheadMs }
   let aheadMs = 0
   const { first } = await governed(t, { clock })
@@ -190,7 +196,7 @@ test('a value that is plain or too old is told, and who changes it has it sealed
   t.is(await warning(), undefined)
 })
 
-test('keys rotate: an old one seals nothing in use any more, and may go', async t => {
+test('after key rotation and renewal, the old key is unused and can be removed', async t => {
   const { first, person, dataDir } = await app(t, 1)
   const status = async () => (await first('GET', 'seal')).body
   const [old] = (await status()).keys
@@ -226,7 +232,7 @@ test('keys rotate: an old one seals nothing in use any more, and may go', async 
   t.notRegex(readFileSync(file, 'utf8'), new RegExp(Buffer.from(old.id).toString('base64url')))
 })
 
-test('the history tells a new seal from a new value', async t => {
+test('the history distinguishes a resealed value from a changed one', async t => {
   const { first } = await app(t)
   await first('PUT', 'config/app/password', { value: 'hidden-marker-2' })
   await first('POST', 'seal/keys')
@@ -238,15 +244,15 @@ test('the history tells a new seal from a new value', async t => {
   ])
 })
 
-test('an undo after keys have rotated goes back to other values', async t => {
+test('an undo after key rotation skips the resealed version and restores the previous values', async t => {
   const { first } = await app(t)
   const runs = async (): Promise<string> => JSON.stringify((await first('GET', 'groups/web/effective')).body)
   t.is((await first('PUT', 'config/app/limit', { value: 222_222 })).status, 202)
   await pollUntil('it runs', async () => (await runs()).includes('222222'))
-  // The second time because the answer to the first was lost.
-  const asked = { 'idempotency-key': 'one' }
-  const { body: key } = await first('POST', 'seal/keys', undefined, asked)
-  t.like(await first('POST', 'seal/keys', undefined, asked), { status: 201, body: { id: key.id } })
+  // The second request simulates a retry after a lost response.
+  const headers = { 'idempotency-key': 'one' }
+  const { body: key } = await first('POST', 'seal/keys', undefined, headers)
+  t.like(await first('POST', 'seal/keys', undefined, headers), { status: 201, body: { id: key.id } })
   t.is((await first('GET', 'seal')).body['keys'].length, 2)
   t.like((await first('POST', 'seal/renewal')).body, { job: { kind: 'apply' } })
   await pollUntil('all is sealed anew', async () => (await first('GET', 'seal')).body['behind'] === 0)
@@ -258,7 +264,7 @@ test('an undo after keys have rotated goes back to other values', async t => {
   t.not((await first('GET', 'config/app/limit')).body['value'], 222_222, 'as does an undo of the path')
 })
 
-test('a lost key holds up nothing but its values, and they are back with the key', async t => {
+test('a lost key blocks only its own values, which are readable again once the key is restored', async t => {
   const { first, dataDir } = await app(t)
   for (const user of ['a', 'b']) await first('PUT', 'config/app/database', { value: { user } })
   t.is((await first('POST', 'groups/web/rollback', {})).status, 202, 'the group runs another version')
@@ -284,7 +290,7 @@ test('a lost key holds up nothing but its values, and they are back with the key
   t.is(await shown(first, 'config/app/password?reveal=true'), 'hidden-marker-2')
 })
 
-test('a central that starts without its keys says how many values do not open', async t => {
+test('a central that starts without its keys reports how many values it cannot decrypt', async t => {
   const { dataDir, close } = await app(t)
   await close()
   const file = join(dataDir, 'values.keys')
@@ -295,10 +301,10 @@ test('a central that starts without its keys says how many values do not open', 
   t.like(warnings, [{ lost: 1, file }])
 })
 
-test('the file of new centrals begins with one random key, whoever is first; a later one with the derived', async t => {
+test("a new cluster's key file starts with one random key, and an existing one's with the derived key", async t => {
   const [dataDir, secret] = [tempDir(t), new Uint8Array(32)]
-  const idsOf = async (name: string, isBorn: boolean) => {
-    const ports = { clock: nodeClock, random: nodeRandom, isBorn: async () => isBorn }
+  const idsOf = async (name: string, hasStarted: boolean) => {
+    const ports = { clock: nodeClock, random: nodeRandom, isBootstrapped: async () => hasStarted }
     return (await openSharedRing(dataDir, join(dataDir, name), secret, ports)).secrets().map(({ id }) => id)
   }
   const [one, other] = await Promise.all([idsOf('new', false), idsOf('new', false)])
@@ -315,7 +321,7 @@ async function openedRing(file: string) {
   return openRingFile({ file, clock: nodeClock, random: nodeRandom, first })
 }
 
-test('a namespace that inherits again in the same job has what is above it sealed', async t => {
+test("a Namespace that restores inheritance in the same job seals what the parent's schema marks", async t => {
   const { first } = await app(t)
   await first('POST', 'apply', manifests('Namespace /app/own { inherit: false, approvals: 0 }'))
   const entries = '{ password: hidden-marker }'

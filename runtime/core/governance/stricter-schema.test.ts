@@ -4,11 +4,14 @@ import { governed, manifests } from './central.test.kit.ts'
 
 const rules = (code: string): string => `Schema /rules { schema: { properties: { code: { ${code} } } } }`
 const STRICT = rules('type: string, minLength: 3')
-/** Central looks at the values for a second at most: on a loaded machine that may pass between two of them. */
-const STILL = { ...nodeClock, monotonicMs: () => 0 }
+/**
+ * Central checks existing values for at most one second. On a loaded machine, a real clock could exceed that between
+ * two values.
+ */
+const FROZEN_CLOCK = { ...nodeClock, monotonicMs: () => 0 }
 
-async function begun(t: Parameters<typeof governed>[0]) {
-  const { first, person } = await governed(t, { clock: STILL })
+async function setUp(t: Parameters<typeof governed>[0]) {
+  const { first, person } = await governed(t, { clock: FROZEN_CLOCK })
   const ana = await person('ana', 'devs')
   const declared = await first(
     'POST',
@@ -28,16 +31,16 @@ async function begun(t: Parameters<typeof governed>[0]) {
   return { first, ana }
 }
 
-test('who makes a schema stricter hears which values break it, as far as they may look', async t => {
-  const { first, ana } = await begun(t)
+test('tightening a schema warns about the violating values that the caller may view', async t => {
+  const { first, ana } = await setUp(t)
   const stricter = manifests(STRICT)
-  const told =
+  const warning =
     'existing values do not match schema /rules: /till (code). They remain in use until you change them'
-  t.deepEqual((await ana('POST', 'diff', stricter)).body['warnings'], [told])
-  t.deepEqual((await ana('POST', 'apply?dryRun=true', stricter)).body['diff'].warnings, [told])
+  t.deepEqual((await ana('POST', 'diff', stricter)).body['warnings'], [warning])
+  t.deepEqual((await ana('POST', 'apply?dryRun=true', stricter)).body['diff'].warnings, [warning])
   const all = (await first('POST', 'diff', stricter)).body['warnings']
-  t.deepEqual(all, [told.replace('/till', '/safe/door (code), /till')])
-  t.deepEqual((await ana('POST', 'apply', stricter)).body['warnings'], [told])
+  t.deepEqual(all, [warning.replace('/till', '/safe/door (code), /till')])
+  t.deepEqual((await ana('POST', 'apply', stricter)).body['warnings'], [warning])
   t.is((await ana('POST', 'apply', stricter)).body['warnings'], undefined, 'nothing became stricter')
   t.like((await ana('GET', 'config/till/')).body, {
     warnings: { code: 'does not match schema /rules: expected at least 3 characters' },
@@ -48,8 +51,8 @@ test('who makes a schema stricter hears which values break it, as far as they ma
   ])
 })
 
-test('nobody is refused for a value that broke a schema before them; their own has to fit', async t => {
-  const { ana } = await begun(t)
+test('an existing schema violation blocks no write, but new values must be valid', async t => {
+  const { ana } = await setUp(t)
   await ana('POST', 'apply', manifests(STRICT))
   t.is((await ana('PUT', 'config/till/drawer', { value: 2 })).status, 202)
   const repeated = (code: string): string =>

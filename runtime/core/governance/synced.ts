@@ -4,21 +4,24 @@ import type { FromSource } from '../contract/views.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 
-/** What was last read from `source/NAME` is a plain document at `sync/NAME`, which no manifest can declare. */
+/** The last sync result of `source/NAME` is a plain document at `sync/NAME`. Manifests cannot declare this kind. */
 export const SYNC_KIND = 'sync'
 
 export interface Synced {
-  /** The commit that was last read to its end. */
+  /** The last commit that was read completely. */
   readonly commit?: string
-  /** What the source owns, by address. */
+  /** The documents that the source owns, by address. */
   readonly documents: Readonly<Record<string, OwnedDocument>>
   readonly problems: readonly SourceProblem[]
 }
 
 export interface OwnedDocument extends Omit<FromSource, 'name'> {
-  /** No file declares it any more. `held`: it waits for `--prune`. `due`: it goes as soon as nothing uses it. */
+  /**
+   * Set when no file declares the document any more. `held` waits for `--prune`. `due` is deleted as soon as it is
+   * unused.
+   */
   readonly gone?: 'held' | 'due'
-  /** Why one that is due could not be removed. */
+  /** Why a `due` document could not be deleted. */
   readonly reason?: string
 }
 
@@ -27,7 +30,7 @@ export function syncedOf(view: StateView, source: string): Synced {
   return { documents: {}, problems: [], ...spec }
 }
 
-/** The source that owns a document. One that has it in a file goes before one from which it is gone. */
+/** Returns the source that owns a document. Prefers a source that still declares it in a file. */
 export function owningSource(view: StateView, address: string): (OwnedDocument & FromSource) | undefined {
   const owners = view.list(documentKind(SYNC_KIND)).flatMap(record => {
     const { name, spec } = contextOf(record)
@@ -37,7 +40,7 @@ export function owningSource(view: StateView, address: string): (OwnedDocument &
   return owners.find(({ gone }) => gone === undefined) ?? owners[0]
 }
 
-/** The field `source` of a view, where a source owns the document. */
+/** Returns the `source` field for a view, or no fields if no source owns the document. */
 export function sourceField(view: StateView, address: string) {
   const owner = owningSource(view, address)
   if (owner === undefined) return {}

@@ -7,11 +7,13 @@ const IS_FULL = process.env['KONOR_TEST'] === 'full'
 const SEEDS = IS_FULL ? [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12] : [1, 2]
 const COMMANDS = IS_FULL ? 1_000 : 400
 
-/** In every text of the bank that only its members may read. */
+/** Appears in every string that only the bank's members may read. */
 const SECRET = 'known-to-the-bank'
 
-/** Both teams have the same things, so a command that is allowed for one name is tried with the other. */
-function thingsOf(team: string, text: string): readonly string[] {
+/**
+ * Both teams have the same resources, so a command that is allowed for one team's name is also tried with the other's.
+ */
+function resourcesOf(team: string, text: string): readonly string[] {
   return [
     `ConfigSet /${team}/app { entries: { note: ${text} } }`,
     `ConfigSet /${team}/runners { entries: {} }`,
@@ -43,7 +45,7 @@ const policy = named('owned', 'unowned')
 const owner = oneOf('', '@/shop', '@/shop', '@/bank')
 const number = integer({ min: 1, max: 9 })
 
-/** A template whose holes are drawn. */
+/** A template tag that fills its placeholders from arbitraries. */
 function drawn(texts: TemplateStringsArray, ...holes: readonly fc.Arbitrary<string | number>[]) {
   return tuple(...holes).map(values => String.raw(texts, ...values))
 }
@@ -67,7 +69,7 @@ const document = oneof(
   ),
 )
 const documents = fc.array(document, { minLength: 1, maxLength: 2 }).map(lines => manifests(...lines))
-const thing = oneof(
+const resource = oneof(
   drawn`config${path}/`,
   drawn`groups/${group}`,
   drawn`policies/${policy}`,
@@ -86,7 +88,7 @@ const call = (
   body: fc.Arbitrary<unknown> = fc.constant(undefined),
 ) => record({ method: fc.constant(method), route, body })
 
-/** `{request}` stands for the newest request. */
+/** `{request}` is a placeholder for the newest change request. */
 const command = oneof(
   { weight: 6, arbitrary: call('POST', oneOf('apply'), documents) },
   { weight: 2, arbitrary: call('POST', oneOf('diff', 'plan'), documents) },
@@ -94,7 +96,7 @@ const command = oneof(
   call('POST', drawn`requests/{request}/${oneOf('submit', 'approve', 'publish')}`, fc.constant({})),
   call('POST', oneOf('requests/{request}/publish'), fc.constant({ breakGlass: 'now' })),
   call('GET', oneOf('requests/{request}', 'requests/{request}/diff')),
-  call('DELETE', drawn`${thing}?force=true`),
+  call('DELETE', drawn`${resource}?force=true`),
   call(
     'POST',
     drawn`groups/${group}/${oneOf('rollback', 'rollout/pause', 'rollout/retry', 'tokens')}`,
@@ -104,7 +106,7 @@ const command = oneof(
   call('POST', oneOf('freeze'), fc.constant({})),
   {
     weight: 2,
-    arbitrary: call('GET', oneof(thing, drawn`groups/${group}/effective`, drawn`history${path}`)),
+    arbitrary: call('GET', oneof(resource, drawn`groups/${group}/effective`, drawn`history${path}`)),
   },
   call(
     'GET',
@@ -112,7 +114,7 @@ const command = oneof(
   ),
 )
 
-/** What the bank has declared, and everything that names a thing of the bank. */
+/** Returns the bank's declarations and everything that references a bank resource. */
 async function stateOfBank({ ask }: Member): Promise<unknown> {
   const lists = ['config', 'groups', 'policies', 'checks', 'offers', 'sources', 'rules', 'schemas']
   const found = await Promise.all(
@@ -133,11 +135,11 @@ async function stateOfBank({ ask }: Member): Promise<unknown> {
 
 for (const seed of SEEDS)
   test(`no commands of the shop change or reveal the state of the bank (seed ${seed})`, async t => {
-    // Roles alone have to protect the bank in every second run.
+    // In every second run, the bank requires no approvals and relies only on roles.
     const approvals = seed % 2
     const { root, shop, nobody, withNewKey } = await twoTeams(t, [
-      ...thingsOf('shop', 'plain'),
-      ...thingsOf('bank', SECRET),
+      ...resourcesOf('shop', 'plain'),
+      ...resourcesOf('bank', SECRET),
     ])
     await root.apply(`Namespace /bank { approvals: ${approvals}, ${rolesOf('bank')} }`)
     const reader = await withNewKey({ name: 'reader', teams: ['shop-admin'], readOnly: true })
@@ -156,13 +158,13 @@ for (const seed of SEEDS)
       numRuns: COMMANDS,
     })) {
       const answer = await ask(method, route.replace('{request}', request), body)
-      const story = `${method} ${route} ${JSON.stringify(body)}: ${JSON.stringify(answer)}`
-      t.true(answer.status < 500, story)
-      t.false(JSON.stringify(answer.body).includes(SECRET), story)
+      const scenario = `${method} ${route} ${JSON.stringify(body)}: ${JSON.stringify(answer)}`
+      t.true(answer.status < 500, scenario)
+      t.false(JSON.stringify(answer.body).includes(SECRET), scenario)
       if (method === 'GET' || answer.status >= 300 || ['diff', 'plan'].includes(route)) continue
       accepted++
       if (route === 'requests') request = String(answer.body.id)
-      t.deepEqual(await stateOfBank(root), before, story)
+      t.deepEqual(await stateOfBank(root), before, scenario)
     }
     t.deepEqual(await stateOfBank(root), before)
     t.true(accepted > COMMANDS / 20, `only ${accepted} commands were accepted`)

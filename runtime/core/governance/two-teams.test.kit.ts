@@ -1,16 +1,16 @@
 import type { ExecutionContext } from 'ava'
 import type { CentralOptions } from '../../server/central/start-central.ts'
-import { type Answer, type Ask, governed, manifests } from './central.test.kit.ts'
+import { type TestResponse, type ApiCall, governed, manifests } from './central.test.kit.ts'
 
-/** A key, with the calls that tests of access make most. */
+/** An API key with the calls that access control tests use most. */
 export interface Member {
-  readonly ask: Ask
-  apply(...lines: readonly string[]): Promise<Answer>
-  /** Creates and submits a request. */
-  propose(...lines: readonly string[]): Promise<Answer>
+  readonly ask: ApiCall
+  apply(...lines: readonly string[]): Promise<TestResponse>
+  /** Creates and submits a change request. */
+  propose(...lines: readonly string[]): Promise<TestResponse>
 }
 
-function member(ask: Ask): Member {
+function member(ask: ApiCall): Member {
   return {
     ask,
     apply: (...lines) => ask('POST', 'apply', manifests(...lines), { prefer: 'wait=30' }),
@@ -23,13 +23,13 @@ export function rolesOf(team: string): string {
   return `roles: { editor: [${team}-editor], publisher: [${team}-publisher], admin: [${team}-admin] }`
 }
 
-/** An Offer of shell scripts. `engine` and `more` are fields in YAML. */
+/** Returns an Offer that runs shell scripts. `engine` and `more` are YAML fields. */
 export function scriptOffer(name: string, engine: string, more = ''): string {
   const files = ['plan', 'apply', 'destroy', 'outputs'].map(one => `m/${one}: "#!/bin/sh"`).join(', ')
   return `Offer ${name} { files: { ${files} }, engines: [{ script: m, ${engine} }], ${more} }`
 }
 
-/** `/shop` asks for no approvals, and `/bank` for one. `lines` are declared with them. */
+/** Starts a central where `/shop` requires no approvals and `/bank` requires one. Also declares `lines`. */
 export async function twoTeams(
   t: ExecutionContext,
   lines: readonly string[],
@@ -53,8 +53,8 @@ export async function twoTeams(
   return { ...central, root, shop, bank, nobody: await key('nobody'), key }
 }
 
-/** The code of a refusal, or `ok`. */
-export function outcome({ status, body }: Answer): string {
+/** Returns the error code, or `ok`. */
+export function outcome({ status, body }: TestResponse): string {
   return status < 300 ? 'ok' : String(body.code)
 }
 

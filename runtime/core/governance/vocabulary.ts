@@ -2,82 +2,85 @@ import type { JobContext } from '../../../actors/job/context.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 
-/** The lowest first: each may do all that the ones before it may. */
+/** In ascending order. Each role includes the permissions of the previous ones. */
 export const ROLES = ['viewer', 'editor', 'publisher', 'admin'] as const
 export type Role = (typeof ROLES)[number]
 
 export interface NamespaceSpec {
-  /** Whom to ask: refusals name them. */
+  /** The contact that denial messages name. */
   readonly owner?: string
-  /** Whether what the namespaces above it say holds here, too; unless it says no, it does. */
+  /** Whether the settings of parent Namespaces apply here. Defaults to true. */
   readonly inherit?: boolean
   readonly roles?: Readonly<Partial<Record<Role, readonly string[]>>>
-  /** The schema of every ConfigSet here, or of each by its path from here. */
+  /** The schema for every ConfigSet here, or a map from relative path to schema. */
   readonly schema?: string | Readonly<Record<string, string>>
-  /** Paths of the rules that deployments have to keep here and below, whatever a namespace below says. */
+  /** Paths of the rules that deployments here and below must satisfy. Child Namespaces cannot override them. */
   readonly rules?: readonly string[]
   readonly approvals?: number
   readonly rollback?: 'instant' | 'approval'
-  /** How many deployments may be below it: of all offers (`deployments`), and of each by its name. */
+  /** Maximum number of deployments below this path, in total (`deployments`) and per offer name. */
   readonly quota?: Readonly<Record<string, number>>
-  /** Webhooks that are told of requests. */
+  /** Webhooks to notify about change requests. */
   readonly notify?: readonly NotifySpec[]
 }
 
-/** A webhook that hears of requests. */
+/** A webhook for change request events. */
 export interface NotifySpec {
   readonly url: string
-  /** The form of what it is told; `json`, unless it says otherwise. */
+  /** The payload format. Defaults to `json`. */
   readonly as?: 'json' | 'slack' | 'teams'
-  /** Left out: all. */
+  /** Defaults to all events. */
   readonly events?: readonly ('submitted' | 'approved' | 'rejected' | 'published')[]
 }
 
 export interface TeamSpec {
   /** Names of API keys. */
   readonly members?: readonly string[]
-  /** People who sign in through the identity provider belong to the team when their claims fit one of these. */
+  /** SSO users belong to the team if their claims match one of these rules. */
   readonly claims?: readonly ClaimRule[]
 }
 
-/** Claims by their names, each with the value that a token must have there, or in a list there: `{ groups: devs }`. */
+/** Maps claim names to the value that the claim must equal or contain, such as `{ groups: devs }`. */
 export type ClaimRule = Readonly<Record<string, string | number | boolean>>
 
 export interface SchemaSpec {
-  /** A JSON Schema 2020-12 of the entries of a ConfigSet. */
+  /** A JSON Schema 2020-12 for the entries of a ConfigSet. */
   readonly schema: Readonly<Record<string, unknown>>
 }
 
 /**
- * How much of a deployment somebody sees. `all`: they have a role at its path. `shared`: it is shared with one of their
- * teams, so they see its path, offer, state and outputs, which is enough to refer to it.
+ * A caller's access to a deployment. `all`: the caller has a role at its path. `shared`: it is shared with one of the
+ * caller's teams, which reveals its path, offer, state and outputs. That is enough to reference it.
  */
-export type Sight = 'all' | 'shared' | 'none'
+export type DeploymentVisibility = 'all' | 'shared' | 'none'
 
-/** What somebody may look at. */
+/** Decides what a caller may see. */
 export interface Reader {
-  /** Nothing is kept from them. */
+  /** True if nothing is hidden from the caller. */
   readonly seesAll: boolean
-  /** Strict access applies to them: nothing outside their Namespaces is listed. */
+  /** True if strict access applies, so nothing outside the caller's Namespaces is listed. */
   readonly isStrict: boolean
   may(role: Role, path: string): boolean
-  sightOf(deployment: string): Sight
-  /** By `for` and `owner` as they are now, also for what an offer was. */
+  visibilityOf(deployment: string): DeploymentVisibility
+  /** Uses the current `for` and `owner`, also for past versions of an offer. */
   readonly seesOffer: (name: string) => boolean
-  /** Any job but one of somebody else that moves no group, and is only about what is kept from them. */
+  /** Hides only another user's job that changes no group and concerns only hidden resources. */
   readonly seesJob: (job: JobContext) => boolean
-  /** Whether the resource at an address is listed for them, with its name and state. */
+  /** Whether the caller may list the resource at an address, with its name and state. */
   sees(address: string): boolean
-  /** Whether they may also read its free text: rejection reasons, crash output, check findings and messages. */
+  /** Whether the caller may also read its free text: rejection reasons, crash output, check findings and messages. */
   reads(address: string): boolean
   /** Whether no Namespace governs the resource, as with API keys and policies without an owner. */
   isClusterWide(address: string): boolean
-  /** Whether a principal is the same person. */
+  /** Whether a principal is the same user as the caller. */
   isSelf(principal: string): boolean
-  /** The reader for data of an earlier journal record or job. A newer group of the same name gives no access. */
+  /**
+   * Returns the reader for data of an earlier journal record or job. A newer group with the same name grants no
+   * access.
+   */
   asOf(moment: number | Address<'job'>): Reader
-  /** Whether data names what is kept from them: a path, or an address. */
-  isKept(data: CborValue | undefined): boolean
+  /** Whether the data names a path or address that is hidden from the caller. */
+  mentionsHidden(data: CborValue | undefined): boolean
 }
 
 export interface RoleAt {

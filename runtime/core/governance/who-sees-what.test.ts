@@ -17,7 +17,7 @@ async function start(t: ExecutionContext) {
   return { first, ben, job, ci: await withNewKey({ name: 'ci', teams: ['b'], readOnly: true }) }
 }
 
-test('refusals, warnings, pages and the past name nothing of another team', async t => {
+test('errors, warnings, pages and historical reads reveal nothing about another team', async t => {
   const { first, ben, ci, job } = await start(t)
   const order = (spec: string, ...more: string[]) => manifests(`Deployment /b/db ${spec}`, ...more)
   const ownOffer = 'Offer closed { engines: [{ script: /mine }] }'
@@ -41,7 +41,7 @@ test('refusals, warnings, pages and the past name nothing of another team', asyn
     t.like((await ben('GET', `${list}?limit=1`)).body, { next: null }, list)
   t.is((await ben('GET', 'deployments')).body.counts.changing, 1)
 
-  // An offer that is no longer for a team is gone from its past, too.
+  // An offer that a team can no longer use is also hidden from its historical reads.
   const [, seq] = job.index.split('-')
   await first('POST', 'apply', manifests('Offer open { for: [a], engines: [{ script: /open }] }'))
   for (const route of ['catalog/open', 'offers/open', `jobs/${job.id}`]) {

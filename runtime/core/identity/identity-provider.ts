@@ -1,33 +1,33 @@
 import type { Claims } from '../governance/claim-rules.ts'
 
-/** What a token says whose signature, issuer, audience and time were looked at. */
+/** A token whose signature, issuer, audience and validity period were verified. */
 export interface VerifiedToken {
-  /** Whom it is about, as this cluster calls them: `ana@example.com`. */
+  /** The user's name in this cluster, such as `ana@example.com`. */
   readonly name: string
   /**
-   * `PROVIDER.PERSON`, as digests: what tells this person from a later one of the same name. Left out: nothing
-   * does.
+   * `PROVIDER.PERSON`, both digests. Distinguishes this user from a later one with the same name. Omitted if the token
+   * has no stable ID.
    */
   readonly subject?: string
   readonly claims: Claims
   readonly issuedAtMs: number
   readonly expiresAtMs: number
-  /** The provider was asked for all that it says of them. A token by itself may leave out what it says elsewhere. */
+  /** Set if all claims were requested from the provider. A token may omit claims that the UserInfo endpoint returns. */
   readonly isComplete?: true
-  /** Claims that the provider has and did not tell, as Entra ID does with the groups of people who are in many. */
+  /** Claims that the provider has but omitted, as Entra ID does for users with many groups. */
   readonly untold?: readonly string[]
 }
 
-/** What a browser keeps, sealed, until it comes back from the provider. */
-export interface SignInMemory {
+/** State that a browser stores, encrypted, until it returns from the provider. */
+export interface SignInState {
   readonly state: string
   readonly nonce: string
   readonly verifier: string
-  /** The page of ours that the provider sends the browser back to. */
+  /** The redirect URI. */
   readonly returnTo: string
 }
 
-/** What `konor login` needs to sign a person in. None of it is secret. */
+/** The settings that `konor login` needs to sign a user in. None of them is secret. */
 export interface TerminalClient {
   readonly issuer: string
   readonly clientId: string
@@ -36,41 +36,41 @@ export interface TerminalClient {
   readonly clientSecret?: string | undefined
 }
 
-/** An OpenID Connect provider, which vouches for people. */
+/** An OpenID Connect provider. */
 export interface IdentityProvider {
-  /** Its host, for people who are asked to go there. */
+  /** The provider's host name, for display. */
   readonly name: string
-  /** Undefined where the only client has a secret, which a terminal cannot keep. */
+  /** Undefined if the only client is confidential, because a terminal cannot protect a secret. */
   readonly terminal?: TerminalClient | undefined
   /** Throws `KONOR_API_UNAUTHENTICATED` with the reason, or `KONOR_API_PROVIDER_AWAY`. */
   verify(token: string): Promise<VerifiedToken>
-  /** Where a browser goes to sign in. */
-  begin(returnTo: string): Promise<{ readonly url: string; readonly memory: SignInMemory }>
-  /** What the provider says of somebody who came back with `answer`, the query of that address. Throws as `verify`. */
-  finish(answer: string, memory: SignInMemory): Promise<VerifiedToken>
+  /** Starts a browser sign-in and returns the authorization URL. */
+  begin(returnTo: string): Promise<{ readonly url: string; readonly memory: SignInState }>
+  /** Completes a browser sign-in. `answer` is the query string of the redirect. Throws like `verify`. */
+  finish(answer: string, memory: SignInState): Promise<VerifiedToken>
 }
 
-/** A person, as far as rights go: what `Control` is told of a token. */
-export type Vouched = Pick<
+/** The parts of a verified token that `Control` needs for authorization. */
+export type VerifiedUser = Pick<
   VerifiedToken,
   'name' | 'subject' | 'claims' | 'issuedAtMs' | 'isComplete' | 'untold'
 >
 
-/** What an operator says of the identity provider, checked. */
+/** Validated identity provider settings. */
 export interface OidcSettings {
-  /** https, or http on this machine. */
+  /** Must be https, or http on this machine. */
   readonly issuer: URL
-  /** As which the inspector signs in. */
+  /** The client ID of the inspector. */
   readonly clientId: string
-  /** Asked at each sign-in. Left out: a public client, which proves itself by PKCE alone. */
+  /** Called at each sign-in. If omitted, the client is public and relies only on PKCE. */
   readonly clientSecret?: () => string
-  /** As which `konor login` signs in, where that is another client. */
+  /** The client ID of `konor login`, if it differs. */
   readonly cliClientId?: string
-  /** The secret of that client. Central gives it to anybody who asks. */
+  /** The secret of the CLI client. Central publishes it to any caller. */
   readonly cliClientSecret?: () => string
-  /** The audiences that a token may name; the client is one of them. */
+  /** The accepted audiences, including the client ID. */
   readonly audiences: readonly string[]
-  /** Which claim people are known by. */
+  /** The claim that holds the user name. */
   readonly nameClaim: string
   readonly scopes: readonly string[]
 }

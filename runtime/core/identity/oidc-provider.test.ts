@@ -16,7 +16,7 @@ function settingsFor(issuer: string) {
   }
 }
 
-test('a token is good that this provider signed, for this cluster, and that has not expired', async t => {
+test('accepts only unexpired tokens that this provider signed for this cluster', async t => {
   const at = await TestOidcProvider.start(t)
   const clock = new VirtualClock()
   const provider = new OidcProvider(settingsFor(at.issuer), clock)
@@ -25,7 +25,7 @@ test('a token is good that this provider signed, for this cluster, and that has 
     provider.verify(await at.token({ ...ANA, ...claims }, atMs))
   t.like(await verify({}), { name: 'ana@example.com', claims: { groups: ['devs'] } })
   await t.notThrowsAsync(verify({ aud: ['other', 'the-api'] }))
-  // Clocks are a little apart.
+  // Small clock skew is allowed.
   await t.notThrowsAsync(verify({ nbf: nowMs / 1_000 + 50 }))
   for (const [claims, why] of [
     [{ aud: 'another-client' }, /the aud claim/],
@@ -46,7 +46,7 @@ test('a token is good that this provider signed, for this cluster, and that has 
     await t.throwsAsync(provider.verify(forged), { code: 'KONOR_API_UNAUTHENTICATED' })
 })
 
-test('keys rotate, and a provider that is away is asked again after a while', async t => {
+test('follows key rotation, and retries an unreachable provider after a delay', async t => {
   const at = await TestOidcProvider.start(t)
   const provider = new OidcProvider(settingsFor(at.issuer), nodeClock, 0)
   const old = await at.token(ANA, nodeClock.wallMs())
@@ -55,12 +55,12 @@ test('keys rotate, and a provider that is away is asked again after a while', as
   await t.notThrowsAsync(provider.verify(await at.token(ANA, nodeClock.wallMs())))
   await t.throwsAsync(provider.verify(old), { message: /signed with a key that .* does not publish/ })
   const clock = new VirtualClock()
-  const lost = new OidcProvider(settingsFor(`${at.issuer}/elsewhere`), clock)
+  const unreachable = new OidcProvider(settingsFor(`${at.issuer}/elsewhere`), clock)
   const token = await at.token(ANA, clock.wallMs())
-  await t.throwsAsync(lost.verify(token), { code: 'KONOR_API_PROVIDER_AWAY' })
+  await t.throwsAsync(unreachable.verify(token), { code: 'KONOR_API_PROVIDER_AWAY' })
 })
 
-test('each sign-in shows the secret that the client has then', async t => {
+test('each sign-in uses the current client secret', async t => {
   const at = await TestOidcProvider.start(t)
   at.as = ANA
   let secret = 'revoked'

@@ -9,40 +9,42 @@ import { isPersonName } from '../../../actors/vocabulary/names.ts'
 import type {
   IdentityProvider,
   OidcSettings,
-  SignInMemory,
+  SignInState,
   TerminalClient,
   VerifiedToken,
 } from './identity-provider.ts'
 
-/** How far the clocks of provider and central may be apart. */
+/** Allowed clock skew between the provider and central. */
 export const CLOCK_SKEW_SECONDS = 60
-/** How long the provider may take to answer. */
+/** Timeout for requests to the provider. */
 export const TIMEOUT_SECONDS = 10
-/** How long its description is believed; its keys are looked up more often, and when a token names a new one. */
-const DESCRIPTION_MS = 60 * 60 * 1_000
-/** Keys are looked up for a token whose key is not known, so often at most: anybody can make such tokens. */
-const KEYS_PAUSE_MS = 5_000
-/** While it is away it is asked so often, whatever number of requests wait for it. */
-const AWAY_MS = 5_000
+/**
+ * How long the discovery document is cached. Signing keys are refreshed more often, and when a token names a new key.
+ */
+const DISCOVERY_TTL_MS = 60 * 60 * 1_000
+/** Minimum interval between JWKS fetches for an unknown key, because any caller can forge such tokens. */
+const JWKS_COOLDOWN_MS = 5_000
+/** Retry interval while the provider is unreachable, regardless of how many requests wait. */
+const DISCOVERY_RETRY_MS = 5_000
 
-/** What is said of an answer that belongs to another question than this browser's. */
-const OF_ANOTHER = new Set(['OAUTH_INVALID_RESPONSE', 'OAUTH_JWT_CLAIM_COMPARISON_FAILED'])
+/** Error codes for a response that belongs to a different sign-in attempt. */
+const MISMATCH_CODES = new Set(['OAUTH_INVALID_RESPONSE', 'OAUTH_JWT_CLAIM_COMPARISON_FAILED'])
 
-interface Described {
+interface Discovery {
   readonly config: client.Configuration
   readonly keys: ReturnType<typeof createRemoteJWKSet>
 }
 
-/** An OpenID Connect provider, found by its issuer. Nothing is asked of it before somebody comes with a token. */
+/** An OpenID Connect provider, discovered lazily from its issuer URL on first use. */
 export class OidcProvider implements IdentityProvider {
   readonly name: string
   readonly #settings: OidcSettings
   readonly #clock: Clock
   readonly #keysPauseMs: number
-  #described: Promise<Described> | undefined
-  #askAgainMs = 0
+  #discovery: Promise<Discovery> | undefined
+  #rediscoverAtMs = 0
 
-  constructor(settings: OidcSettings, clock: Clock, keysPauseMs = KEYS_PAUSE_MS) {
+  constructor(settings: OidcSettings, clock: Clock, keysPauseMs = JWKS_COOLDOWN_MS) {
     this.#keysPauseMs = keysPauseMs
     this.#settings = settings
     this.#clock = clock
@@ -57,11 +59,11 @@ export class OidcProvider implements IdentityProvider {
   }
 
   async verify(token: string): Promise<VerifiedToken> {
-    return personIn(await this.#claimsOf(token), this.#settings.nameClaim)
+    return userFromClaims(await this.#claimsOf(token), this.#settings.nameClaim)
   }
 
-  async begin(returnTo: string): Promise<{ readonly url: string; readonly memory: SignInMemory }> {
-    const { config } = await this.#describe()
+  async begin(returnTo: string): Promise<{ readonly url: string; readonly memory: SignInState }> {
+    const { config } = await this.#cachedDiscovery()
     const verifier = client.randomPKCECodeVerifier()
     const memory = { state: client.randomState(), nonce: client.randomNonce(), verifier, returnTo }
     const url = client.buildAuthorizationUrl(config, {
@@ -75,8 +77,8 @@ export class OidcProvider implements IdentityProvider {
     return { url: url.href, memory }
   }
 
-  async finish(answer: string, { state, nonce, verifier, returnTo }: SignInMemory): Promise<VerifiedToken> {
-    const { config } = await this.#describe()
+  async finish(answer: string, { state, nonce, verifier, returnTo }: SignInState): Promise<VerifiedToken> {
+    const { config } = await this.#cachedDiscovery()
     const url = new URL(returnTo)
     url.search = answer
     try {
@@ -87,19 +89,19 @@ export class OidcProvider implements IdentityProvider {
         idTokenExpected: true,
       })
       const claims = await this.#claimsOf(tokens.id_token ?? '')
-      // Providers may keep what a scope asks for out of the token, and tell it only here.
-      const told: Claims =
+      // Providers may omit a scope's claims from the token and return them only from the UserInfo endpoint.
+      const userInfo: Claims =
         config.serverMetadata().userinfo_endpoint === undefined
           ? {}
           : await client.fetchUserInfo(config, tokens.access_token, String(claims['sub']))
-      return { ...personIn({ ...told, ...claims }, this.#settings.nameClaim), isComplete: true }
+      return { ...userFromClaims({ ...userInfo, ...claims }, this.#settings.nameClaim), isComplete: true }
     } catch (thrown) {
-      throw this.#understood(thrown)
+      throw this.#classify(thrown)
     }
   }
 
   async #claimsOf(token: string): Promise<Claims> {
-    const { config, keys } = await this.#describe()
+    const { config, keys } = await this.#cachedDiscovery()
     try {
       const { payload } = await jwtVerify(token, keys, {
         issuer: config.serverMetadata().issuer,
@@ -110,23 +112,23 @@ export class OidcProvider implements IdentityProvider {
       })
       return payload
     } catch (thrown) {
-      throw this.#understood(thrown)
+      throw this.#classify(thrown)
     }
   }
 
-  #describe(): Promise<Described> {
+  #cachedDiscovery(): Promise<Discovery> {
     const nowMs = this.#clock.monotonicMs()
-    if (this.#described === undefined || nowMs >= this.#askAgainMs) {
-      this.#askAgainMs = nowMs + DESCRIPTION_MS
-      this.#described = this.#discover().catch((thrown: unknown) => {
-        this.#askAgainMs = this.#clock.monotonicMs() + AWAY_MS
-        throw this.#away(thrown)
+    if (this.#discovery === undefined || nowMs >= this.#rediscoverAtMs) {
+      this.#rediscoverAtMs = nowMs + DISCOVERY_TTL_MS
+      this.#discovery = this.#discover().catch((thrown: unknown) => {
+        this.#rediscoverAtMs = this.#clock.monotonicMs() + DISCOVERY_RETRY_MS
+        throw this.#unreachable(thrown)
       })
     }
-    return this.#described
+    return this.#discovery
   }
 
-  async #discover(): Promise<Described> {
+  async #discover(): Promise<Discovery> {
     const { issuer, clientId, clientSecret } = this.#settings
     const isPlain = issuer.protocol === 'http:'
     const execute = isPlain ? [client.allowInsecureRequests] : []
@@ -135,21 +137,21 @@ export class OidcProvider implements IdentityProvider {
       [client.customFetch]: outboundFetch,
       timeout: TIMEOUT_SECONDS,
     })
-    const described = found.serverMetadata()
-    const { token_endpoint_auth_methods_supported: methods = ['client_secret_basic'] } = described
+    const metadata = found.serverMetadata()
+    const { token_endpoint_auth_methods_supported: methods = ['client_secret_basic'] } = metadata
     const proof = methods.includes('client_secret_basic') ? client.ClientSecretBasic : client.ClientSecretPost
     const config = new client.Configuration(
-      described,
+      metadata,
       clientId,
-      // The client looks at the token by itself, before it is verified here, and would allow half of that.
+      // The client library validates the token first, and by default allows only half of this skew.
       { [client.clockTolerance]: CLOCK_SKEW_SECONDS },
       clientSecret === undefined ? client.None() : (...request) => proof(clientSecret())(...request),
     )
     config.timeout = TIMEOUT_SECONDS
     config[client.customFetch] = outboundFetch
     if (isPlain) client.allowInsecureRequests(config)
-    if (described.jwks_uri === undefined) throw new TypeError('its discovery document has no jwks_uri')
-    const keys = createRemoteJWKSet(new URL(described.jwks_uri), {
+    if (metadata.jwks_uri === undefined) throw new TypeError('its discovery document has no jwks_uri')
+    const keys = createRemoteJWKSet(new URL(metadata.jwks_uri), {
       timeoutDuration: TIMEOUT_SECONDS * 1_000,
       cooldownDuration: this.#keysPauseMs,
       [customFetch]: outboundFetch,
@@ -157,8 +159,11 @@ export class OidcProvider implements IdentityProvider {
     return { config, keys }
   }
 
-  /** Whether the token is at fault, or the provider. Causes are dropped: they hold tokens and codes. */
-  #understood(thrown: unknown): KonorError {
+  /**
+   * Classifies an error as a bad token or an unavailable provider. Drops causes, because they contain tokens and
+   * codes.
+   */
+  #classify(thrown: unknown): KonorError {
     if (thrown instanceof KonorError) return thrown
     if (thrown instanceof errors.JWTExpired) return refused('the token has expired')
     if (thrown instanceof errors.JWTClaimValidationFailed)
@@ -174,21 +179,23 @@ export class OidcProvider implements IdentityProvider {
     if (thrown instanceof client.AuthorizationResponseError)
       return refused(`${this.name} denied the sign-in (${thrown.error})`)
     if (thrown instanceof client.ResponseBodyError && thrown.error === 'invalid_client')
-      return this.#away(new Error('the client ID or secret is invalid (check --oidc-client-secret-file)'))
+      return this.#unreachable(
+        new Error('the client ID or secret is invalid (check --oidc-client-secret-file)'),
+      )
     if (thrown instanceof client.ResponseBodyError)
       return refused(`${this.name} no longer accepts this sign-in (${thrown.error}): sign in again`)
-    if (thrown instanceof client.ClientError && OF_ANOTHER.has(thrown.code ?? ''))
+    if (thrown instanceof client.ClientError && MISMATCH_CODES.has(thrown.code ?? ''))
       return refused('the response belongs to a different sign-in attempt: sign in again')
-    return this.#away(thrown)
+    return this.#unreachable(thrown)
   }
 
-  #away(thrown: unknown): KonorError {
+  #unreachable(thrown: unknown): KonorError {
     const why = reasonOf(thrown)
     return new KonorError('KONOR_API_PROVIDER_AWAY', `cannot verify your identity with ${this.name}: ${why}`)
   }
 }
 
-/** The innermost word on it: `ECONNREFUSED` says more than `fetch failed`. */
+/** Returns the innermost cause, because `ECONNREFUSED` is more useful than `fetch failed`. */
 export function reasonOf(thrown: unknown): string {
   let found = thrown
   while (found instanceof Error && found.cause instanceof Error) found = found.cause
@@ -196,8 +203,8 @@ export function reasonOf(thrown: unknown): string {
   return String(code ?? message ?? 'unexpected response')
 }
 
-/** Whom verified claims are about. `nameClaim` says which of them is their name. */
-function personIn(claims: Claims, nameClaim: string): VerifiedToken {
+/** Extracts the user from verified claims. `nameClaim` selects the claim that holds the name. */
+function userFromClaims(claims: Claims, nameClaim: string): VerifiedToken {
   const named = claims[nameClaim]
   if (named === undefined) {
     const has = Object.keys(claims).sort().join(', ')
@@ -212,21 +219,21 @@ function personIn(claims: Claims, nameClaim: string): VerifiedToken {
   if (nameClaim === 'email' && claims['email_verified'] === false)
     throw refused('the identity provider has not verified the email address')
   const { iat, exp } = claims as { readonly iat: number; readonly exp: number }
-  // Addresses are written in many ways, and mean one person.
+  // Email addresses that differ only in case are the same user.
   const name = nameClaim === 'email' ? named.toLowerCase() : named
   return {
     name,
     ...subjectIn(claims, name),
     claims,
-    ...untoldIn(claims),
+    ...omittedClaimsIn(claims),
     issuedAtMs: iat * 1_000,
     expiresAtMs: exp * 1_000,
   }
 }
 
 /**
- * What the provider never gives to anybody else. Entra ID has another `sub` for each application, and one `oid`. Some
- * tell in tokens for programs nothing but the name.
+ * Derives a stable ID that the provider never reassigns. Entra ID has a `sub` per application but only one `oid`. Some
+ * providers put only the name in tokens for applications.
  */
 function subjectIn({ iss, sub, oid = sub }: Claims, name: string): { readonly subject?: string } {
   if (typeof oid !== 'string' || oid.toLowerCase() === name.toLowerCase()) return {}
@@ -235,9 +242,10 @@ function subjectIn({ iss, sub, oid = sub }: Claims, name: string): { readonly su
 }
 
 /**
- * Of somebody with more than some 200 groups a token says where they could be asked for, and no group (`_claim_names`).
+ * For a user with more than about 200 groups, a token has a pointer to the groups (`_claim_names`) instead of the
+ * list.
  */
-function untoldIn(claims: Claims): { readonly untold?: readonly string[] } {
+function omittedClaimsIn(claims: Claims): { readonly untold?: readonly string[] } {
   const elsewhere = Object.keys((claims['_claim_names'] as object | undefined) ?? {})
   const hasGroups = [true, 'true'].includes(claims['hasgroups'] as boolean | string)
   const untold = [...elsewhere, ...(hasGroups ? ['groups'] : [])].filter(name => !Object.hasOwn(claims, name))

@@ -5,16 +5,16 @@ import { outboundFetch } from '../../lib/ports/node/outbound-fetch.ts'
 import type { TerminalClient } from './identity-provider.ts'
 import { CLOCK_SKEW_SECONDS, reasonOf, TIMEOUT_SECONDS } from './oidc-provider.ts'
 
-/** What a provider gave a terminal. */
+/** The tokens that a provider issued to a terminal. */
 export interface Tokens {
-  /** The ID token, which is what central takes. Some providers leave it out when they refresh. */
+  /** The ID token, which central accepts. Some providers omit it on refresh. */
   readonly token: string | undefined
-  /** How long that token is valid from now. */
+  /** Remaining lifetime of the ID token. */
   readonly lifeMs: number
   readonly refreshToken: string | undefined
 }
 
-/** A sign-in that waits for a person. */
+/** A device flow sign-in that waits for the user. */
 export interface DeviceSignIn {
   readonly url: string
   readonly code: string
@@ -24,20 +24,22 @@ export interface DeviceSignIn {
 export interface BrowserSignIn {
   readonly url: string
   readonly state: string
-  /** @param answer The query that the browser came back with. */
+  /** @param answer The query string of the redirect. */
   finish(answer: string): Promise<Tokens>
 }
 
 export interface SignInChoices {
-  /** False: do not request `offline_access`, even where the provider lists it. */
+  /** If false, does not request `offline_access`, even if the provider supports it. */
   readonly offlineAccess?: boolean | undefined
-  /** Sends `prompt=consent`. Some providers need it for a refresh token. Entra ID then asks for an admin's approval. */
+  /**
+   * Sends `prompt=consent`. Some providers require it for a refresh token. Entra ID then requires an admin's approval.
+   */
   readonly consent?: boolean | undefined
 }
 
 const OFFLINE = 'offline_access'
 
-/** What to do about the refusals that a person can mend. */
+/** Advice for the OAuth errors that a user can fix. */
 const ADVICE: Readonly<Record<string, string>> = {
   access_denied: 'the sign-in was declined at the identity provider',
   expired_token: 'the code expired before it was entered',
@@ -52,8 +54,9 @@ const ADVICE: Readonly<Record<string, string>> = {
 }
 
 /**
- * A provider as a terminal sees it: a public client with the device flow (RFC 8628) or PKCE on loopback (RFC 8252).
- * All methods throw `KONOR_CLI_LOGIN` when the provider refuses, and `KONOR_API_PROVIDER_AWAY` when it does not answer.
+ * Signs in from a terminal as a public client, with the device flow (RFC 8628) or PKCE on loopback (RFC 8252). All
+ * methods throw `KONOR_CLI_LOGIN` if the provider denies the request, and `KONOR_API_PROVIDER_AWAY` if it does not
+ * respond.
  */
 export class TerminalSignIn {
   readonly #config: client.Configuration
@@ -75,7 +78,7 @@ export class TerminalSignIn {
     this.#host = new URL(terminal.issuer).host
     this.#clock = clock
     this.#consent = consent
-    // Providers that do not list this scope refuse it, or refresh without it.
+    // Providers that do not list this scope either reject it or issue refresh tokens without it.
     const offline = config.serverMetadata().scopes_supported?.filter(one => one === OFFLINE) ?? []
     this.#scopes = [...new Set([...terminal.scopes, ...offline])].filter(
       one => offlineAccess || one !== OFFLINE,
@@ -90,7 +93,7 @@ export class TerminalSignIn {
   ): Promise<TerminalSignIn> {
     const { clientId, clientSecret } = terminal
     const issuer = new URL(terminal.issuer)
-    const config = await asking(issuer.host, () =>
+    const config = await callProvider(issuer.host, () =>
       client.discovery(
         issuer,
         clientId,
@@ -110,11 +113,11 @@ export class TerminalSignIn {
     return this.#config.serverMetadata().device_authorization_endpoint !== undefined
   }
 
-  get asksOfflineAccess(): boolean {
+  get requestsOfflineAccess(): boolean {
     return this.#scopes.includes(OFFLINE)
   }
 
-  /** RFC 8628 has no PKCE, so it is added only where the provider refuses a request without it, as Keycloak can. */
+  /** RFC 8628 has no PKCE, so it is added only if the provider rejects a request without it, as Keycloak can. */
   async byDevice(): Promise<DeviceSignIn> {
     try {
       return await this.#byDevice({}, {})
@@ -130,14 +133,16 @@ export class TerminalSignIn {
   }
 
   async #byDevice(challenge: Record<string, string>, proof: Record<string, string>): Promise<DeviceSignIn> {
-    const begun = await asking(this.#host, () =>
+    const authorization = await callProvider(this.#host, () =>
       client.initiateDeviceAuthorization(this.#config, { scope: this.#scopes.join(' '), ...challenge }),
     )
     return {
-      url: begun.verification_uri_complete ?? begun.verification_uri,
-      code: begun.user_code,
+      url: authorization.verification_uri_complete ?? authorization.verification_uri,
+      code: authorization.user_code,
       finish: signal =>
-        this.#tokens(() => client.pollDeviceAuthorizationGrant(this.#config, begun, proof, { signal })),
+        this.#tokens(() =>
+          client.pollDeviceAuthorizationGrant(this.#config, authorization, proof, { signal }),
+        ),
     }
   }
 
@@ -147,7 +152,7 @@ export class TerminalSignIn {
       client.randomState(),
       client.randomNonce(),
     ]
-    const url = await asking(this.#host, async () =>
+    const url = await callProvider(this.#host, async () =>
       client.buildAuthorizationUrl(this.#config, {
         redirect_uri: returnTo,
         scope: this.#scopes.join(' '),
@@ -168,10 +173,10 @@ export class TerminalSignIn {
     return this.#tokens(() => client.refreshTokenGrant(this.#config, refreshToken))
   }
 
-  /** False where the provider has no way to. */
+  /** Returns false if the provider has no revocation endpoint. */
   async revoke(refreshToken: string): Promise<boolean> {
     if (this.#config.serverMetadata().revocation_endpoint === undefined) return false
-    await asking(this.#host, () =>
+    await callProvider(this.#host, () =>
       client.tokenRevocation(this.#config, refreshToken, { token_type_hint: 'refresh_token' }),
     )
     return true
@@ -180,9 +185,9 @@ export class TerminalSignIn {
   async #tokens(
     grant: () => Promise<client.TokenEndpointResponse & client.TokenEndpointResponseHelpers>,
   ): Promise<Tokens> {
-    const answer = await asking(this.#host, grant)
+    const answer = await callProvider(this.#host, grant)
     const { exp = 0, iat = 0 } = answer.claims() ?? {}
-    // Entra ID dates `iat` five minutes back, so the latest of the known times counts as now.
+    // Entra ID backdates `iat` by five minutes, so use the latest known time as the current time.
     const times = [this.#providerTimeMs, this.#clock.wallMs()].filter(timeMs => timeMs < exp * 1_000)
     const lifeMs = exp * 1_000 - Math.max(iat * 1_000, ...times)
     return { token: answer.id_token, lifeMs, refreshToken: answer.refresh_token }
@@ -199,15 +204,15 @@ export class TerminalSignIn {
   }
 }
 
-/** The OAuth error code with which a provider refused, for an error of `TerminalSignIn`. */
+/** Returns the provider's OAuth error code from an error that `TerminalSignIn` threw. */
 export function oauthErrorOf(thrown: unknown): unknown {
   return thrown instanceof KonorError ? thrown.details['error'] : undefined
 }
 
-/** Causes are dropped, and so are the provider's own descriptions: they may hold tokens and codes. */
-async function asking<Answer>(host: string, ask: () => Promise<Answer>): Promise<Answer> {
+/** Drops causes and the provider's error descriptions, because they may contain tokens and codes. */
+async function callProvider<Answer>(host: string, call: () => Promise<Answer>): Promise<Answer> {
   try {
-    return await ask()
+    return await call()
   } catch (thrown) {
     const error = refusalIn(thrown)
     if (error === undefined)

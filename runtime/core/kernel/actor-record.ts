@@ -2,25 +2,25 @@ import { type Address, hasKind } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
 import type { ActorKind, Contexts } from './contexts.ts'
-import { type ChartMachine, storedOf } from './machine.ts'
+import { type StatechartMachine, storedOf } from './machine.ts'
 import type { Snapshot } from './step.ts'
 
-/** A journaled timer: `event` is due to the actor when journal time reaches `dueMs`. */
+/** A journaled timer. The actor receives `event` when journal time reaches `dueMs`. */
 export interface Deadline {
   readonly dueMs: number
   readonly event: ActorEvent
-  /** Journal time at which it was set; records before fold version 5 left it out. */
+  /** Journal time at which the timer was set. Absent before fold version 5. */
   readonly sinceMs?: number
 }
 
-/** One actor as the kernel keeps it. Immutable: a step makes a new record. */
+/** The kernel's immutable record of one actor. Each step creates a new record. */
 export interface ActorRecord<Kind extends string = string> {
   readonly address: Address<Kind>
-  readonly machine: ChartMachine
+  readonly machine: StatechartMachine
   readonly snapshot: Snapshot
-  /** Timer id → deadline. Ids are stable (`xstate.after.bake.…`), so a restart finds the same ones. */
+  /** Deadlines by timer ID. IDs (`xstate.after.bake.…`) are stable across restarts. */
   readonly deadlines: Readonly<Record<string, Deadline>>
-  /** Sequence of the record that last changed it. */
+  /** Sequence number of the journal record that last changed the actor. */
   readonly changedSeq: number
 }
 
@@ -32,12 +32,12 @@ export function isKind<Kind extends ActorKind>(record: ActorRecord, kind: Kind):
   return hasKind(record.address, kind)
 }
 
-/** The context of an actor. Its type follows from the kind in the address, which also chooses the chart. */
+/** Returns an actor's context. The kind in the address determines its type and the statechart. */
 export function contextOf<Kind extends ActorKind>(record: ActorRecord<Kind>): Contexts[Kind] {
   return record.snapshot.context as Contexts[Kind]
 }
 
-/** The context of the actor at an address, ended or not; undefined when there is none. */
+/** Returns the context of the running or stopped actor at an address, or undefined if there is none. */
 export function contextAt<Kind extends ActorKind>(
   view: { get<Of extends string>(address: Address<Of>): ActorRecord<Of> | undefined },
   address: Address<Kind>,
@@ -46,7 +46,7 @@ export function contextAt<Kind extends ActorKind>(
   return record === undefined ? undefined : contextOf(record)
 }
 
-/** The state an actor is in, as its chart writes it: `operating`, or `{ lifecycle: 'operating', … }`. */
+/** Returns an actor's state value, such as `operating` or `{ lifecycle: 'operating', … }`. */
 export function valueOf(record: ActorRecord): CborValue {
   return record.snapshot.value as CborValue
 }
@@ -59,7 +59,10 @@ export function isIn(record: ActorRecord, state: string): boolean {
     : value !== null && typeof value === 'object' && state in value
 }
 
-/** What of a record is state, as canonical CBOR takes it: order and members are part of the fold version. */
+/**
+ * Returns the persistent form of a record, for canonical CBOR. Its members and their order are part of the fold
+ * version.
+ */
 export function storedRecord(record: ActorRecord): CborValue {
   const { value, context, done } = storedOf(record.snapshot)
   return [
@@ -73,7 +76,7 @@ export function storedRecord(record: ActorRecord): CborValue {
   ]
 }
 
-/** Drops undefined members: a context may clear a field with `undefined`, canonical CBOR has no such value. */
+/** Drops undefined members. A context may clear a field with `undefined`, which canonical CBOR cannot encode. */
 function plain(value: CborValue): CborValue {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return value
   if (Array.isArray(value)) return value.map(plain)

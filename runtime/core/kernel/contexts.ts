@@ -1,31 +1,31 @@
-import type { AlertContext } from '../../../actors/alert/chart.ts'
-import type { CallerContext } from '../../../actors/caller/chart.ts'
-import type { ClusterContext } from '../../../actors/cluster/chart.ts'
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
-import type { DocumentContext } from '../../../actors/document/chart.ts'
+import type { AlertContext } from '../../../actors/alert/statechart.ts'
+import type { CallerContext } from '../../../actors/caller/statechart.ts'
+import type { ClusterContext } from '../../../actors/cluster/statechart.ts'
+import type { ConfigSetContext } from '../../../actors/configset/statechart.ts'
+import type { DocumentContext } from '../../../actors/document/statechart.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import type { IdentityContext } from '../../../actors/identity/chart.ts'
+import type { IdentityContext } from '../../../actors/identity/statechart.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
-import type { KeyContext } from '../../../actors/key/chart.ts'
-import type { KeyringContext } from '../../../actors/keyring/chart.ts'
-import type { LockContext } from '../../../actors/lock/chart.ts'
-import type { NodeContext } from '../../../actors/node/chart.ts'
-import type { PersonContext } from '../../../actors/person/chart.ts'
-import type { DeclaredPolicyContext } from '../../../actors/policy/chart.ts'
-import type { RequestContext } from '../../../actors/request/chart.ts'
-import type { ReceiptContext } from '../../../actors/receipt/chart.ts'
-import type { ReceiverContext } from '../../../actors/receiver/chart.ts'
+import type { KeyContext } from '../../../actors/key/statechart.ts'
+import type { KeyringContext } from '../../../actors/keyring/statechart.ts'
+import type { LockContext } from '../../../actors/lock/statechart.ts'
+import type { NodeContext } from '../../../actors/node/statechart.ts'
+import type { PersonContext } from '../../../actors/person/statechart.ts'
+import type { DeclaredPolicyContext } from '../../../actors/policy/statechart.ts'
+import type { RequestContext } from '../../../actors/request/statechart.ts'
+import type { ReceiptContext } from '../../../actors/receipt/statechart.ts'
+import type { ReceiverContext } from '../../../actors/receiver/statechart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
-import type { TokenContext } from '../../../actors/token/chart.ts'
-import type { TurnContext } from '../../../actors/turn/chart.ts'
+import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
+import type { TokenContext } from '../../../actors/token/statechart.ts'
+import type { TurnContext } from '../../../actors/turn/statechart.ts'
 import type { UpgradeContext } from '../../../actors/upgrade/context.ts'
 import type { PolicyContext as PolicyRunContext } from '../../../policies/vocabulary/context.ts'
 
 /**
- * The kind in an address → the context of the actor there. `contextOf` and `contextAt` take their types from this
- * table, so `contextAt(view, groupAddress('web'))` is a `GroupContext`. A new actor adds its line.
+ * Maps each actor kind to its context type. `contextOf` and `contextAt` use this table, so `contextAt(view,
+ * groupAddress('web'))` is a `GroupContext`. Add a line for each new actor.
  */
 export interface Contexts {
   readonly alert: AlertContext
@@ -43,7 +43,7 @@ export interface Contexts {
   readonly policy: DeclaredPolicyContext
   readonly 'policy-run': PolicyRunContext
   readonly receiver: ReceiverContext
-  // Two kinds are stored under other words than the glossary has for them.
+  // These two stored kinds differ from their glossary terms.
   readonly proposal: RequestContext
   readonly request: ReceiptContext
   readonly rollout: RolloutContext
@@ -52,7 +52,7 @@ export interface Contexts {
   readonly token: TokenContext
   readonly turn: TurnContext
   readonly upgrade: UpgradeContext
-  // Plain documents of every kind share one chart.
+  // Plain documents of every kind share one statechart.
   readonly document: DocumentContext
   readonly deployment: DocumentContext
   readonly namespace: DocumentContext

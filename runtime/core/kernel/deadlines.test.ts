@@ -20,14 +20,14 @@ function timerOf(kernel: TestKernel): string {
   return timer
 }
 
-test('an `after` becomes a deadline in the state', t => {
+test('an `after` transition stores a deadline in the state', t => {
   const kernel = heated()
   t.deepEqual(Object.values(kernel.record(OVEN).deadlines), [
     { dueMs: 5_000 + MINUTE_MS, sinceMs: 5_000, event: { type: timerOf(kernel) } },
   ])
 })
 
-test('it survives a checkpoint and fires once', t => {
+test('a deadline survives a checkpoint and fires once', t => {
   const before = heated()
   const kernel = new TestKernel(encodeState(before.kernel.state))
   const timer = timerOf(kernel)
@@ -40,14 +40,14 @@ test('it survives a checkpoint and fires once', t => {
   t.deepEqual(kernel.record(OVEN).deadlines, {})
 })
 
-test('it does not fire before its time', t => {
+test('a deadline does not fire early', t => {
   const kernel = heated()
   kernel.timeMs = 5_000 + MINUTE_MS - 1
   kernel.fold('timer', { address: OVEN, timer: timerOf(kernel) })
   t.is(kernel.state(OVEN), 'baking')
 })
 
-test('leaving the state cancels it; an input for a cancelled deadline is ignored', t => {
+test('leaving a state cancels its deadline, and a late timer input is ignored', t => {
   const kernel = heated()
   const timer = timerOf(kernel)
   kernel.send(OVEN, 'COOL')
@@ -59,7 +59,7 @@ test('leaving the state cancels it; an input for a cancelled deadline is ignored
   t.is(kernel.state(OVEN), 'cold')
 })
 
-test('entering again arms it anew, under the same id', t => {
+test('re-entering a state restarts its deadline under the same ID', t => {
   const kernel = heated()
   const timer = timerOf(kernel)
   kernel.timeMs = 30_000
@@ -70,7 +70,7 @@ test('entering again arms it anew, under the same id', t => {
   t.is(kernel.state(OVEN), 'baking', 'the time of the first entry is over, that of the second is not')
 })
 
-test('what does not leave the state does not move it', t => {
+test('an internal transition does not move the deadline', t => {
   const kernel = heated()
   const before = kernel.record(OVEN).deadlines
   kernel.timeMs = 40_000
@@ -78,7 +78,7 @@ test('what does not leave the state does not move it', t => {
   t.deepEqual(kernel.record(OVEN).deadlines, before)
 })
 
-test('a deadline whose guard does not hold is spent all the same', t => {
+test('a deadline is consumed even if its guard fails', t => {
   const kernel = heated(100)
   kernel.timeMs = 200 * MINUTE_MS
   kernel.fold('timer', { address: OVEN, timer: timerOf(kernel) })
@@ -86,7 +86,7 @@ test('a deadline whose guard does not hold is spent all the same', t => {
   t.deepEqual(kernel.record(OVEN).deadlines, {}, 'else every later change of the actor would fire it again')
 })
 
-test('the deadline of an actor that is gone is ignored', t => {
+test('ignores the deadline of a removed actor', t => {
   const kernel = heated()
   const timer = timerOf(kernel)
   kernel.do({ do: 'stop', address: OVEN })

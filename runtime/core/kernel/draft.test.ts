@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import type { Address } from '../../../actors/vocabulary/address.ts'
-import { type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, send } from '../../../actors/vocabulary/instruction.ts'
 import type { ActorIndex } from './kernel-state.ts'
 import { storedRecord } from './actor-record.ts'
 import type { Draft } from './draft.ts'
@@ -14,23 +14,23 @@ const address = fc.constantFrom('tally/a', 'tally/b', 'tally/x/1', 'tally/x/2').
 
 const instruction: fc.Arbitrary<Instruction> = fc.oneof(
   address.map(one => spawn(one, 1)),
-  fc.tuple(address, fc.constantFrom('ADD', 'CLOSE', 'UPDATE')).map(([one, type]) => tell(one, { type })),
-  fc.tuple(address, address).map(([one, child]) => tell(one, { type: 'CHILD', child })),
-  fc.tuple(address, fc.constantFrom('k1', 'k2', 'k3')).map(([one, key]) => tell(one, { type: 'OWE', key })),
+  fc.tuple(address, fc.constantFrom('ADD', 'CLOSE', 'UPDATE')).map(([one, type]) => send(one, { type })),
+  fc.tuple(address, address).map(([one, child]) => send(one, { type: 'CHILD', child })),
+  fc.tuple(address, fc.constantFrom('k1', 'k2', 'k3')).map(([one, key]) => send(one, { type: 'OWE', key })),
   fc.constantFrom('k1', 'k2').map((key): Instruction => ({ do: 'effect-done', key })),
   address.map((one): Instruction => ({ do: 'stop', address: one })),
   fc.constant<Instruction>({ do: 'stop-below', prefix: 'tally/x/' }),
 )
 
-/** It runs on until the bound of messages stops it, which takes as long as thousands of others. */
-const endless = address.map(one => [tell(one, { type: 'RUN' })])
+/** Loops until the message limit stops it, which takes as long as thousands of other inputs. */
+const endless = address.map(one => [send(one, { type: 'RUN' })])
 const several = fc.array(instruction, { maxLength: 4 })
 
 const inputs = fc.array(fc.oneof({ weight: 100, arbitrary: several }, { weight: 1, arbitrary: endless }), {
   maxLength: 30,
 })
 
-test('folding on stacked drafts is folding on committed state: same replies, outputs, views and bytes', t => {
+test('stacked drafts produce the same replies, outputs, views and bytes as committed state', t => {
   fc.assert(
     fc.property(inputs, fc.integer({ min: 1, max: 5 }), (all, depth) => {
       const committed = new TestKernel()
@@ -62,7 +62,7 @@ test('folding on stacked drafts is folding on committed state: same replies, out
   )
 })
 
-/** Keys and weights that move as an actor changes. */
+/** An index whose keys and weights change with the actor. */
 const BY_COUNT: ActorIndex = {
   kind: 'tally',
   keysOf: record => ['all', `rest ${(record.snapshot.context as { count: number }).count % 2}`],
@@ -80,13 +80,13 @@ function sameView(
   t.deepEqual([...draft.effects().keys()].sort(), [...state.effects().keys()].sort())
   t.deepEqual(draft.ended('tally'), state.ended('tally'))
   t.is(draft.actorCount(), state.actorCount())
-  // A copy makes its indexes anew; the other two have kept theirs up.
-  const anew = state.copy()
+  // The copy rebuilds its indexes, while the other two maintained theirs incrementally.
+  const rebuilt = state.copy()
   for (const view of [draft, state])
     for (const key of ['all', 'rest 0', 'rest 1']) {
       const found = (one: typeof view) => one.listUnder(BY_COUNT, key).map(storedRecord)
-      t.deepEqual(found(view), found(anew))
-      t.deepEqual(view.totalUnder(BY_COUNT, key), anew.totalUnder(BY_COUNT, key))
+      t.deepEqual(found(view), found(rebuilt))
+      t.deepEqual(view.totalUnder(BY_COUNT, key), rebuilt.totalUnder(BY_COUNT, key))
     }
   for (const list of [
     (view: typeof state | Draft) => view.list('tally'),
@@ -98,12 +98,12 @@ function sameView(
     )
 }
 
-test('a draft that is dropped leaves nothing', t => {
+test('a discarded draft leaves the state unchanged', t => {
   const kernel = new TestKernel()
   kernel.do(spawn('tally/a' as Address, 0))
   const before = encodeState(kernel.kernel.state)
   kernel.foldOn(kernel.kernel.draft(), 'do', [
-    tell('tally/a' as Address, { type: 'OWE', key: 'k' }),
+    send('tally/a' as Address, { type: 'OWE', key: 'k' }),
     { do: 'stop', address: 'tally/a' },
   ])
   t.deepEqual(encodeState(kernel.kernel.state), before)

@@ -10,19 +10,19 @@ import {
 import type { ActorRecord } from './actor-record.ts'
 
 /**
- * Changes on top of a base that is not touched: what a fold writes to. Drafts stack: one for the batch that is not
- * durable yet, one for the input that may still fault. Dropping a draft is the undo.
+ * A copy-on-write overlay on a base state, which the fold writes to. Drafts stack: one for the batch that is not yet
+ * durable, and one for the input that may still fault. Discarding a draft rolls its changes back.
  */
 export class Draft implements StateView {
   readonly #base: StateView
   readonly #actors = new Map<Address, ActorRecord | null>()
-  /** Kind → how many more actors of it there are than in the base: routes ask for it with each input. */
-  readonly #more = new Map<string, number>()
+  /** The change in actor count by kind. Commands read the counts for every input. */
+  readonly #countDeltas = new Map<string, number>()
   readonly #effects = new Map<string, Effect | null>()
   readonly #ended = new Map<string, readonly Address[]>()
-  #moreActors = 0
-  #moreEffects = 0
-  /** Made when first asked: most drafts never are. */
+  #actorDelta = 0
+  #effectDelta = 0
+  /** Created lazily, because most drafts never need it. */
   #indexes: IndexTables | undefined
 
   constructor(base: StateView) {
@@ -53,16 +53,16 @@ export class Draft implements StateView {
 
   totalUnder(index: ActorIndex, key: string): Total {
     const base = this.#base.totalUnder(index, key)
-    const more = this.#changesUnder(index, key)
-    return { count: base.count + more.count, weight: base.weight + more.weight }
+    const delta = this.#changesUnder(index, key)
+    return { count: base.count + delta.count, weight: base.weight + delta.weight }
   }
 
   actorCount(): number {
-    return this.#base.actorCount() + this.#moreActors
+    return this.#base.actorCount() + this.#actorDelta
   }
 
   count(kind: string): number {
-    return this.#base.count(kind) + (this.#more.get(kind) ?? 0)
+    return this.#base.count(kind) + (this.#countDeltas.get(kind) ?? 0)
   }
 
   effects(): ReadonlyMap<string, Effect> {
@@ -75,7 +75,7 @@ export class Draft implements StateView {
   }
 
   effectCount(): number {
-    return this.#base.effectCount() + this.#moreEffects
+    return this.#base.effectCount() + this.#effectDelta
   }
 
   effect(key: string): Effect | undefined {
@@ -85,7 +85,7 @@ export class Draft implements StateView {
 
   set(record: ActorRecord): void {
     const before = this.get(record.address)
-    if (before === undefined) this.#countMore(record.address, 1)
+    if (before === undefined) this.#adjustCount(record.address, 1)
     this.#indexes?.note(record.address, before, record)
     this.#actors.set(record.address, record)
   }
@@ -94,7 +94,7 @@ export class Draft implements StateView {
     return this.#ended.get(kind) ?? this.#base.ended(kind)
   }
 
-  /** Keeps an ended actor readable and lets the oldest of its kind go, past `retain` of them. */
+  /** Retains a stopped actor, and evicts the oldest of its kind beyond `retain`. */
   keepEnded(record: ActorRecord, retain: number): void {
     this.set(record)
     const kind = kindOf(record.address)
@@ -106,7 +106,7 @@ export class Draft implements StateView {
     this.#ended.set(kind, kept)
   }
 
-  /** An ended actor lives again: it no longer counts as ended. */
+  /** Removes a respawned actor from the list of stopped actors. */
   forgetEnded(address: Address): void {
     const kind = kindOf(address)
     this.#ended.set(
@@ -117,22 +117,22 @@ export class Draft implements StateView {
 
   delete(address: Address): void {
     const before = this.get(address)
-    if (before !== undefined) this.#countMore(address, -1)
+    if (before !== undefined) this.#adjustCount(address, -1)
     this.#indexes?.note(address, before, undefined)
     this.#actors.set(address, null)
   }
 
   setEffect(effect: Effect): void {
-    if (this.effect(effect.key) === undefined) this.#moreEffects++
+    if (this.effect(effect.key) === undefined) this.#effectDelta++
     this.#effects.set(effect.key, effect)
   }
 
   deleteEffect(key: string): void {
-    if (this.effect(key) !== undefined) this.#moreEffects--
+    if (this.effect(key) !== undefined) this.#effectDelta--
     this.#effects.set(key, null)
   }
 
-  /** The addresses this draft wrote, in the order of their first write. */
+  /** Returns the addresses that this draft wrote, in order of first write. */
   changed(): Iterable<Address> {
     return this.#actors.keys()
   }
@@ -141,7 +141,7 @@ export class Draft implements StateView {
     return this.#actors.size
   }
 
-  /** Moves every change into a draft below. */
+  /** Merges all changes into the underlying draft. */
   mergeInto(below: Draft): void {
     for (const [address, record] of this.#actors) {
       if (record === null) below.delete(address)
@@ -154,7 +154,7 @@ export class Draft implements StateView {
     }
   }
 
-  /** Makes every change part of the state. */
+  /** Applies all changes to the state. */
   applyTo(state: KernelState): void {
     for (const [address, record] of this.#actors) {
       if (record === null) state.delete(address)
@@ -167,10 +167,10 @@ export class Draft implements StateView {
     for (const [kind, addresses] of this.#ended) state.setEnded(kind, addresses)
   }
 
-  #countMore(address: Address, by: 1 | -1): void {
+  #adjustCount(address: Address, by: 1 | -1): void {
     const kind = kindOf(address)
-    this.#more.set(kind, (this.#more.get(kind) ?? 0) + by)
-    this.#moreActors += by
+    this.#countDeltas.set(kind, (this.#countDeltas.get(kind) ?? 0) + by)
+    this.#actorDelta += by
   }
 
   #changesUnder(index: ActorIndex, key: string): ReturnType<IndexTables['at']> {

@@ -1,10 +1,10 @@
 import test from 'ava'
 import type { Address } from '../../../actors/vocabulary/address.ts'
-import { spawn, tell } from '../../../actors/vocabulary/instruction.ts'
-import { createChartRegistry } from './machine.ts'
+import { spawn, send } from '../../../actors/vocabulary/instruction.ts'
+import { createStatechartRegistry } from './machine.ts'
 import { MESSAGES_MAX } from './fold.ts'
 import { encodeState } from './state-codec.ts'
-import { tallyChart, TestKernel } from './kernel.test.kit.ts'
+import { tallyStatechart, TestKernel } from './kernel.test.kit.ts'
 
 const A = 'tally/a' as Address
 const B = 'tally/b' as Address
@@ -16,20 +16,20 @@ function world(...addresses: readonly Address[]): TestKernel {
   return kernel
 }
 
-test('messages are delivered in the order they were sent, to quiescence, breadth first', t => {
+test('delivers messages breadth first, in send order, until quiescence', t => {
   const kernel = world(A, B, C)
   kernel.do(
-    tell(A, { type: 'RELAY', to: [C, B], say: 'from a' }),
-    tell(B, { type: 'RELAY', to: [C], say: 'from b' }),
-    tell(C, { type: 'HEAR', say: 'directly' }),
+    send(A, { type: 'RELAY', to: [C, B], say: 'from a' }),
+    send(B, { type: 'RELAY', to: [C], say: 'from b' }),
+    send(C, { type: 'HEAR', say: 'directly' }),
   )
   t.deepEqual(kernel.tally(C).heard, ['directly', 'from a', 'from b'])
   t.deepEqual(kernel.tally(B).heard, ['relayed', 'from a'])
 })
 
-test('outputs come in the order of the fold', t => {
+test('emits outputs in fold order', t => {
   const kernel = world(A)
-  const { outputs } = kernel.do(spawn(B, 5), tell(A, { type: 'ADD' }), tell(B, { type: 'ADD' }))
+  const { outputs } = kernel.do(spawn(B, 5), send(A, { type: 'ADD' }), send(B, { type: 'ADD' }))
   t.deepEqual(
     outputs.map(({ type, address, data }) => [type, address, data]),
     [
@@ -40,11 +40,11 @@ test('outputs come in the order of the fold', t => {
   )
 })
 
-test('a message loop faults its input, and nothing has changed', t => {
+test('a message loop faults its input and changes nothing', t => {
   const kernel = world(A)
   const before = encodeState(kernel.kernel.state)
   const draft = kernel.kernel.draft()
-  const { reply, outputs } = kernel.foldOn(draft, 'do', [tell(A, { type: 'RUN' })])
+  const { reply, outputs } = kernel.foldOn(draft, 'do', [send(A, { type: 'RUN' })])
   t.false(reply.ok)
   t.is(reply.ok ? '' : reply.refusal.code, 'KONOR_KERNEL_INPUT_FAULTED')
   t.deepEqual(outputs, [
@@ -59,25 +59,25 @@ test('a message loop faults its input, and nothing has changed', t => {
   t.deepEqual(encodeState(kernel.kernel.state), before)
 })
 
-test('the bound is on messages, not one less', t => {
+test('accepts exactly MESSAGES_MAX messages and faults on one more', t => {
   const kernel = world(A)
-  const adds = (count: number) => Array.from({ length: count }, () => tell(A, { type: 'ADD' }))
+  const adds = (count: number) => Array.from({ length: count }, () => send(A, { type: 'ADD' }))
   t.true(kernel.do(...adds(MESSAGES_MAX)).reply.ok)
   t.is(kernel.tally(A).count, MESSAGES_MAX)
   t.false(kernel.do(...adds(MESSAGES_MAX + 1)).reply.ok)
   t.is(kernel.tally(A).count, MESSAGES_MAX)
 })
 
-test('actors are born with the newest chart that the fold version of the record knows', t => {
-  const next = { ...tallyChart, name: 'tally@2', sinceFold: 3 }
-  const registry = createChartRegistry([next, tallyChart])
+test("new actors use the newest statechart that the record's fold version supports", t => {
+  const next = { ...tallyStatechart, name: 'tally@2', sinceFold: 3 }
+  const registry = createStatechartRegistry([next, tallyStatechart])
   t.is(registry.newestOf('tally', 2), 'tally@1')
   t.is(registry.newestOf('tally', 3), 'tally@2')
 })
 
-test('the audit says what whoever asked was told, before all that came of it', t => {
+test("the audit entry records the caller's outcome and precedes all other outputs", t => {
   const kernel = world(A)
-  const ask = (event: string) => kernel.fold('ask', [tell(A, { type: event, expectsReply: true })])
+  const ask = (event: string) => kernel.fold('ask', [send(A, { type: event, expectsReply: true })])
   const entryOf = ({ outputs: [first] }: ReturnType<typeof ask>) => {
     t.is(first?.type, 'audit')
     return first?.data
@@ -88,32 +88,32 @@ test('the audit says what whoever asked was told, before all that came of it', t
 })
 
 for (const event of ['GUARD', 'UPDATE', 'INSTRUCT']) {
-  test(`what throws in a chart harms one input only: ${event}`, t => {
+  test(`an exception in a statechart faults only its own input: ${event}`, t => {
     const kernel = world(A, B)
     const draft = kernel.kernel.draft()
-    t.true(kernel.foldOn(draft, 'do', [tell(A, { type: 'ADD' })]).reply.ok)
-    const faulted = kernel.foldOn(draft, 'do', [tell(B, { type: 'ADD' }), tell(A, { type: event })])
+    t.true(kernel.foldOn(draft, 'do', [send(A, { type: 'ADD' })]).reply.ok)
+    const faulted = kernel.foldOn(draft, 'do', [send(B, { type: 'ADD' }), send(A, { type: event })])
     t.false(faulted.reply.ok)
     t.like(faulted.outputs[0], { type: 'input.faulted', data: { actor: A, event, runaway: false } })
     t.is(faulted.outputs.length, 1, 'what the input had told the world before it threw is taken back')
-    t.true(kernel.foldOn(draft, 'do', [tell(A, { type: 'ADD' })]).reply.ok)
+    t.true(kernel.foldOn(draft, 'do', [send(A, { type: 'ADD' })]).reply.ok)
     kernel.kernel.commit(draft, kernel.next())
     t.is(kernel.tally(A).count, 2)
     t.is(kernel.tally(B).count, 0)
   })
 }
 
-test('the text of what was thrown, which may differ between Node versions, enters neither reply nor outputs', t => {
+test('the text of an exception appears in neither the reply nor the outputs', t => {
   const kernel = world(A)
   t.notRegex(JSON.stringify(kernel.send(A, 'UPDATE')), /an update that throws/)
 })
 
-test('a route that throws or does not exist faults its input', t => {
+test('a command that throws or does not exist faults its input', t => {
   const kernel = world(A)
   t.like(kernel.fold('nowhere', {}).reply, { ok: false, refusal: { code: 'KONOR_KERNEL_INPUT_FAULTED' } })
 })
 
-test('a command that a state does not take is refused by naming the state', t => {
+test('rejects an unhandled event that expects a reply, and names the state', t => {
   const kernel = world(A)
   t.like(kernel.send(A, 'DANCE', { expectsReply: true }).reply, {
     ok: false,
@@ -130,13 +130,13 @@ test('a command that a state does not take is refused by naming the state', t =>
   })
 })
 
-test('a fact that nobody takes is no error', t => {
+test('an unhandled event that expects no reply is not an error', t => {
   const kernel = world(A)
   t.true(kernel.send(A, 'DANCE').reply.ok)
   t.true(kernel.send('tally/zz', 'ADD').reply.ok)
 })
 
-test('an event that is taken without doing anything is no answer to a command, and no change', t => {
+test('a transition without effect counts as unhandled and changes nothing', t => {
   const kernel = world(A)
   t.like(kernel.send(A, 'IGNORE', { expectsReply: true }).reply, {
     refusal: { code: 'KONOR_ENGINE_NOT_POSSIBLE' },
@@ -144,20 +144,20 @@ test('an event that is taken without doing anything is no answer to a command, a
   t.is(kernel.record(A).changedSeq, 1)
 })
 
-test('the first reply holds', t => {
+test('the first reply wins', t => {
   const kernel = world(A, B)
   kernel.send(B, 'ADD')
-  const { reply } = kernel.do(tell(A, { type: 'ANSWER' }), tell(B, { type: 'ANSWER' }))
+  const { reply } = kernel.do(send(A, { type: 'ANSWER' }), send(B, { type: 'ANSWER' }))
   t.deepEqual(reply, { ok: true, body: 0 })
 })
 
-test('a child is an actor with its own address, at home at once', t => {
+test('a spawned child has its own address and receives messages immediately', t => {
   const kernel = world(A)
   kernel.send(A, 'CHILD', { child: B })
   t.is(kernel.tally(B).count, 11)
 })
 
-test('a birth over a living actor faults, over an ended one it begins anew', t => {
+test('spawning over a running actor faults, and spawning over a stopped one restarts it', t => {
   const kernel = world(A)
   t.false(kernel.do(spawn(A, 5)).reply.ok)
   t.is(kernel.tally(A).count, 0)
@@ -167,7 +167,7 @@ test('a birth over a living actor faults, over an ended one it begins anew', t =
   t.deepEqual(kernel.kernel.state.ended('tally'), [])
 })
 
-test('ended actors stay readable, the oldest go first', t => {
+test('stopped actors stay readable, and the oldest are evicted first', t => {
   const kernel = world(A, B, C)
   for (const address of [B, A, C]) kernel.send(address, 'CLOSE')
   t.false(kernel.has(B))
@@ -178,7 +178,7 @@ test('ended actors stay readable, the oldest go first', t => {
   t.deepEqual(kernel.kernel.state.ended('tally'), [C, B])
 })
 
-test('stop and stop-below remove without a word', t => {
+test('stop and stop-below remove actors without outputs', t => {
   const kernel = world(A, B, 'tally/x/1' as Address, 'tally/x/2' as Address, 'tally/xy' as Address)
   const { outputs } = kernel.do({ do: 'stop', address: A }, { do: 'stop-below', prefix: 'tally/x/' })
   t.deepEqual(outputs, [])
@@ -188,7 +188,7 @@ test('stop and stop-below remove without a word', t => {
   )
 })
 
-test('an effect is owed once a key, until its result is an input', t => {
+test('an effect is queued once per key and stays until its result arrives', t => {
   const kernel = world(A)
   kernel.send(A, 'OWE', { key: 'k1' })
   kernel.send(A, 'OWE', { key: 'k1' })
@@ -204,8 +204,8 @@ test('an effect is owed once a key, until its result is an input', t => {
   t.is(resumed.kernel.state.effectCount(), 0)
 })
 
-test('an input that faults owes nothing', t => {
+test('a faulted input queues no effects', t => {
   const kernel = world(A)
-  kernel.do(tell(A, { type: 'OWE', key: 'k1' }), tell(A, { type: 'UPDATE' }))
+  kernel.do(send(A, { type: 'OWE', key: 'k1' }), send(A, { type: 'UPDATE' }))
   t.is(kernel.kernel.state.effectCount(), 0)
 })

@@ -3,41 +3,41 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, type Deadline, isDone, valueOf } from './actor-record.ts'
-import type { ChartRegistry } from './machine.ts'
+import type { StatechartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
-import type { Audit, FoldResult, Input, Output, Reply, Route } from './input.ts'
+import type { Audit, FoldResult, Input, Output, Reply, CommandHandler } from './input.ts'
 import type { Position, StateView } from './kernel-state.ts'
 import type { ActorStep } from './step.ts'
 
-/** Effects that may wait in the outbox; since fold version 7 one for each actor, where that is more. */
+/** Maximum number of effects in the outbox. Since fold version 7, the limit is at least one per actor. */
 export const OUTBOX_MAX = 10_000
-/** Internal messages that one input may cause before it counts as a runaway. */
+/** Maximum number of internal messages per input. Beyond it, the input counts as a runaway. */
 export const MESSAGES_MAX = 50_000
 /**
- * Since fold version 7 a large state allows more: so many for each of its actors. An input that concerns every actor
- * then still fits. A group is three actors or more, and a change takes it some sixteen messages.
+ * Since fold version 7, the message limit scales with the number of actors, so that an input can reach all of them. A
+ * group has at least three actors, and a change costs it about sixteen messages.
  */
 export const MESSAGES_PER_ACTOR_MAX = 16
 
 export interface FoldContext {
-  readonly charts: ChartRegistry
-  readonly routes: Readonly<Record<string, Route>>
-  /** Told of each message that actors send one another; for people who look. */
+  readonly charts: StatechartRegistry
+  readonly routes: Readonly<Record<string, CommandHandler>>
+  /** Called for each message between actors, for inspection tools. */
   readonly onMessage?: ((message: SentMessage) => void) | undefined
 }
 
 export interface SentMessage {
-  /** An actor, or `router`: what the input itself asked for. */
+  /** An actor, or `router` for a message from the input's command. */
   readonly from: Address
   readonly to: Address
-  /** `SPAWNED` for the birth of an actor. */
+  /** `SPAWNED` when an actor is created. */
   readonly event: string
 }
 
 /**
- * Folds one input to quiescence on top of `below`. Pure: same state, input and stamp give the same changes, reply
- * and outputs. A throw, or more messages than one input may cause, discards every change of this input and gives the
- * refusal `KONOR_KERNEL_INPUT_FAULTED` that its sender receives; the records before and after it are not harmed.
+ * Folds one input to quiescence on top of `below`. It is pure: the same state, input and stamp produce the same
+ * changes, reply and outputs. An exception or too many messages discard all changes of this input and return
+ * `KONOR_KERNEL_INPUT_FAULTED` to its sender. Other inputs are unaffected.
  */
 export function foldInput(
   context: FoldContext,
@@ -53,7 +53,7 @@ export function foldInput(
     draft.mergeInto(below)
     return folded
   } catch (thrown) {
-    // The thrown text may name engine internals that differ between Node versions: it must not enter the state.
+    // Keep the exception's text out of the state, because it may differ between Node versions.
     const where = fold.where
     const data = { route: input.route, actor: where.address, event: where.event, runaway: thrown === RUNAWAY }
     const message = `command ${input.route} failed at ${where.address || 'its route'} on ${where.event || 'entry'}`
@@ -86,7 +86,7 @@ class Fold {
   #reply: Reply | undefined
   #audit: Audit | undefined
   #messages = 0
-  /** What was being done, for the report of a fault. */
+  /** The current actor and event, for the fault report. */
   where = { address: '', event: '' }
 
   constructor(context: FoldContext, draft: Draft, at: Stamp, position: Position) {
@@ -102,24 +102,24 @@ class Fold {
   run(input: Input): FoldResult {
     const route = this.#context.routes[input.route]
     if (route === undefined) throw new TypeError(`no route ${input.route}`)
-    const routed = route(this.#draft, input, this.#at, this.#position)
-    this.#audit = routed.audit
-    if ('refuse' in routed) return this.#told(input, { ok: false, refusal: routed.refuse })
-    if (routed.reply !== undefined) this.#reply = { ok: true, body: routed.reply }
-    this.#carryOut('router' as Address, routed.instructions)
+    const result = route(this.#draft, input, this.#at, this.#position)
+    this.#audit = result.audit
+    if ('refuse' in result) return this.#resultOf(input, { ok: false, refusal: result.refuse })
+    if (result.reply !== undefined) this.#reply = { ok: true, body: result.reply }
+    this.#execute('router' as Address, result.instructions)
     this.#drain()
-    if (routed.whenAccepted !== undefined && this.#reply?.ok !== false) {
-      this.#carryOut('router' as Address, routed.whenAccepted)
+    if (result.whenAccepted !== undefined && this.#reply?.ok !== false) {
+      this.#execute('router' as Address, result.whenAccepted)
       this.#drain()
     }
-    return this.#told(input, this.#reply ?? NOT_HANDLED)
+    return this.#resultOf(input, this.#reply ?? NOT_HANDLED)
   }
 
-  #told(input: Input, reply: Reply): FoldResult {
+  #resultOf(input: Input, reply: Reply): FoldResult {
     return { reply, outputs: [...this.auditOf(input, reply), ...this.#outputs] }
   }
 
-  /** The audit entry of the input, where its route asked for one: what came of it stands before all that it caused. */
+  /** Returns the input's audit entry, if its command requested one. The entry precedes all other outputs. */
   auditOf(input: Input, reply: Reply): readonly Output[] {
     if (this.#audit === undefined) return []
     const { action, resource, detail } = this.#audit
@@ -132,7 +132,7 @@ class Fold {
   }
 
   #drain(): void {
-    // The queue grows while it is walked: messages are delivered in the order they were sent, to quiescence.
+    // The queue grows during iteration, so messages are delivered in FIFO order until quiescence.
     for (const message of this.#queue) {
       if (++this.#messages > this.#messagesMax) throw RUNAWAY
       this.#deliver(message)
@@ -143,15 +143,16 @@ class Fold {
   #deliver({ to, event }: Message): void {
     const record = this.#draft.get(to)
     this.where = { address: to, event: event.type }
-    // Nobody there, or ended: a message to the past. Level-triggered state makes that harmless.
-    if (record === undefined) return this.#unheard(to, event, 'not-found')
+    // The actor is missing or has stopped. State is level-triggered, so dropping the message is harmless.
+    if (record === undefined) return this.#rejectUnhandled(to, event, 'not-found')
     const step = record.machine.step(record.snapshot, event, this.#at)
-    if (!step.handled) return this.#unheard(to, event, isDone(record) ? 'ended' : stateText(valueOf(record)))
+    if (!step.handled)
+      return this.#rejectUnhandled(to, event, isDone(record) ? 'ended' : stateText(valueOf(record)))
     this.#settle(record.address, record.machine, step, record.deadlines)
   }
 
-  /** Somebody waits for an answer to a command and the chart has none: its state is the answer. */
-  #unheard(to: Address, event: ActorEvent, state: string): void {
+  /** If the sender of an unhandled event expects a reply, rejects the event and names the actor's state. */
+  #rejectUnhandled(to: Address, event: ActorEvent, state: string): void {
     if (event['expectsReply'] !== true || this.#reply !== undefined) return
     const missing = state === 'not-found'
     this.#reply = {
@@ -182,7 +183,7 @@ class Fold {
     if (!isDone(record)) this.#draft.set(record)
     else if (machine.chart.retain === undefined) this.#draft.delete(address)
     else this.#draft.keepEnded(record, machine.chart.retain)
-    this.#carryOut(address, step.instructions)
+    this.#execute(address, step.instructions)
   }
 
   #deadlinesAfter(before: ActorRecord['deadlines'], step: ActorStep): ActorRecord['deadlines'] {
@@ -197,7 +198,7 @@ class Fold {
     return after
   }
 
-  #carryOut(from: Address, instructions: readonly Instruction[]): void {
+  #execute(from: Address, instructions: readonly Instruction[]): void {
     for (const instruction of instructions) {
       switch (instruction.do) {
         case 'tell':
@@ -248,15 +249,15 @@ class Fold {
     }
     this.where = { address, event: 'spawn' }
     if (++this.#messages > this.#messagesMax) throw RUNAWAY
-    const machine = this.#context.charts.machineOf(chart ?? this.#bornWith(address))
+    const machine = this.#context.charts.machineOf(chart ?? this.#statechartFor(address))
     this.#settle(address, machine, machine.start(input, this.#at, address), {})
   }
 
-  #bornWith(address: Address): string {
+  #statechartFor(address: Address): string {
     return this.#context.charts.newestOf(kindOf(address), this.#position.foldVersion)
   }
 
-  /** A deadline fires once, also when no guard of its `after` holds: it must not wait in the state for ever. */
+  /** Consumes the deadline even if no guard of its `after` passes, so that it does not stay in the state forever. */
   #fire(address: Address, timer: string): void {
     const record = this.#draft.get(address)
     const deadline = record?.deadlines[timer]
@@ -266,14 +267,15 @@ class Fold {
     this.#queue.push({ to: address, event: deadline.event })
   }
 
-  #postpone(record: ActorRecord, standsSinceMs: number): void {
+  #postpone(record: ActorRecord, pausedSinceMs: number): void {
     const before = Object.entries(record.deadlines)
     if (before.length === 0) return
     const { seq, timeMs } = this.#at
     const after = before.map(([timer, deadline]) => {
-      // One that was set meanwhile has stood still since then only; those that do not say when are of before.
+      // A timer set during the pause moves only by the time since it was set. Timers without `sinceMs` predate the
+      // pause.
       const { dueMs, sinceMs = 0 } = deadline
-      return [timer, { ...deadline, dueMs: dueMs + timeMs - Math.max(standsSinceMs, sinceMs) }] as const
+      return [timer, { ...deadline, dueMs: dueMs + timeMs - Math.max(pausedSinceMs, sinceMs) }] as const
     })
     this.#draft.set({ ...record, deadlines: Object.fromEntries(after), changedSeq: seq })
   }
@@ -289,16 +291,16 @@ function stateText(value: CborValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** The route by which a due deadline reaches its actor; a timer that was cancelled meanwhile is ignored. */
-export const timerDueRoute: Route = (view, input, at) => {
+/** The command that delivers a due timer to its actor. It ignores a timer that was canceled meanwhile. */
+export const timerDueCommand: CommandHandler = (view, input, at) => {
   const { address, timer } = input.body as { address: Address; timer: string }
   const deadline = view.get(address)?.deadlines[timer]
   if (deadline === undefined || deadline.dueMs > at.timeMs) return { instructions: [] }
   return { instructions: [{ do: 'fire', address, timer }] }
 }
 
-/** The route by which an effect's result leaves the outbox and reaches the actor that asked for it. */
-export const effectDoneRoute: Route = (view: StateView, input) => {
+/** The command that removes an effect from the outbox and delivers its result to the requesting actor. */
+export const effectDoneCommand: CommandHandler = (view: StateView, input) => {
   const { key, event } = input.body as unknown as { key: string; event: ActorEvent }
   const effect = view.effect(key)
   if (effect === undefined) return { instructions: [] }

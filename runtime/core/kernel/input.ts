@@ -4,42 +4,42 @@ import type { Instruction, InputRefusal, Stamp } from '../../../actors/vocabular
 import type { Position, StateView } from './kernel-state.ts'
 
 /**
- * One input of the fold. `route` names the pure function that decides about it; `by` is the principal; `body` is plain
- * data. Everything the outside may ever tell the state passes here, so it is all in the journal.
+ * One input of the fold. `route` names the command that handles it, `by` is the principal, and `body` is plain data.
+ * Every external change to the state is an input, so the journal records all of them.
  */
 export interface Input {
   readonly route: string
   readonly by: string
   readonly scopes: readonly string[]
   readonly body: CborValue
-  /** W3C trace id of the request that caused it. */
+  /** W3C trace ID of the request that caused the input. */
   readonly trace?: string
-  /** From where somebody asked, for the audit. */
+  /** The caller's address, for the audit log. */
   readonly ip?: string
-  /** Why they asked, for the audit. No record before fold version 7 has one. */
+  /** The caller's reason, for the audit log. Absent before fold version 7. */
   readonly message?: string
 }
 
-/** What a route decides: to refuse (nothing changes), or the messages that carry the input out. */
-export type Routed =
+/** A command's decision: a rejection, which changes nothing, or the instructions that execute the input. */
+export type CommandResult =
   | { readonly refuse: InputRefusal; readonly audit?: Audit }
   | {
       readonly instructions: readonly Instruction[]
-      /** Carried out after those, unless the actor that answers has refused. */
+      /** Executed after `instructions`, unless the replying actor rejected the input. */
       readonly whenAccepted?: readonly Instruction[]
       readonly audit?: Audit
       readonly reply?: CborValue
     }
 
-/** What the audit says of an input; it becomes the first output of the input's own record. */
+/** The audit entry of an input. It becomes the input's first output. */
 export interface Audit {
   readonly action: string
   readonly resource: string
   readonly detail: Readonly<Record<string, CborValue>>
 }
 
-/** A route: pure, reads the state as the fold sees it, decides. A throw faults this input only. */
-export type Route = (view: StateView, input: Input, at: Stamp, position: Position) => Routed
+/** A pure function that reads the state and decides on an input. An exception faults only this input. */
+export type CommandHandler = (view: StateView, input: Input, at: Stamp, position: Position) => CommandResult
 
 /** One public output of a fold. Audit entries are outputs of type `audit`. */
 export interface Output {

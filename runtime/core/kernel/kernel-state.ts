@@ -2,40 +2,39 @@ import { type Address, type KindIn, kindOf } from '../../../actors/vocabulary/ad
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ActorRecord } from './actor-record.ts'
 
-/** An effect that the host owes the world: kept until its result is an input. */
+/** A side effect in the outbox. It stays there until its result arrives as an input. */
 export interface Effect {
   readonly key: string
   readonly kind: string
   readonly data: CborValue
-  /** The actor that asked: its result goes there. */
+  /** The actor that requested the effect and receives its result. */
   readonly from: Address
   readonly sinceSeq: number
 }
 
-/** Reads of the state; what routers decide on. */
+/** Read access to the state, as commands use it. */
 export interface StateView {
   get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined
-  /** All actors of a kind, in the order of their addresses. */
+  /** Returns all actors of a kind, in address order. */
   list<Kind extends string>(kind: Kind): readonly ActorRecord<Kind>[]
-  /** The actors whose address starts with `KIND/PREFIX/`, in address order. */
+  /** Returns the actors whose address starts with `KIND/PREFIX/`, in address order. */
   listBelow<Prefix extends string>(prefix: Prefix): readonly ActorRecord<KindIn<Prefix>>[]
-  /** The actors that stand under a key of an index, in address order. */
+  /** Returns the actors under an index key, in address order. */
   listUnder<Kind extends string>(index: ActorIndex<Kind>, key: string): readonly ActorRecord<Kind>[]
-  /** Their number and weight, without a look at any of them. */
+  /** Returns the count and total weight under an index key, without reading the actors. */
   totalUnder(index: ActorIndex, key: string): Total
-  /** How many actors there are of all kinds. */
+  /** Returns the number of actors of all kinds. */
   actorCount(): number
-  /** How many actors of a kind there are, ended ones that are still readable included. */
+  /** Returns the number of actors of a kind, including retained stopped ones. */
   count(kind: string): number
   effects(): ReadonlyMap<string, Effect>
-  /** The effect that waits under `key`. */
   effect(key: string): Effect | undefined
   effectCount(): number
-  /** Ended actors of a kind that are still readable, oldest first: what `retain` counts. */
+  /** Returns the retained stopped actors of a kind, oldest first. `retain` limits this list. */
   ended(kind: string): readonly Address[]
 }
 
-/** Where a fold stands: the last record that was folded. */
+/** The position of the last folded record. */
 export interface Position {
   readonly timeline: number
   readonly epoch: number
@@ -46,11 +45,11 @@ export interface Position {
 
 const ZERO_POSITION: Position = { timeline: 1, epoch: 0, seq: 0, timeMs: 0, foldVersion: 0 }
 
-/** The whole state: actors, outbox, ended actors still readable, and the position. */
+/** The whole state: actors, outbox, retained stopped actors and position. */
 export class KernelState implements StateView {
   position: Position = ZERO_POSITION
   readonly #kinds = new Map<string, Map<Address, ActorRecord>>()
-  /** Addresses of a kind in order, until one is added or removed: replacing a record does not sort again. */
+  /** Sorted addresses by kind. Only adding or removing an actor invalidates the cache. */
   readonly #sorted = new Map<string, readonly Address[]>()
   readonly #effects = new Map<string, Effect>()
   readonly #ended = new Map<string, readonly Address[]>()
@@ -131,7 +130,7 @@ export class KernelState implements StateView {
     return this.#effects.size
   }
 
-  /** The same state, to go on from by itself. Records never change, so the two share them. */
+  /** Returns an independent copy. Records are immutable, so both states share them. */
   copy(): KernelState {
     const copy = new KernelState()
     copy.position = this.position
@@ -181,7 +180,7 @@ export class KernelState implements StateView {
     for (const kind of [...this.#kinds.keys()].sort()) yield* this.list(kind)
   }
 
-  /** Every kind with ended actors, for the state's bytes. */
+  /** Returns the stopped actors by kind, for serialization. */
   allEnded(): Readonly<Record<string, readonly Address[]>> {
     return Object.fromEntries([...this.#ended].filter(([, addresses]) => addresses.length > 0))
   }
@@ -200,18 +199,18 @@ function lowerBound(addresses: readonly Address[], prefix: string): number {
 }
 
 /**
- * A way to find actors of one kind without walking all of them. It is derived from the actors when it is first asked,
- * and is no part of the state's bytes. Both functions are pure.
+ * A secondary index over actors of one kind. It is built on first use and is not part of the serialized state. Both
+ * functions must be pure.
  */
 export interface ActorIndex<Kind extends string = string> {
   readonly kind: Kind
-  /** The keys under which an actor is found, each once. */
+  /** Returns the actor's distinct index keys. */
   keysOf(record: ActorRecord<Kind>): Iterable<string>
-  /** A whole number that is added up for each key. */
+  /** Returns an integer weight, which is summed per key. */
   weightOf?(record: ActorRecord<Kind>): number
 }
 
-/** How many actors stand under a key, and what they weigh together. */
+/** The number and total weight of the actors under an index key. */
 export interface Total {
   readonly count: number
   readonly weight: number
@@ -223,15 +222,15 @@ interface Entry {
   weight: number
 }
 
-/** An actor before and after a change; undefined where it is not there. */
+/** An actor before and after a change. Undefined means that it does not exist. */
 type Change = readonly [before: ActorRecord | undefined, after: ActorRecord | undefined]
 type Table = Map<string, Entry>
 
 const NO_ENTRY: Entry = { addresses: new Set(), count: 0, weight: 0 }
 
 /**
- * The indexes that a state or a draft has been asked for, kept up with its changes. Those of a draft hold only what it
- * changed, so their totals may be negative.
+ * The indexes of a state or draft, built on demand and updated incrementally. A draft's indexes contain only its
+ * changes, so their totals may be negative.
  */
 export class IndexTables {
   readonly #tables = new Map<ActorIndex, Table>()

@@ -1,12 +1,12 @@
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { defineChart } from '../../../actors/vocabulary/chart.ts'
+import { defineStatechart } from '../../../actors/vocabulary/statechart.ts'
 import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
-import { emit, type Instruction, spawn, tell } from '../../../actors/vocabulary/instruction.ts'
+import { emit, type Instruction, spawn, send } from '../../../actors/vocabulary/instruction.ts'
 import { valueOf } from './actor-record.ts'
-import { createChartRegistry } from './machine.ts'
+import { createStatechartRegistry } from './machine.ts'
 import type { Draft } from './draft.ts'
-import { effectDoneRoute, timerDueRoute } from './fold.ts'
+import { effectDoneCommand, timerDueCommand } from './fold.ts'
 import type { FoldResult, Input } from './input.ts'
 import { Kernel } from './kernel.ts'
 import type { Position } from './kernel-state.ts'
@@ -17,12 +17,12 @@ interface Tally {
   readonly heard: readonly string[]
 }
 
-interface Says {
+interface TextEvent {
   readonly say: string
 }
 
-/** An actor that counts, passes messages on, makes children, owes effects, and can be made to throw. */
-export const tallyChart = defineChart<Tally>({
+/** A test actor that counts, relays messages, spawns children, queues effects and throws on request. */
+export const tallyStatechart = defineStatechart<Tally>({
   kind: 'tally',
   name: 'tally@1',
   retain: 2,
@@ -58,7 +58,7 @@ export const tallyChart = defineChart<Tally>({
   },
   updates: {
     add: ({ count }) => ({ count: count + 1 }),
-    hear: ({ heard }, { say }: Says) => ({ heard: [...heard, say] }),
+    hear: ({ heard }, { say }: TextEvent) => ({ heard: [...heard, say] }),
     hearRelay: ({ heard }) => ({ heard: [...heard, 'relayed'] }),
     fail: () => {
       throw new Error('an update that throws')
@@ -67,23 +67,23 @@ export const tallyChart = defineChart<Tally>({
   instructions: {
     announceBirth: ({ name }) => emit('tally.born', { name }),
     announce: ({ count }) => emit('tally.added', { count }),
-    relay: (_, { to, say }: { readonly to: readonly string[] } & Says) =>
-      to.map(one => tell(one as Address, { type: 'HEAR', say })),
-    runOn: ({ name }) => tell(name as Address, { type: 'RUN' }),
+    relay: (_, { to, say }: { readonly to: readonly string[] } & TextEvent) =>
+      to.map(one => send(one as Address, { type: 'HEAR', say })),
+    runOn: ({ name }) => send(name as Address, { type: 'RUN' }),
     failToSay: () => {
       throw new Error('an instruction that throws')
     },
     bear: (_, { child }: { readonly child: string }) => [
       spawn(child as Address, 10),
-      tell(child as Address, { type: 'ADD' }),
+      send(child as Address, { type: 'ADD' }),
     ],
     owe: (_, { key }: { readonly key: string }) => ({ do: 'effect', key, kind: 'pay', data: { key } }),
     answer: ({ count }) => ({ do: 'reply', body: count }),
   },
 })
 
-/** An actor with deadlines: it bakes for a minute, and may be disturbed. */
-export const ovenChart = defineChart<{ readonly done: number; readonly minutes: number }>({
+/** A test actor with a one-minute deadline that events can cancel or restart. */
+export const ovenStatechart = defineStatechart<{ readonly done: number; readonly minutes: number }>({
   kind: 'oven',
   name: 'oven@1',
   initialContext: input => ({ done: 0, minutes: Number(input ?? 1) }),
@@ -104,27 +104,27 @@ export const ovenChart = defineChart<{ readonly done: number; readonly minutes: 
   delays: { bake: ({ minutes }) => minutes * 60_000 },
 })
 
-/** A kernel with these two charts; its one open route carries out the instructions that it is given. */
+/** A kernel with these two statecharts. Its `do` command executes the instructions in the input. */
 export class TestKernel {
   readonly kernel: Kernel
   timeMs = 0
 
   constructor(stateBytes?: Uint8Array) {
-    this.kernel = new Kernel(createChartRegistry([tallyChart, ovenChart]), {
+    this.kernel = new Kernel(createStatechartRegistry([tallyStatechart, ovenStatechart]), {
       do: (_, input) => ({ instructions: input.body as unknown as Instruction[] }),
       ask: (_, input) => ({
         audit: { action: 'test.ask', resource: 'tally/a', detail: {} },
         instructions: input.body as unknown as Instruction[],
       }),
       refuse: () => ({ refuse: { code: 'KONOR_ENGINE_DENIED', message: 'no' } }),
-      timer: timerDueRoute,
-      effect: effectDoneRoute,
+      timer: timerDueCommand,
+      effect: effectDoneCommand,
     })
     if (stateBytes !== undefined) this.kernel.restore(stateBytes)
     this.timeMs = this.kernel.position.timeMs
   }
 
-  /** Folds one input as a record of its own and makes it state. */
+  /** Folds one input as a separate record and commits it. */
   fold(route: string, body: unknown): FoldResult {
     const draft = this.kernel.draft()
     const folded = this.foldOn(draft, route, body)
@@ -143,7 +143,7 @@ export class TestKernel {
   }
 
   send(address: string, type: string, data: object = {}): FoldResult {
-    return this.do(tell(address as Address, { type, ...data }))
+    return this.do(send(address as Address, { type, ...data }))
   }
 
   next(): Position {

@@ -1,15 +1,15 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Stamp } from '../../../actors/vocabulary/instruction.ts'
-import type { ChartRegistry } from './machine.ts'
+import type { StatechartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
 import { type FoldContext, foldInput, type SentMessage } from './fold.ts'
-import type { FoldResult, Input, Route } from './input.ts'
+import type { FoldResult, Input, CommandHandler } from './input.ts'
 import { KernelState, type Position } from './kernel-state.ts'
 import { decodeBatch, encodeOutputs } from './record-codec.ts'
 import { decodeState } from './state-codec.ts'
 
-/** What the kernel needs of a journal record to fold it. */
+/** The fields of a journal record that the kernel needs to fold it. */
 export interface FoldableRecord {
   readonly seq: number
   readonly timeline: number
@@ -21,17 +21,17 @@ export interface FoldableRecord {
 }
 
 /**
- * The replicated state machine: `state = fold(journal)`. It holds the durable state; a leader folds ahead into a
- * `Draft` and makes it state (`commit`) only when the journal has it.
+ * The replicated state machine: `state = fold(journal)`. It holds the durable state. A leader folds speculatively into
+ * a `Draft` and calls `commit` only after the journal has stored the records.
  */
 export class Kernel {
   readonly #context: FoldContext
   readonly #trail: Trail | undefined
   #state: KernelState
 
-  /** With `trail` it leaves former states behind for `past`. */
-  constructor(charts: ChartRegistry, routes: Readonly<Record<string, Route>>, trail?: Trail) {
-    this.#context = { charts, routes }
+  /** With `trail`, the kernel retains earlier states for `past`. */
+  constructor(charts: StatechartRegistry, commands: Readonly<Record<string, CommandHandler>>, trail?: Trail) {
+    this.#context = { charts, routes: commands }
     this.#trail = trail
     this.#state = new KernelState()
   }
@@ -45,17 +45,17 @@ export class Kernel {
     return this.#state.position
   }
 
-  /** Begins from a checkpoint instead of from nothing. */
+  /** Loads the state from a checkpoint. */
   restore(stateBytes: Uint8Array): void {
     this.#state = decodeState(stateBytes, this.#context.charts)
   }
 
-  /** A kernel in the same state, which goes its own way from here. */
+  /** Returns an independent kernel in the same state. */
   fork(): Kernel {
     return this.#forkAt(this.#state)
   }
 
-  /** A kernel in the nearest state at or before record `seq` that this one left behind on its way. */
+  /** Returns a kernel in the nearest retained state at or before record `seq`. */
   past(seq: number): Kernel | undefined {
     const state = this.#trail?.before(seq)
     return state && this.#forkAt(state)
@@ -77,7 +77,7 @@ export class Kernel {
     return new Draft(draft)
   }
 
-  /** Folds one input on top of `draft`, as the fold version of `position` does. */
+  /** Folds one input on top of `draft`, under the fold version of `position`. */
   fold(
     draft: Draft,
     input: Input,
@@ -89,7 +89,7 @@ export class Kernel {
     return foldInput(context, draft, input, at, position)
   }
 
-  /** The records of `draft` are durable: its changes become the state. */
+  /** Applies a draft to the state once its records are durable. */
   commit(draft: Draft, position: Position): void {
     draft.applyTo(this.#state)
     this.#state.position = position
@@ -97,8 +97,8 @@ export class Kernel {
   }
 
   /**
-   * Folds a record that is durable already (replay, or a follower). Its outputs must come out as they were stored:
-   * `KONOR_KERNEL_DIVERGED` names the first record where they do not. Answers what the record changed.
+   * Folds a durable record, during replay or on a follower, and returns its changes. Throws `KONOR_KERNEL_DIVERGED` if
+   * the outputs differ from the stored ones.
    */
   replay(record: FoldableRecord): Draft {
     const { draft, position } = this.refold(record)
@@ -106,7 +106,7 @@ export class Kernel {
     return draft
   }
 
-  /** As `replay`, but leaves the state as it is: `commit` the draft to go on. */
+  /** Like `replay`, but does not change the state. Call `commit` with the draft to advance. */
   refold(
     record: FoldableRecord,
     onMessage?: (message: SentMessage) => void,
@@ -136,17 +136,17 @@ export class Kernel {
   }
 }
 
-/** Actors that change between two states of a trail: to fold that much again takes some tenths of a second. */
+/** Number of actor changes between two retained states. Refolding that many takes a few tenths of a second. */
 const TRAIL_STEP_CHANGES = 4_000
-/** How far a trail goes back: at most so many former versions of actors are kept in memory for it. */
+/** Maximum number of earlier actor versions that a trail retains in memory. */
 const TRAIL_CHANGES_MAX = 64_000
 
 /**
- * Former states of a kernel, some way apart: a read of the past folds from the nearest, and not from a checkpoint
- * that may lie thousands of records before. States share what did not change between them.
+ * Retains earlier states of a kernel at intervals. A historical read folds from the nearest one instead of from a
+ * checkpoint that may be thousands of records older. The states share unchanged actors.
  */
 export class Trail {
-  /** Oldest first, each with what had changed since the one before. */
+  /** Oldest first, each with the number of changes since the previous one. */
   readonly #states: { readonly state: KernelState; readonly changes: number }[] = []
   readonly #stepChanges: number
   readonly #changesMax: number
@@ -158,7 +158,7 @@ export class Trail {
     this.#changesMax = changesMax
   }
 
-  /** `state` moved on by one record, which changed so many actors. */
+  /** Records that `state` advanced by one record, which changed `changed` actors. */
   note(state: KernelState, changed: number): void {
     this.#sinceLast += changed
     if (this.#sinceLast < this.#stepChanges) return
@@ -168,7 +168,7 @@ export class Trail {
     while (this.#changes > this.#changesMax) this.#changes -= this.#states.shift()?.changes ?? this.#changes
   }
 
-  /** The newest state at or before `seq`. It must not be changed. */
+  /** Returns the newest state at or before `seq`. The caller must not modify it. */
   before(seq: number): KernelState | undefined {
     return this.#states.findLast(({ state }) => state.position.seq <= seq)?.state
   }

@@ -1,17 +1,17 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { AnyChart, NamedRef } from '../../../actors/vocabulary/chart.ts'
+import type { AnyStatechart, NamedRef } from '../../../actors/vocabulary/statechart.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 type StateNode = AnyStateMachine['root']
 export type Transition = ReturnType<AnyStateMachine['getTransitionData']>[number]
 
-/** An action as a compiled chart has it: ours by name, or XState's own for the timers of an `after`. */
+/** A compiled action: one of ours by name, or XState's action for an `after` timer. */
 export type Action = StateNode['entry'][number]
 
-/** The states that an actor is in, as XState lists them, and the value that it gives them. */
+/** An actor's active state nodes, as XState lists them, and their state value. */
 interface Configuration {
   readonly nodes: readonly StateNode[]
   readonly value: AnyMachineSnapshot['value']
@@ -19,42 +19,42 @@ interface Configuration {
   readonly moves: Map<Transition, Move>
 }
 
-/** What taking a transition from one configuration does, whatever the context. */
+/** The context-independent result of one transition from one configuration. */
 export interface Move {
-  /** On the way out, of the transition itself, and on the way in, in that order. */
+  /** Exit, transition and entry actions, in that order. */
   readonly actions: readonly Action[]
   readonly to: Configuration
 }
 
-/** As XState tells of each: of a step that an event causes, and of the eventless ones that follow. */
+/** XState's report of one microstep: the one that an event causes, or a following eventless one. */
 export interface Microstep {
   readonly event: object
   readonly snapshot: AnyMachineSnapshot
   readonly _transitions: readonly Transition[]
 }
 
-/** Into the first states of an actor. */
-export interface Birth extends Move {
-  /** An actor that was just born, of which all but the context is as with every other. */
+/** The move into an actor's initial states. */
+export interface InitialMove extends Move {
+  /** The initial snapshot. Only the context differs between actors. */
   readonly from: AnyMachineSnapshot
 }
 
 /**
- * The moves of one machine that XState has made before. Which states a transition leaves and enters follows from the
- * chart alone, and working it out is most of what a step costs: so it is asked for once, and then remembered. There are
- * at most as many as the chart has transitions and configurations. Without them the same journal takes 2.5 times as
- * long to fold (`shortcutsWorth` of `node build/runtime/core/leader/kernel.bench.js`).
+ * Memoizes the transitions of one XState machine. The exit and entry sets of a transition depend only on the
+ * statechart, and computing them is most of a step's cost. The cache is bounded by the statechart's transitions and
+ * configurations. Without it, folding takes 2.5 times as long (`shortcutsWorth` in `node
+ * build/runtime/engine/kernel.bench.js`).
  */
-export class KnownMoves {
+export class TransitionCache {
   readonly #configurations = new Map<string, Configuration>()
   readonly #byNodes = new WeakMap<readonly StateNode[], Configuration>()
-  #birth: Birth | undefined
+  #initialMove: InitialMove | undefined
 
-  get birth(): Birth | undefined {
-    return this.#birth
+  get initialMove(): InitialMove | undefined {
+    return this.#initialMove
   }
 
-  /** The commonest move by far leaves no state: that one is known from the beginning. */
+  /** A targetless transition, the most common kind, needs no earlier XState run. */
   find(from: AnyMachineSnapshot, transition: Transition): Move | undefined {
     return this.findNext(this.#configurationOf(from), transition)
   }
@@ -68,18 +68,22 @@ export class KnownMoves {
     return move
   }
 
-  /** XState has made an actor, and taken the eventless transitions that were possible then. */
-  learnBirth(machine: AnyStateMachine, born: AnyMachineSnapshot, microsteps: readonly Microstep[]): void {
-    const from = microsteps.length === 0 ? born : firstStatesOf(machine)
+  /** Caches the initial move, and the eventless transitions that followed it. */
+  learnInitialMove(
+    machine: AnyStateMachine,
+    initial: AnyMachineSnapshot,
+    microsteps: readonly Microstep[],
+  ): void {
+    const from = microsteps.length === 0 ? initial : initialSnapshotOf(machine)
     if (from.status !== 'active') return
     const to = this.#configurationOf(from)
-    this.#birth ??= { actions: entriesOf(to.nodes), to, from }
+    this.#initialMove ??= { actions: entriesOf(to.nodes), to, from }
     this.learn(from, microsteps)
   }
 
-  /** XState has made these steps, one after the other. */
+  /** Caches the moves of these consecutive microsteps. */
   learn(from: AnyMachineSnapshot, microsteps: readonly Microstep[]): void {
-    // What a transition raises, or the end of a region, makes steps of its own: they are left to XState.
+    // Raised events and completed regions cause further steps, which are left to XState.
     if (microsteps.some(({ event }) => event !== microsteps[0]?.event)) return
     let before = from
     for (const { snapshot, _transitions: taken } of microsteps) {
@@ -97,7 +101,7 @@ export class KnownMoves {
     const to = this.#configurationOf(after)
     const left = nodes.filter(node => isBelow(node, domain)).sort((a, b) => b.order - a.order)
     const entered = to.nodes.filter(node => isBelow(node, domain))
-    // An actor that has come to its end leaves all its states, the innermost first.
+    // An actor that stops exits all its states, innermost first.
     const over = to.status === 'done' ? [...to.nodes].sort((a, b) => b.order - a.order) : []
     const actions = [
       ...left.flatMap(node => node.exit),
@@ -111,7 +115,7 @@ export class KnownMoves {
   #configurationOf({ _nodes: nodes, value, status }: AnyMachineSnapshot): Configuration {
     const known = this.#byNodes.get(nodes)
     if (known !== undefined) return known
-    // In the order of the list: it decides in which order regions act.
+    // The key preserves list order, which determines the order in which regions act.
     const name = nodes.map(({ order }) => order).join(' ')
     const configuration = this.#configurations.get(name) ?? { nodes, value, status, moves: new Map() }
     this.#configurations.set(name, configuration)
@@ -120,14 +124,14 @@ export class KnownMoves {
   }
 }
 
-/** An actor before its first eventless transition, with no context yet. */
-function firstStatesOf(machine: AnyStateMachine): AnyMachineSnapshot {
+/** Returns the snapshot before the first eventless transition, with an empty context. */
+function initialSnapshotOf(machine: AnyStateMachine): AnyMachineSnapshot {
   return machine.resolveState({ value: {}, context: {} })
 }
 
 /**
- * The state below which everything is left and entered (SCXML, `getTransitionDomain`); undefined where the chart's root
- * itself would be.
+ * Returns the state whose descendants the transition exits and enters (SCXML `getTransitionDomain`). Returns undefined
+ * if the transition would exit the root.
  */
 function domainOf({ source, target, reenter }: Transition): StateNode | undefined {
   const [only] = target ?? []
@@ -147,10 +151,10 @@ function entriesOf(nodes: readonly StateNode[]): Action[] {
   return [...nodes].sort((a, b) => a.order - b.order).flatMap(node => node.entry)
 }
 
-/** Names of compiled actions that are instructions begin so; their parameters are what they ask for. */
-export const INSTRUCT = 'instruct.'
+/** The name prefix of compiled actions that are instructions. Their `params` compute the instructions. */
+export const INSTRUCTION_PREFIX = 'instruct.'
 
-/** Transitions without an event that one event may lead to. */
+/** Maximum number of eventless transitions per event. */
 export const EVENTLESS_MAX = 1_000
 
 interface InstructAction {
@@ -160,34 +164,33 @@ interface InstructAction {
 
 type CompiledAction = InstructAction | { readonly type: string; readonly params?: unknown }
 
-/** A step of which every move was made before; undefined when XState must make it. */
-export function stepAgain(
-  chart: AnyChart,
+/** Runs a step from cached moves. Returns undefined if XState must compute it. */
+export function stepFromCache(
+  chart: AnyStatechart,
   machine: AnyStateMachine,
-  moves: KnownMoves,
+  moves: TransitionCache,
   snapshot: Snapshot,
   event: ActorEvent,
 ): ActorStep | undefined {
   const selected = machine.getTransitionData(snapshot as never, event as never)
-  // One in each of several regions.
+  // Several parallel regions have a transition.
   if (selected.length > 1) return undefined
   const [only] = selected
   if (only !== undefined) {
     const move = moves.find(snapshot, only)
-    return move && makeMoves(chart, moves, move, snapshot, event)
+    return move && runMoves(chart, moves, move, snapshot, event)
   }
   const isAtRest = eventless(chart, snapshot._nodes, snapshot.context as never, event) === undefined
   return isAtRest ? { snapshot, instructions: [], timers: [], handled: false } : undefined
 }
 
 /**
- * Moves that XState has made before, with another context: it would compute entry and exit sets, a new configuration
- * and its value once more; here the actions are run as they stand, in the same order and on the same context, and then
- * those of the eventless transitions that have become possible.
+ * Replays cached moves with a new context, without recomputing the entry and exit sets or the configuration. It runs
+ * the actions in the same order and on the same context as XState, and then follows any enabled eventless transitions.
  */
-function makeMoves(
-  chart: AnyChart,
-  moves: KnownMoves,
+function runMoves(
+  chart: AnyStatechart,
+  moves: TransitionCache,
   first: Move,
   snapshot: Snapshot,
   event: ActorEvent,
@@ -197,7 +200,7 @@ function makeMoves(
   let made = 0
   for (let move: Move | undefined = first; move !== undefined;) {
     if (++made > EVENTLESS_MAX) return undefined
-    const changed = makeMove(chart, move, context, event, step)
+    const changed = runMove(chart, move, context, event, step)
     if (changed === undefined) return undefined
     context = changed.context
     const { nodes, value, status }: Move['to'] = move.to
@@ -212,9 +215,9 @@ function makeMoves(
   return undefined
 }
 
-/** Runs the actions of a move: what they ask for goes to `step`, what becomes of the context is the answer. */
-function makeMove(
-  chart: AnyChart,
+/** Runs the actions of a move. Appends their instructions and timers to the step, and returns the new context. */
+function runMove(
+  chart: AnyStatechart,
   move: Move,
   before: never,
   event: ActorEvent,
@@ -229,7 +232,7 @@ function makeMove(
       continue
     }
     const { type, params } = action as unknown as CompiledAction
-    if (type.startsWith(INSTRUCT)) {
+    if (type.startsWith(INSTRUCTION_PREFIX)) {
       for (const instruction of (params as InstructAction['params'])({ context, event: event as never }))
         instructions.push(instruction)
     } else {
@@ -242,9 +245,9 @@ function makeMove(
   return { context }
 }
 
-/** The eventless transition that is possible now, as XState would choose it: the innermost, and the first there. */
+/** Selects the enabled eventless transition as XState does: the first one in the innermost state. */
 function eventless(
-  chart: AnyChart,
+  chart: AnyStatechart,
   nodes: Move['to']['nodes'],
   context: never,
   event: ActorEvent,
@@ -253,7 +256,7 @@ function eventless(
   for (const node of nodes) {
     if (node.type !== 'atomic' && node.type !== 'final') continue
     for (let state: typeof node | undefined = node; state !== undefined; state = state.parent) {
-      const first = state.always?.find(one => holds(chart, one.guard as NamedRef, context, event))
+      const first = state.always?.find(one => guardPasses(chart, one.guard as NamedRef, context, event))
       if (first === undefined) continue
       if (found !== undefined && found !== first) return 'several'
       found = first as Transition
@@ -263,8 +266,8 @@ function eventless(
   return found
 }
 
-/** What XState puts at the entry and the exit of a state with an `after`. */
-function timerChangeOf(chart: AnyChart, action: Action, context: never): TimerChange | undefined {
+/** Interprets the actions that XState adds to the entry and exit of a state with `after`. */
+function timerChangeOf(chart: AnyStatechart, action: Action, context: never): TimerChange | undefined {
   const { type, id, delay, event, sendId } = action as unknown as Partial<AfterAction>
   if (type === 'xstate.cancel' && sendId !== undefined) return { timer: 'cancel', id: sendId }
   const delayMs = typeof delay === 'string' ? chart.delays?.[delay]?.(context) : delay
@@ -280,24 +283,31 @@ interface AfterAction {
   readonly sendId: string
 }
 
-/** As `makeMove`, for the birth of an actor. What throws there is left to XState, which keeps it in the snapshot. */
-export function startAgain(
-  chart: AnyChart,
-  moves: KnownMoves,
+/**
+ * Starts an actor from cached moves. If anything throws, it defers to XState, which stores the error in the snapshot.
+ */
+export function startFromCache(
+  chart: AnyStatechart,
+  moves: TransitionCache,
   { input, at, self }: { readonly input: CborValue; readonly at: Stamp; readonly self: Address },
 ): ActorStep | undefined {
-  const { birth } = moves
+  const { initialMove: birth } = moves
   if (birth === undefined) return undefined
   try {
     const context = { ...(chart.initialContext(input, at, self) as object) }
     const event = { type: 'SPAWNED', at } as unknown as ActorEvent
-    return makeMoves(chart, moves, birth, { ...birth.from, context } as Snapshot, event)
+    return runMoves(chart, moves, birth, { ...birth.from, context } as Snapshot, event)
   } catch {
     return undefined
   }
 }
 
-function holds(chart: AnyChart, ref: NamedRef | undefined, context: never, event: ActorEvent): boolean {
+function guardPasses(
+  chart: AnyStatechart,
+  ref: NamedRef | undefined,
+  context: never,
+  event: ActorEvent,
+): boolean {
   if (ref === undefined) return true
   const { type, params } = typeof ref === 'string' ? { type: ref, params: undefined } : ref
   return chart.guards[type]?.(context, event as never, (params ?? {}) as never) ?? false

@@ -2,15 +2,15 @@ import { createMachine, raise } from 'xstate'
 import test from 'ava'
 import * as fc from 'fast-check'
 import type { Address } from '../../../actors/vocabulary/address.ts'
-import { type Chart, defineChart } from '../../../actors/vocabulary/chart.ts'
+import { type Statechart, defineStatechart } from '../../../actors/vocabulary/statechart.ts'
 import { createMachineOf, storedOf } from './machine.ts'
 import type { ActorStep } from './step.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** Regular runs use a tenth of the inputs. `KONOR_TEST=full` uses all. */
+const RUN_MULTIPLIER = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
-// These tests pin what `machine.ts` relies on inside XState. When one fails after an upgrade, the step from chart to
-// transition must be read again before anything else.
+// These tests pin the XState internals that `machine.ts` depends on. If one fails after an upgrade, first review how
+// statecharts are compiled and stepped.
 
 const at = { seq: 1, timeMs: 10, wallMs: 20 }
 const self = 'thing/1' as Address
@@ -19,8 +19,8 @@ interface Seen {
   readonly seen: readonly string[]
 }
 
-function chart(config: Chart<Seen>['config'], more: Partial<Chart<Seen>> = {}) {
-  return defineChart<Seen>({
+function statechart(config: Statechart<Seen>['config'], more: Partial<Statechart<Seen>> = {}) {
+  return defineStatechart<Seen>({
     kind: 'thing',
     name: 'thing@1',
     config,
@@ -36,9 +36,9 @@ function chart(config: Chart<Seen>['config'], more: Partial<Chart<Seen>> = {}) {
   })
 }
 
-test('an event that is not taken gives the very same snapshot', t => {
+test('an unhandled event returns the same snapshot object', t => {
   const machine = createMachineOf(
-    chart({ initial: 'a', states: { a: { on: { NO: { guard: 'never', target: 'a' } } } } }),
+    statechart({ initial: 'a', states: { a: { on: { NO: { guard: 'never', target: 'a' } } } } }),
   )
   const { snapshot } = machine.start(null, at, self)
   for (const type of ['UNKNOWN', 'NO']) {
@@ -49,17 +49,22 @@ test('an event that is not taken gives the very same snapshot', t => {
   }
 })
 
-test('an event that only instructs is taken', t => {
-  const machine = createMachineOf(chart({ initial: 'a', states: { a: { on: { SAY: { actions: 'say' } } } } }))
+test('an event that only produces instructions counts as handled', t => {
+  const machine = createMachineOf(
+    statechart({ initial: 'a', states: { a: { on: { SAY: { actions: 'say' } } } } }),
+  )
   const { snapshot } = machine.start(null, at, self)
   const step = machine.step(snapshot, { type: 'SAY' }, at)
   t.true(step.handled)
   t.deepEqual(step.instructions, [{ do: 'emit', event: 'said', data: { seen: [] } }])
 })
 
-test('at birth charts see SPAWNED with the stamp, later their event with the stamp', t => {
+test('a statechart receives a stamped SPAWNED event first, and stamped events afterwards', t => {
   const machine = createMachineOf(
-    chart({ initial: 'a', states: { a: { entry: ['see', 'say'], on: { GO: 'b' } }, b: { entry: 'see' } } }),
+    statechart({
+      initial: 'a',
+      states: { a: { entry: ['see', 'say'], on: { GO: 'b' } }, b: { entry: 'see' } },
+    }),
   )
   const born = machine.start(null, at, self)
   t.deepEqual(born.instructions, [{ do: 'emit', event: 'said', data: { seen: ['SPAWNED@1'] } }])
@@ -67,9 +72,9 @@ test('at birth charts see SPAWNED with the stamp, later their event with the sta
   t.deepEqual(gone.snapshot.context, { seen: ['SPAWNED@1', 'GO@2'] })
 })
 
-test('instructions see the context as the updates before them left it', t => {
+test('instructions see the context after the preceding updates', t => {
   const machine = createMachineOf(
-    chart({ initial: 'a', states: { a: { on: { GO: { actions: ['say', 'see', 'say'] } } } } }),
+    statechart({ initial: 'a', states: { a: { on: { GO: { actions: ['say', 'see', 'say'] } } } } }),
   )
   const { snapshot } = machine.start(null, at, self)
   t.deepEqual(
@@ -78,9 +83,9 @@ test('instructions see the context as the updates before them left it', t => {
   )
 })
 
-test('an `after` starts a timer with a stable id and cancels it on exit; entering again cancels, then starts', t => {
+test('an `after` starts a timer with a stable ID, cancels it on exit and restarts it on re-entry', t => {
   const machine = createMachineOf(
-    chart(
+    statechart(
       {
         initial: 'a',
         states: {
@@ -102,9 +107,9 @@ test('an `after` starts a timer with a stable id and cancels it on exit; enterin
   t.is(machine.step(born.snapshot, { type: id }, at).snapshot.value, 'b')
 })
 
-test('a snapshot that went through plain data goes on as the first would', t => {
+test('a snapshot restored from plain data behaves like the original', t => {
   const machine = createMachineOf(
-    chart({
+    statechart({
       type: 'parallel',
       states: {
         left: { initial: 'a', states: { a: { on: { GO: 'b' } }, b: { type: 'final' } } },
@@ -124,15 +129,15 @@ test('a snapshot that went through plain data goes on as the first would', t => 
   t.false(machine.step(ended, { type: 'GO' }, at).handled, 'an ended actor hears nothing')
 })
 
-function saying(who: string): Chart<Seen>['config'] {
+function emittingRegion(who: string): Statechart<Seen>['config'] {
   const say = { type: 'say', params: { who } }
   return { initial: 'off', states: { off: { on: { GO: { target: 'on', actions: say } } }, on: {} } }
 }
 
-test('parallel regions act in the order of the chart, also when a stored value named them in another', t => {
+test("parallel regions act in statechart order, regardless of the stored value's order", t => {
   const machine = createMachineOf(
-    chart(
-      { type: 'parallel', states: { longer: saying('first'), short: saying('second') } },
+    statechart(
+      { type: 'parallel', states: { longer: emittingRegion('first'), short: emittingRegion('second') } },
       {
         instructions: {
           say: (_, __, { who }: { readonly who: string }) => ({ do: 'emit', event: who, data: {} }),
@@ -140,29 +145,29 @@ test('parallel regions act in the order of the chart, also when a stored value n
       },
     ),
   )
-  const said = (value: Readonly<Record<string, string>>): readonly unknown[] =>
+  const emitted = (value: Readonly<Record<string, string>>): readonly unknown[] =>
     machine
       .step(machine.restore({ value, context: { seen: [] }, done: false }), { type: 'GO' }, at)
       .instructions.map(instruction => 'event' in instruction && instruction.event)
-  t.deepEqual(said({ longer: 'off', short: 'off' }), ['first', 'second'])
-  // Canonical CBOR puts shorter names first.
-  t.deepEqual(said({ short: 'off', longer: 'off' }), ['first', 'second'])
+  t.deepEqual(emitted({ longer: 'off', short: 'off' }), ['first', 'second'])
+  // Canonical CBOR sorts shorter names first.
+  t.deepEqual(emitted({ short: 'off', longer: 'off' }), ['first', 'second'])
 })
 
-/** Notes its own name, with what the updates before it have seen. */
-const told = (who: string) => ['see', { type: 'tell', params: { who } }]
+/** Actions that emit a label with the events recorded so far. */
+const traceActions = (who: string) => ['see', { type: 'tell', params: { who } }]
 
-/** Every kind of move: into and out of nested and parallel states, again, within, by guard, timer and without event. */
-const wanderer = chart(
+/** Covers every kind of transition: nested, parallel, re-entering, internal, guarded, timed and eventless. */
+const allTransitions = statechart(
   {
     initial: 'home',
-    on: { HOME: { target: '.home', actions: told('to home') }, ANYWHERE: { actions: 'see' } },
+    on: { HOME: { target: '.home', actions: traceActions('to home') }, ANYWHERE: { actions: 'see' } },
     states: {
       home: {
-        entry: told('home'),
-        exit: told('from home'),
+        entry: traceActions('home'),
+        exit: traceActions('from home'),
         after: {
-          soon: { target: 'abroad', actions: told('in time') },
+          soon: { target: 'abroad', actions: traceActions('in time') },
           late: { guard: 'odd', target: 'home' },
         },
         on: {
@@ -174,38 +179,46 @@ const wanderer = chart(
       },
       town: {
         initial: 'street',
-        exit: told('from town'),
+        exit: traceActions('from town'),
         on: { AGAIN: { target: 'town', reenter: true }, STAY: 'town', GO: 'abroad', INTO: '.shop' },
         states: {
-          street: { entry: told('street'), on: { GO: 'shop' }, always: { guard: 'tired', target: 'shop' } },
-          shop: { entry: told('shop'), after: { soon: 'street' }, on: { SAY: { actions: told('shop') } } },
+          street: {
+            entry: traceActions('street'),
+            on: { GO: 'shop' },
+            always: { guard: 'tired', target: 'shop' },
+          },
+          shop: {
+            entry: traceActions('shop'),
+            after: { soon: 'street' },
+            on: { SAY: { actions: traceActions('shop') } },
+          },
           closed: { type: 'final' },
         },
       },
       abroad: {
         type: 'parallel',
-        entry: told('abroad'),
-        exit: told('from abroad'),
+        entry: traceActions('abroad'),
+        exit: traceActions('from abroad'),
         on: { INTO: 'town.shop', AGAIN: { target: 'abroad', reenter: true }, END: 'lost' },
         states: {
           longer: {
             initial: 'sea',
             states: {
-              sea: { exit: told('from sea'), on: { GO: 'hill', SAY: 'hill' } },
+              sea: { exit: traceActions('from sea'), on: { GO: 'hill', SAY: 'hill' } },
               hill: { type: 'final' },
             },
           },
           short: {
             initial: 'train',
             states: {
-              train: { on: { GO: 'bus', STAY: { actions: told('train') } } },
-              bus: { entry: told('bus'), after: { soon: 'train' }, on: { REST: 'walk' } },
+              train: { on: { GO: 'bus', STAY: { actions: traceActions('train') } } },
+              bus: { entry: traceActions('bus'), after: { soon: 'train' }, on: { REST: 'walk' } },
               walk: { type: 'final' },
             },
           },
         },
       },
-      lost: { type: 'final', entry: told('lost') },
+      lost: { type: 'final', entry: traceActions('lost') },
     },
   },
   {
@@ -224,13 +237,13 @@ const wanderer = chart(
   },
 )
 
-test('a step that was made before is what XState would make of it again', t => {
+test('a cached step matches the step that XState computes', t => {
   const after = ['xstate.after.soon.', 'xstate.after.late.'].flatMap(timer =>
     ['home', 'town.shop', 'abroad.short.bus'].map(state => `${timer}thing@1.${state}`),
   )
   const events = ['GO', 'AGAIN', 'STAY', 'REST', 'HOME', 'INTO', 'SAY', 'ANYWHERE', 'UNKNOWN', ...after]
-  const short = createMachineOf(wanderer)
-  const long = createMachineOf(wanderer, { shortcuts: false })
+  const short = createMachineOf(allTransitions)
+  const long = createMachineOf(allTransitions, { shortcuts: false })
   const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: storedOf(snapshot) })
   const journey = fc.array(fc.constantFrom(...events, 'END'), { maxLength: 30 })
   fc.assert(
@@ -250,30 +263,33 @@ test('a step that was made before is what XState would make of it again', t => {
         t.deepEqual(Object.keys(Object(one.snapshot.value)), Object.keys(Object(other.snapshot.value)))
       }
     }),
-    { numRuns: 200 * MORE },
+    { numRuns: 200 * RUN_MULTIPLIER },
   )
 })
 
-test('an actor that moves on at its birth, and may end there, does so again as XState would have it', t => {
-  const hasty = chart(
+test('cached startup matches XState, including eventless transitions and immediate completion', t => {
+  const eventlessStart = statechart(
     {
       initial: 'born',
       states: {
         born: {
-          entry: told('born'),
-          exit: told('leaving'),
+          entry: traceActions('born'),
+          exit: traceActions('leaving'),
           always: [
-            { guard: 'isOdd', target: 'gone', actions: told('odd') },
-            { guard: 'isLarge', target: 'home.hall', actions: told('large') },
+            { guard: 'isOdd', target: 'gone', actions: traceActions('odd') },
+            { guard: 'isLarge', target: 'home.hall', actions: traceActions('large') },
           ],
         },
         home: {
           initial: 'room',
-          exit: told('out'),
-          states: { hall: { always: 'room', exit: told('hall') }, room: { entry: told('room') } },
+          exit: traceActions('out'),
+          states: {
+            hall: { always: 'room', exit: traceActions('hall') },
+            room: { entry: traceActions('room') },
+          },
           on: { GO: 'gone' },
         },
-        gone: { type: 'final', entry: told('gone'), exit: told('over') },
+        gone: { type: 'final', entry: traceActions('gone'), exit: traceActions('over') },
       },
     },
     {
@@ -288,7 +304,10 @@ test('an actor that moves on at its birth, and may end there, does so again as X
       },
     },
   )
-  const [short, long] = [createMachineOf(hasty), createMachineOf(hasty, { shortcuts: false })]
+  const [short, long] = [
+    createMachineOf(eventlessStart),
+    createMachineOf(eventlessStart, { shortcuts: false }),
+  ]
   const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: storedOf(snapshot) })
   for (const input of [2, 12, 3, 2, 12, 3, 14, 5, 4]) {
     const [one, other] = [short, long].map(machine => machine.start(input, at, self))
@@ -301,9 +320,9 @@ test('an actor that moves on at its birth, and may end there, does so again as X
   }
 })
 
-test('a throw in one transition leaves nothing for the next', t => {
+test('an exception in one transition does not leak actions into the next', t => {
   const machine = createMachineOf(
-    chart(
+    statechart(
       { initial: 'a', states: { a: { on: { BAD: { actions: ['say', 'bad'] }, GOOD: { actions: 'say' } } } } },
       {
         instructions: {
@@ -321,16 +340,19 @@ test('a throw in one transition leaves nothing for the next', t => {
   t.false(machine.step(snapshot, { type: 'UNKNOWN' }, at).handled)
 })
 
-test('a chart that names what it does not have is refused when it is compiled', t => {
-  t.throws(() => createMachineOf(chart({ initial: 'a', states: { a: { entry: 'nothing' } } })), {
+test('compilation rejects a statechart with an unknown action or guard', t => {
+  t.throws(() => createMachineOf(statechart({ initial: 'a', states: { a: { entry: 'nothing' } } })), {
     message: /thing@1 names the unknown action nothing/,
   })
-  t.throws(() => createMachineOf(chart({ initial: 'a', states: { a: { on: { GO: { guard: 'none' } } } } })), {
-    message: /unknown guard none/,
-  })
+  t.throws(
+    () => createMachineOf(statechart({ initial: 'a', states: { a: { on: { GO: { guard: 'none' } } } } })),
+    {
+      message: /unknown guard none/,
+    },
+  )
 })
 
-test('the scope: what is delayed or cancelled reaches `actionExecutor`, with these names and parameters', t => {
+test('XState passes delayed and canceled events to `actionExecutor` with the expected parameters', t => {
   const machine = createMachine({
     initial: 'a',
     states: {

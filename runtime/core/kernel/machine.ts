@@ -1,55 +1,66 @@
 import { type AnyStateMachine, assign, createMachine } from 'xstate'
-import type { AnyChart, NamedRef, StateConfig, TransitionConfig } from '../../../actors/vocabulary/chart.ts'
-import { ROOT_TARGET } from '../../../actors/vocabulary/chart-parts.ts'
+import type {
+  AnyStatechart,
+  NamedRef,
+  StateConfig,
+  TransitionConfig,
+} from '../../../actors/vocabulary/statechart.ts'
+import { ROOT_TARGET } from '../../../actors/vocabulary/statechart-parts.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { EVENTLESS_MAX, INSTRUCT, KnownMoves, type Microstep, startAgain, stepAgain } from './known-moves.ts'
+import {
+  EVENTLESS_MAX,
+  INSTRUCTION_PREFIX,
+  TransitionCache,
+  type Microstep,
+  startFromCache,
+  stepFromCache,
+} from './known-moves.ts'
 import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 /**
- * The module that knows XState, with `known-moves.ts`. A chart becomes an XState machine, used as
- * a pure function: `transition` with one reused scope (about 5 times the speed of the exported function, which builds
- * an actor system per call). XState's mailbox, clock, invoke and spawn are not used: restored actors would forget
- * timers and rerun invokes (statelyai/xstate#5331, #4860). Pinned to 5.33; `machine.test.ts` tests the internal
- * signature relied on here.
+ * Runs a statechart as a pure function on XState. Only this module and `transition-cache.ts` depend on XState's
+ * internals. It calls `transition` with one reused scope, which is about 5 times faster than the exported function
+ * that builds an actor system per call. XState's mailbox, clock, invoke and spawn are not used, because restored
+ * actors would lose timers and rerun invokes (statelyai/xstate#5331, #4860). XState is pinned to 5.33, and
+ * `machine.test.ts` tests the internal signature.
  */
-export interface ChartMachine {
-  readonly chart: AnyChart
+export interface StatechartMachine {
+  readonly chart: AnyStatechart
   start(input: CborValue, at: Stamp, self: Address): ActorStep
-  /** The snapshot after `event`, what the chart asked for, and whether any transition was taken. */
+  /** Returns the snapshot after `event`, the resulting instructions, and whether a transition ran. */
   step(snapshot: Snapshot, event: ActorEvent, at: Stamp): ActorStep
   restore(stored: StoredSnapshot): Snapshot
 }
 
-/** What of a snapshot is state: plain data. */
+/** The persistent, plain-data part of a snapshot. */
 export interface StoredSnapshot {
   readonly value: CborValue
   readonly context: CborValue
   readonly done: boolean
 }
 
-/** `shortcuts` may be switched off to compare: results are the same. */
-export function createMachineOf(chart: AnyChart, { shortcuts = true } = {}): ChartMachine {
+/** Disabling `shortcuts` bypasses the transition cache for comparison. The results are identical. */
+export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {}): StatechartMachine {
   const machine = compile(chart)
-  const moves = shortcuts ? new KnownMoves() : undefined
+  const moves = shortcuts ? new TransitionCache() : undefined
   return {
     chart,
     start(input, at, self) {
-      const short = moves?.birth && startAgain(chart, moves, { input, at, self })
-      if (short !== undefined) return short
-      const born = run(scope => machine.getInitialSnapshot(scope, { input, at, self }))
-      moves?.learnBirth(machine, born.snapshot, microsteps)
-      return born
+      const cached = moves?.initialMove && startFromCache(chart, moves, { input, at, self })
+      if (cached !== undefined) return cached
+      const initial = run(scope => machine.getInitialSnapshot(scope, { input, at, self }))
+      moves?.learnInitialMove(machine, initial.snapshot, microsteps)
+      return initial
     },
     step(snapshot, event, at) {
       if (snapshot.status !== 'active') return { snapshot, instructions: [], timers: [], handled: false }
       const stamped = { ...event, at } as unknown as ActorEvent
-      const short = moves && stepAgain(chart, machine, moves, snapshot, stamped)
-      if (short !== undefined) return short
+      const cached = moves && stepFromCache(chart, machine, moves, snapshot, stamped)
+      if (cached !== undefined) return cached
       const after = run(scope => machine.transition(snapshot, stamped as never, scope))
-      // XState gives the same object back when no transition was taken: asking `can` first would run guards
-      // twice.
+      // XState returns the same object if no transition ran. Calling `can` first would evaluate guards twice.
       if (after.snapshot === snapshot && executed.length === 0) return { ...after, handled: false }
       moves?.learn(snapshot, microsteps)
       return after
@@ -64,9 +75,8 @@ export function createMachineOf(chart: AnyChart, { shortcuts = true } = {}): Cha
 }
 
 /**
- * The regions of a parallel state act in the order in which its value names them. A stored value has the
- * order of canonical CBOR: unless it is given back the chart's own, an actor would tell the same things in
- * another order after a restart.
+ * Restores the statechart's region order in a stored state value, which has canonical CBOR order. Parallel regions act
+ * in the order of the value, so an actor would otherwise send messages in a different order after a restart.
  */
 function inOrderOf(state: StateConfig | undefined, value: CborValue | undefined): CborValue {
   if (value === undefined || value === null || typeof value !== 'object') return value ?? null
@@ -93,30 +103,29 @@ interface ExecutedAction {
 }
 
 /**
- * Actions that the transition under way produced. One array for all: a fold is synchronous and never
- * reentrant.
+ * The actions of the current transition. One shared array suffices, because a fold is synchronous and not reentrant.
  */
 const executed: ExecutedAction[] = []
-/** What XState made of it one after the other: after the first one come eventless transitions. */
+/** The microsteps of the current transition. All but the first are eventless. */
 let microsteps: Microstep[] = []
 
-const nothing = (): void => {}
+const noop = (): void => {}
 
-// XState hands this scope to the machine; of all its members only `actionExecutor` sees anything in pure use,
-// and `self` and `system` are read for ids that our charts never use.
+// The actor scope that XState requires. In pure use, only `actionExecutor` matters. `self` and `system` supply IDs
+// that our statecharts never use.
 const scope = {
-  self: { id: '', sessionId: '', send: nothing, getSnapshot: nothing },
+  self: { id: '', sessionId: '', send: noop, getSnapshot: noop },
   id: '',
   sessionId: '',
-  logger: nothing,
-  defer: nothing,
-  stopChild: nothing,
-  emit: nothing,
+  logger: noop,
+  defer: noop,
+  stopChild: noop,
+  emit: noop,
   system: {
     _sendInspectionEvent: (microstep: Microstep) => void microsteps.push(microstep),
-    _relay: nothing,
+    _relay: noop,
     _bookId: () => '',
-    _unregister: nothing,
+    _unregister: noop,
   },
   actionExecutor(action: ExecutedAction) {
     executed.push(action)
@@ -129,14 +138,14 @@ function run(transition: (scope: Scope) => Snapshot): ActorStep {
   const snapshot = transition(scope)
   const instructions: Instruction[] = []
   const timers: TimerChange[] = []
-  for (const action of executed) sort(action, instructions, timers)
+  for (const action of executed) collectAction(action, instructions, timers)
   return { snapshot, instructions, timers, handled: true }
 }
 
-function sort(action: ExecutedAction, instructions: Instruction[], timers: TimerChange[]): void {
+function collectAction(action: ExecutedAction, instructions: Instruction[], timers: TimerChange[]): void {
   if (action.type === 'xstate.raise') {
     const { id, delay, event } = action.params as { id: string; delay?: number; event: ActorEvent }
-    // Without a delay XState has already processed it within the same macrostep.
+    // XState has already processed an undelayed event within the same macrostep.
     if (delay !== undefined) timers.push({ timer: 'start', id, delayMs: delay, event })
   } else if (action.type === 'xstate.cancel') {
     timers.push({ timer: 'cancel', id: (action.params as { sendId: string }).sendId })
@@ -145,8 +154,8 @@ function sort(action: ExecutedAction, instructions: Instruction[], timers: Timer
   }
 }
 
-/** At birth XState passes its own init event: charts see it as `SPAWNED`, stamped like every other. */
-function given(event: { readonly type: string; readonly input?: { readonly at: Stamp } }): never {
+/** Converts XState's init event to a stamped `SPAWNED` event. */
+function toStatechartEvent(event: { readonly type: string; readonly input?: { readonly at: Stamp } }): never {
   return (event.type === 'xstate.init' ? { type: 'SPAWNED', at: event.input?.at } : event) as never
 }
 
@@ -155,15 +164,16 @@ interface Args {
   readonly event: never
 }
 
-function compile(chart: AnyChart): AnyStateMachine {
+function compile(chart: AnyStatechart): AnyStateMachine {
   const guards: Record<string, (args: Args, params: unknown) => boolean> = {}
   for (const [name, guard] of Object.entries(chart.guards)) {
-    guards[name] = ({ context, event }, params) => guard(context, given(event), (params ?? {}) as never)
+    guards[name] = ({ context, event }, params) =>
+      guard(context, toStatechartEvent(event), (params ?? {}) as never)
   }
   const actions: Record<string, unknown> = {}
   for (const [name, update] of Object.entries(chart.updates)) {
     actions[name] = assign(((args: Args, params: unknown) =>
-      update(args.context, given(args.event), (params ?? {}) as never)) as never)
+      update(args.context, toStatechartEvent(args.event), (params ?? {}) as never)) as never)
   }
   const delays: Record<string, unknown> = {}
   for (const [name, delay] of Object.entries(chart.delays ?? {})) {
@@ -172,7 +182,7 @@ function compile(chart: AnyChart): AnyStateMachine {
   const config = {
     ...compileState(chart, chart.config),
     id: idOf(chart),
-    // A chart that goes round without an event is a fault of its input, and no standstill.
+    // An eventless loop faults its input instead of hanging the fold.
     options: { maxIterations: EVENTLESS_MAX },
     context: ({ input }: { input: { input: CborValue; at: Stamp; self: Address } }) =>
       chart.initialContext(input.input, input.at, input.self),
@@ -180,14 +190,14 @@ function compile(chart: AnyChart): AnyStateMachine {
   return createMachine(config as never, { guards, actions, delays } as never) as AnyStateMachine
 }
 
-/** Part of the names of deadlines, which the state holds. The name of an author's chart is all of its machine. */
-function idOf({ name }: AnyChart): string {
+/** The ID is part of stored timer IDs. It omits the config that a custom statechart's name contains. */
+function idOf({ name }: AnyStatechart): string {
   const at = name.indexOf('@{')
   return (at < 0 ? name : name.slice(0, at)).replaceAll('.', '-')
 }
 
-/** Replaces the name of each instruction by an action whose parameters are what the instruction computes. */
-function compileState(chart: AnyChart, state: StateConfig): Record<string, unknown> {
+/** Replaces each instruction name with an action whose `params` compute the instruction. */
+function compileState(chart: AnyStatechart, state: StateConfig): Record<string, unknown> {
   const compiled: Record<string, unknown> = { ...state }
   if (state.entry !== undefined) compiled['entry'] = compileActions(chart, state.entry)
   if (state.exit !== undefined) compiled['exit'] = compileActions(chart, state.exit)
@@ -202,11 +212,11 @@ function compileState(chart: AnyChart, state: StateConfig): Record<string, unkno
   return compiled
 }
 
-function compileTransitions(chart: AnyChart, transitions: NonNullable<StateConfig['always']>): unknown {
+function compileTransitions(chart: AnyStatechart, transitions: NonNullable<StateConfig['always']>): unknown {
   if (typeof transitions === 'string') return transitions.replace(ROOT_TARGET, `#${idOf(chart)}`)
   if (Array.isArray(transitions)) return transitions.map(one => compileTransitions(chart, one))
   const one = transitions as TransitionConfig
-  if (one.guard !== undefined) mustKnow(chart, chart.guards, one.guard, 'guard')
+  if (one.guard !== undefined) assertKnown(chart, chart.guards, one.guard, 'guard')
   return {
     ...one,
     ...(typeof one.target === 'string' && { target: compileTransitions(chart, one.target) }),
@@ -214,28 +224,28 @@ function compileTransitions(chart: AnyChart, transitions: NonNullable<StateConfi
   }
 }
 
-function compileActions(chart: AnyChart, refs: NamedRef | readonly NamedRef[]): unknown[] {
+function compileActions(chart: AnyStatechart, refs: NamedRef | readonly NamedRef[]): unknown[] {
   return (Array.isArray(refs) ? refs : [refs]).flatMap((ref: NamedRef) => {
     const { type, params } = typeof ref === 'string' ? { type: ref, params: undefined } : ref
     const instruct = chart.instructions[type]
     const update = params === undefined ? { type } : { type, params }
     if (instruct === undefined) {
-      mustKnow(chart, chart.updates, ref, 'action')
+      assertKnown(chart, chart.updates, ref, 'action')
       return [update]
     }
     const instruction = {
-      type: `${INSTRUCT}${type}`,
+      type: `${INSTRUCTION_PREFIX}${type}`,
       params: ({ context, event }: Args) => {
-        const result = instruct(context, given(event), (params ?? {}) as never)
+        const result = instruct(context, toStatechartEvent(event), (params ?? {}) as never)
         return Array.isArray(result) ? result : [result]
       },
     }
-    // One name may do both: what it asks for is told from the context as it was before.
+    // A name may be both an instruction and an update. The instruction sees the context before the update.
     return Object.hasOwn(chart.updates, type) ? [instruction, update] : [instruction]
   })
 }
 
-function mustKnow(chart: AnyChart, table: object, ref: NamedRef, what: string): void {
+function assertKnown(chart: AnyStatechart, table: object, ref: NamedRef, what: string): void {
   const name = typeof ref === 'string' ? ref : ref.type
   if (!Object.hasOwn(table, name))
     throw new TypeError(`chart ${chart.name} names the unknown ${what} ${name}`)
@@ -248,47 +258,49 @@ function mapValues<In, Out>(
   return Object.fromEntries(Object.entries(table).map(([key, value]) => [key, map(value)]))
 }
 
-/** Charts by name (`job@1`): an actor finishes on the version it was born with, a new one starts on the newest. */
-export interface ChartRegistry {
-  machineOf(name: string): ChartMachine
-  /** What actors of a kind are born with under a version of the fold. */
+/**
+ * Statecharts by name (`job@1`). An actor keeps the version that it was created with, and new actors use the newest.
+ */
+export interface StatechartRegistry {
+  machineOf(name: string): StatechartMachine
+  /** Returns the statechart for new actors of a kind under a fold version. */
   newestOf(kind: string, foldVersion: number): string
   readonly names: readonly string[]
 }
 
-/** Machines of charts that are made from their names: so many stay compiled. */
-const MADE_MAX = 200
+/** Maximum number of compiled custom statecharts in the cache. */
+const CUSTOM_CACHE_MAX = 200
 
-/** @param options.chartNamed makes the charts that are not listed: those that policy authors write. */
-export function createChartRegistry(
-  charts: readonly AnyChart[],
+/** @param options.chartNamed Builds unlisted statecharts, which are those of custom policies. */
+export function createStatechartRegistry(
+  charts: readonly AnyStatechart[],
   options: {
     readonly shortcuts?: boolean
-    readonly chartNamed?: (name: string) => AnyChart | undefined
+    readonly chartNamed?: (name: string) => AnyStatechart | undefined
   } = {},
-): ChartRegistry {
-  const made = new Map<string, ChartMachine>()
-  const machines = new Map<string, ChartMachine>()
-  const versions = new Map<string, AnyChart[]>()
+): StatechartRegistry {
+  const customMachines = new Map<string, StatechartMachine>()
+  const machines = new Map<string, StatechartMachine>()
+  const versions = new Map<string, AnyStatechart[]>()
   for (const chart of charts) {
     if (machines.has(chart.name)) throw new TypeError(`two charts are called ${chart.name}`)
     machines.set(chart.name, createMachineOf(chart, options))
     versions.set(chart.kind, [...(versions.get(chart.kind) ?? []), chart])
   }
   for (const all of versions.values()) all.sort((a, b) => versionOf(b.name) - versionOf(a.name))
-  const make = (name: string): ChartMachine | undefined => {
+  const make = (name: string): StatechartMachine | undefined => {
     const chart = options.chartNamed?.(name)
     if (chart === undefined) return undefined
-    const [oldest] = made.size < MADE_MAX ? [] : made.keys()
-    if (oldest !== undefined) made.delete(oldest)
+    const [oldest] = customMachines.size < CUSTOM_CACHE_MAX ? [] : customMachines.keys()
+    if (oldest !== undefined) customMachines.delete(oldest)
     const machine = createMachineOf(chart, options)
-    made.set(name, machine)
+    customMachines.set(name, machine)
     return machine
   }
   return {
     names: [...machines.keys()],
     machineOf(name) {
-      const machine = machines.get(name) ?? made.get(name) ?? make(name)
+      const machine = machines.get(name) ?? customMachines.get(name) ?? make(name)
       if (machine === undefined) throw new TypeError(`there is no chart ${name}`)
       return machine
     },

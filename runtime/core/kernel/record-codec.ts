@@ -4,14 +4,14 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import { assertFoldVersion, FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
 import type { Input, Output } from './input.ts'
 
-/** What one record was folded from. */
+/** The inputs of one journal record. */
 export interface Batch {
-  /** The version that it was folded as. */
+  /** The fold version of the record. */
   readonly fold: number
   readonly inputs: readonly Input[]
 }
 
-/** A batch of inputs as the payload of a journal record. */
+/** Encodes a batch of inputs as the payload of a journal record. */
 export function encodeInputs(inputs: readonly Input[]): Uint8Array {
   return encodeCanonical({
     fold: FOLD_VERSION,
@@ -27,14 +27,14 @@ export function encodeInputs(inputs: readonly Input[]): Uint8Array {
   })
 }
 
-/** What a payload holds; refuses (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded. */
+/** Decodes a record payload. Throws `KONOR_KERNEL_FOLD_VERSION` if a newer build wrote it. */
 export function decodeBatch(payload: Uint8Array): Batch {
   const batch = decodeCanonical(payload) as unknown as Batch
   assertFoldVersion(batch.fold, 'the journal')
   return batch
 }
 
-/** The inputs of a payload alone; refuses what `decodeBatch` does. */
+/** Like `decodeBatch`, but returns only the inputs. */
 export function decodeInputs(payload: Uint8Array): readonly Input[] {
   return decodeBatch(payload).inputs
 }

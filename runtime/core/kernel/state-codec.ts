@@ -4,12 +4,12 @@ import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbo
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { assertFoldVersion } from '../../../actors/vocabulary/fold-version.ts'
 import { type Deadline, storedRecord } from './actor-record.ts'
-import type { ChartRegistry } from './machine.ts'
+import type { StatechartRegistry } from './machine.ts'
 import { type Effect, KernelState, type Position } from './kernel-state.ts'
 
 /**
- * The whole state as canonical CBOR. Its SHA-256 is the state hash of a checkpoint: two replicas that folded the same
- * records have the same bytes.
+ * Encodes the whole state as canonical CBOR. Its SHA-256 is a checkpoint's state hash, so two replicas that folded the
+ * same records must produce the same bytes.
  */
 export function encodeState(state: KernelState): Uint8Array {
   const effects = [...state.effects().values()].sort((a, b) => (a.key < b.key ? -1 : 1))
@@ -25,10 +25,10 @@ export function encodeState(state: KernelState): Uint8Array {
 type StoredActor = readonly [Address, string, CborValue, CborValue, boolean, Record<string, Deadline>, number]
 
 /**
- * The state that `encodeState` gave. The caller has checked the bytes against the hash in the chain. Refuses
- * (`KONOR_KERNEL_FOLD_VERSION`) what a newer program folded.
+ * Decodes the output of `encodeState`. The caller must have verified the bytes against the hash chain. Throws
+ * `KONOR_KERNEL_FOLD_VERSION` if a newer build wrote them.
  */
-export function decodeState(bytes: Uint8Array, charts: ChartRegistry): KernelState {
+export function decodeState(bytes: Uint8Array, charts: StatechartRegistry): KernelState {
   const stored = decodeCanonical(bytes) as unknown as {
     position: Position
     actors: StoredActor[]

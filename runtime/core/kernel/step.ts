@@ -1,7 +1,7 @@
 import type { AnyMachineSnapshot } from 'xstate'
 import type { ActorEvent, Instruction } from '../../../actors/vocabulary/instruction.ts'
 
-/** An XState snapshot, opaque to everybody else. */
+/** An XState snapshot. It is opaque to other modules. */
 export type Snapshot = AnyMachineSnapshot
 
 export type TimerChange =
@@ -12,6 +12,6 @@ export interface ActorStep {
   readonly snapshot: Snapshot
   readonly instructions: readonly Instruction[]
   readonly timers: readonly TimerChange[]
-  /** False when the state it was in takes no such event (or took it without doing anything). */
+  /** False if the state has no transition for the event, or the transition did nothing. */
   readonly handled: boolean
 }

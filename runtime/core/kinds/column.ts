@@ -1,4 +1,4 @@
-/** One column of a table for people. */
+/** One column of a CLI table. */
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => string | number | boolean | null | undefined
@@ -6,8 +6,8 @@ export interface Column<Row> {
   readonly age?: string
   /** Without `-o wide` the table truncates longer cells. */
   readonly lengthMax?: number
-  /** Only with `-o wide`. */
+  /** Shown only with `-o wide`. */
   readonly wide?: boolean
-  /** Only where some row has a cell in it. */
+  /** Shown only if some row has a value. */
   readonly sparse?: boolean
 }

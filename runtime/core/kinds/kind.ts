@@ -7,29 +7,29 @@ import type { Column } from './column.ts'
 import type { Part } from './part.ts'
 
 /**
- * All that the product knows of one declared kind from outside: how its documents are written, what it is called, what
- * it looks like. Manifests, REST routes, the OpenAPI document and the verbs of `konor` follow from it. Plain data and
- * cheap to load: every start of `konor` loads it.
+ * Describes one resource kind: its manifest format, names and display. Manifest parsing, REST routes, the OpenAPI
+ * document and `konor` commands derive from it. It must stay plain data and cheap to load, because every `konor`
+ * command loads it.
  */
 export interface Kind<View = unknown> extends DocumentKind {
-  /** As addresses and verbs have it: `group`. */
+  /** The name in addresses and CLI commands, such as `group`. */
   readonly singular: string
-  /** As routes and lists have it: `groups`. */
+  /** The name in routes and lists, such as `groups`. */
   readonly plural: string
-  /** Shapes of answers by their names in the OpenAPI document; one thing has that of `kind`. */
+  /** Response schemas by OpenAPI component name. A single resource uses the one named after `kind`. */
   readonly components: Readonly<Record<string, Schema>>
-  /** Left out: its routes are of a form of their own, and declared where that is. */
+  /** Omitted if the kind declares custom routes elsewhere. */
   readonly routes?: KindRoutes<View>
-  /** Where its `spec` names other things. */
+  /** Where its `spec` references other resources. */
   readonly references?: readonly ReferenceRule[]
   readonly actions?: readonly KindAction[]
   nameOf(view: View): string
   readonly columns: readonly Column<View>[]
-  /** What a description shows besides the columns. */
+  /** What `konor describe` shows in addition to the columns. */
   readonly parts: readonly Part[]
 }
 
-/** `GET /api/v1/PLURAL`, `GET` and `DELETE /api/v1/PLURAL/{name}`: what they answer, and what they say they do. */
+/** Handlers and summaries for `GET /api/v1/PLURAL`, and for `GET` and `DELETE /api/v1/PLURAL/{name}`. */
 export interface KindRoutes<View> {
   list(reads: StateReads, page: PageRequest): Page<View>
   one(reads: StateReads, name: string): View
@@ -51,7 +51,10 @@ export interface ActionBody {
   readonly name: string
 }
 
-/** Checks a kind against its view and hides that: kinds stand side by side, each given its own views only. */
+/**
+ * Type-checks a kind against its view and erases the view type, so that kinds fit in one list. Each kind receives only
+ * its own views.
+ */
 export function defineKind<View>(kind: Kind<View>): Kind {
   if (kind.actions !== undefined && (kind.namedBy === 'path' || kind.routes === undefined))
     throw new TypeError(`${kind.kind}: only a kind with a name and standard routes can have actions`)

@@ -15,7 +15,7 @@ import { plainKind } from './plain-kind.ts'
 import { Registry } from '../leader/registry.ts'
 import { REGISTRY } from '../../modules.ts'
 
-// Two kinds that the product does not have. This file is all that there is of them.
+// Two kinds that exist only in this file.
 
 const crew = plainKind<{ readonly members: readonly string[] }>({
   kind: 'Crew',
@@ -68,16 +68,16 @@ async function central(t: ExecutionContext, dataDir: string) {
     return { status: response.status, body: JSON.parse(await response.text()) }
   }
   const konor = (...args: readonly string[]): Promise<string> =>
-    spoken(args, ['--url', running.httpUrl, '--api-key-file', running.adminKeyFile])
+    captureOutput(args, ['--url', running.httpUrl, '--api-key-file', running.adminKeyFile])
   return { ...running, api, konor }
 }
 
-/** What `konor` with these kinds says on standard output. */
-async function spoken(args: readonly string[], connection: readonly string[]): Promise<string> {
+/** Runs `konor` with these kinds and returns its standard output. */
+async function captureOutput(args: readonly string[], connection: readonly string[]): Promise<string> {
   const { write } = process.stdout
-  let said = ''
+  let output = ''
   process.stdout.write = (chunk: string | Uint8Array): boolean => {
-    said += String(chunk)
+    output += String(chunk)
     return true
   }
   try {
@@ -85,55 +85,58 @@ async function spoken(args: readonly string[], connection: readonly string[]): P
   } finally {
     process.stdout.write = write
   }
-  return said
+  return output
 }
 
-test.serial('a kind of one file goes from its manifest to every surface, and outlives a restart', async t => {
+test.serial(
+  'a kind defined in one file works in manifests, the API and the CLI, and survives a restart',
+  async t => {
+    const home = tempDir(t)
+    const file = join(home, 'crews.yaml')
+    writeFileSync(file, MANIFEST)
+    const first = await central(t, join(home, 'data'))
+    const plan = JSON.parse(await first.konor('plan', '-f', file, '-o', 'json'))
+    t.deepEqual(
+      plan.plan.documents.map(({ address }: { address: string }) => address),
+      ['berth/harbour/north', 'crew/night'],
+    )
+    t.regex(await first.konor('apply', '-f', file, '--plan', plan.digest, '--wait'), /succeeded/)
+    t.is(await first.konor('diff', '-f', file), 'no changes\n')
+    writeFileSync(file, MANIFEST.replace('[ana, bo]', '[ana]'))
+    await first.konor('apply', '-f', file, '--wait')
+    await first.close()
+
+    const { api, konor } = await central(t, join(home, 'data'))
+    const night = { name: 'night', members: ['ana'], labels: { shift: 'late' }, version: 2, by: 'key/admin' }
+    t.like((await api('GET', 'crews/night')).body, night)
+    t.like((await api('GET', 'crews')).body, { items: [night], next: null })
+    t.like((await api('GET', 'berths/harbour/north')).body, { path: '/harbour/north', crew: 'night' })
+    const { paths, components } = (await api('GET', 'openapi.json')).body
+    t.deepEqual(Object.keys(paths['/api/v1/crews/{name}']), ['get', 'delete'])
+    t.like(components.schemas.Crew.properties, { members: { type: 'array' }, version: { type: 'integer' } })
+
+    t.regex(await konor('get', 'crews'), /^NAME +MEMBERS +VERSION +UPDATED\nnight +ana +2 /)
+    t.is(await konor('get', 'berths', '-o', 'name'), 'berth/harbour/north\n')
+    for (const [index, args] of [['crews'], ['berths'], ['berth', '/harbour/north']].entries()) {
+      const printed = join(home, `printed-${index}.yaml`)
+      writeFileSync(printed, await konor('get', ...args, '-o', 'yaml'))
+      t.is(await konor('diff', '-f', printed), 'no changes\n', 'what is printed can be declared')
+    }
+    t.regex(await konor('describe', 'crew', 'night'), /\nSpec\nmembers:\n {2}- ana\n/)
+    t.regex(await konor('get', 'actors', '-o', 'name'), /^actor\/crew\/night$/m)
+    t.regex(await konor('completion', 'bash'), /'get'\) offered='configsets .*crews berths/)
+    const { items } = (await api('GET', 'audit?resource=berth/harbour/north')).body
+    t.like(items[0], { action: 'apply', detail: { documents: [{ before: 0, after: 1 }, { before: 0 }] } })
+  },
+)
+
+test.serial('deletion uses compare-and-swap and protects referenced resources', async t => {
   const home = tempDir(t)
   const file = join(home, 'crews.yaml')
   writeFileSync(file, MANIFEST)
-  const first = await central(t, join(home, 'data'))
-  const plan = JSON.parse(await first.konor('plan', '-f', file, '-o', 'json'))
-  t.deepEqual(
-    plan.plan.documents.map(({ address }: { address: string }) => address),
-    ['berth/harbour/north', 'crew/night'],
-  )
-  t.regex(await first.konor('apply', '-f', file, '--plan', plan.digest, '--wait'), /succeeded/)
-  t.is(await first.konor('diff', '-f', file), 'no changes\n')
-  writeFileSync(file, MANIFEST.replace('[ana, bo]', '[ana]'))
-  await first.konor('apply', '-f', file, '--wait')
-  await first.close()
-
   const { api, konor } = await central(t, join(home, 'data'))
-  const night = { name: 'night', members: ['ana'], labels: { shift: 'late' }, version: 2, by: 'key/admin' }
-  t.like((await api('GET', 'crews/night')).body, night)
-  t.like((await api('GET', 'crews')).body, { items: [night], next: null })
-  t.like((await api('GET', 'berths/harbour/north')).body, { path: '/harbour/north', crew: 'night' })
-  const { paths, components } = (await api('GET', 'openapi.json')).body
-  t.deepEqual(Object.keys(paths['/api/v1/crews/{name}']), ['get', 'delete'])
-  t.like(components.schemas.Crew.properties, { members: { type: 'array' }, version: { type: 'integer' } })
-
-  t.regex(await konor('get', 'crews'), /^NAME +MEMBERS +VERSION +UPDATED\nnight +ana +2 /)
-  t.is(await konor('get', 'berths', '-o', 'name'), 'berth/harbour/north\n')
-  for (const [index, args] of [['crews'], ['berths'], ['berth', '/harbour/north']].entries()) {
-    const printed = join(home, `printed-${index}.yaml`)
-    writeFileSync(printed, await konor('get', ...args, '-o', 'yaml'))
-    t.is(await konor('diff', '-f', printed), 'no changes\n', 'what is printed can be declared')
-  }
-  t.regex(await konor('describe', 'crew', 'night'), /\nSpec\nmembers:\n {2}- ana\n/)
-  t.regex(await konor('get', 'actors', '-o', 'name'), /^actor\/crew\/night$/m)
-  t.regex(await konor('completion', 'bash'), /'get'\) offered='configsets .*crews berths/)
-  const { items } = (await api('GET', 'audit?resource=berth/harbour/north')).body
-  t.like(items[0], { action: 'apply', detail: { documents: [{ before: 0, after: 1 }, { before: 0 }] } })
-})
-
-test.serial('deleting compares and sets, and spares what is referred to', async t => {
-  const home = tempDir(t)
-  const file = join(home, 'crews.yaml')
-  writeFileSync(file, MANIFEST)
-  const { api, konor } = await central(t, join(home, 'data'))
-  const alone = MANIFEST.slice(0, MANIFEST.indexOf('---'))
-  writeFileSync(join(home, 'alone.yaml'), alone)
+  const berthOnly = MANIFEST.slice(0, MANIFEST.indexOf('---'))
+  writeFileSync(join(home, 'alone.yaml'), berthOnly)
   await t.throwsAsync(konor('apply', '-f', join(home, 'alone.yaml')), {
     message: /crew\/night.*does not exist/s,
   })

@@ -1,16 +1,16 @@
 import type { Column } from './column.ts'
 
-/** What `konor describe` shows of a thing besides its own row: a table, or data as YAML. */
+/** An extra section in `konor describe`: a table, or data as YAML. */
 export interface Part {
   readonly title: string
-  /** Read from a list below the thing's route instead of the thing itself; `newest`: its first page alone. */
+  /** Reads from a list below the resource's route instead of the resource. `newest` reads only the first page. */
   readonly below?: { readonly list: string; readonly newest: boolean }
-  /** The rows of a table, or with no columns what is shown as it is. */
+  /** Returns the table rows or, without `columns`, the data to print. */
   readonly of: (view: unknown) => unknown
   readonly columns?: readonly Column<never>[]
 }
 
-/** A table of what the thing itself holds. */
+/** A table of data in the resource itself. */
 export function tableOf<View, Row>(
   title: string,
   of: (view: View) => readonly Row[],
@@ -19,7 +19,7 @@ export function tableOf<View, Row>(
   return { title, of: of as Part['of'], columns }
 }
 
-/** A table of the list at `ROUTE/list`: all of it, or the newest. */
+/** A table of the list at `ROUTE/list`, either in full or only the newest page. */
 export function tableBelow<Row>(
   title: string,
   list: string,
@@ -29,7 +29,7 @@ export function tableBelow<Row>(
   return { title, below: { list, newest }, of: view => view, columns }
 }
 
-/** Something of the thing that is no table. */
+/** A section that prints data as YAML. */
 export function dataOf<View>(title: string, of: (view: View) => unknown): Part {
   return { title, of: of as Part['of'] }
 }

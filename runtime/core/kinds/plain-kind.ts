@@ -1,7 +1,7 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateReads } from '../contract/reads.ts'
 import type { DocumentView, FromSource } from '../contract/views.ts'
-import { atLeastBytes } from '../manifest/canonical-entries.ts'
+import { minEncodedBytes } from '../manifest/canonical-entries.ts'
 import type { Checks } from '../manifest/document-kind.ts'
 import { integer, mapOf, object, type Schema, text, time } from '../manifest/json-schema.ts'
 import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'
@@ -12,29 +12,29 @@ import type { Column } from './column.ts'
 import { defineKind, type Kind, type KindAction } from './kind.ts'
 import { dataOf } from './part.ts'
 
-/** What a kind without behaviour has to say of itself; `Spec` is the type of what its schema describes. */
+/** Defines a kind that has no behavior. `Spec` is the type that its schema describes. */
 export interface PlainKind<Spec> {
-  /** As manifests write it: `Team`. Verbs and addresses have it in lower case. */
+  /** The name in manifests, such as `Team`. Commands and addresses use lower case. */
   readonly kind: string
   readonly plural: string
   readonly namedBy: 'name' | 'path'
-  /** The schema of `spec`: an object whose members are known. */
+  /** The schema of `spec`, an object with known members. */
   readonly spec: Schema
   /** A member of `spec` that is moved into a blob and has its own limits. It does not count as state. */
   readonly blobMember?: keyof Spec & string
-  /** Its answers are no plain documents, so a field of `spec` may be called as one of theirs. */
+  /** The kind has its own view, so `spec` may use field names that plain views reserve. */
   readonly hasOwnView?: boolean
-  /** What its routes tell of one beside its document, as the field `status`. */
+  /** The `status` field that its routes return with the document. */
   readonly status?: { readonly schema: Schema; of(reads: StateReads, name: string): object }
-  /** Columns between its name and its version. */
+  /** The columns between the name and the version. */
   readonly columns: readonly Column<Spec>[]
   /** Converts a spec that passed its schema to the form that is checked and stored. */
   normalize?(spec: Spec): Spec
-  /** What is wrong with a spec that its schema cannot say; pointers begin at the document. */
+  /** Checks what the schema cannot express. Pointers start at the document root. */
   check?(spec: Spec, checks: Checks, name: string): readonly Problem[]
-  /** Where it names other things. Each has to be declared, cannot be deleted before it, and is authorized. */
+  /** References to other resources. Each is authorized, must exist, and blocks the deletion of its target. */
   readonly references?: readonly ReferenceRule[]
-  /** Its documents take `metadata.namespace`. */
+  /** Whether documents accept `metadata.namespace`. */
   readonly isOwnable?: true
   readonly actions?: readonly KindAction[]
 }
@@ -48,7 +48,7 @@ export const namespaceColumn: Column<object> = {
   cell: ({ namespace }: { readonly namespace?: string }) => namespace,
 }
 
-/** What central says of every document itself, beside the members of its `spec`. */
+/** The fields that central adds to every document's view, next to those of `spec`. */
 const OWN = { kind: text(), labels: mapOf(text()), version: integer, updatedAt: time, by: text() }
 
 /** The field `source` of a document that a source owns. */
@@ -70,8 +70,8 @@ export function shortCommit(commit: string | undefined): string | undefined {
 }
 
 /**
- * A kind that central only keeps: versioned, audited, listed, and refused for deletion while something refers to it. A
- * kind with behaviour has an actor of its own and is a `defineKind`.
+ * Defines a kind that central only stores. It is versioned, audited and listed, and cannot be deleted while
+ * referenced. A kind with behavior has its own actor and uses `defineKind`.
  */
 export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   const { kind, plural, namedBy, spec, status, references = [], isOwnable = false } = shape
@@ -80,7 +80,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   refuseReservedFields(shape, Object.keys(properties))
   const nameOf = (view: DocumentView): string => String(view[namedBy])
   const [always, optional] = splitByRequired(properties, required)
-  // A view can be applied again.
+  // Includes `kind` so that a view can be reapplied.
   const named = (reads: StateReads, view: DocumentView): DocumentView => ({
     kind,
     ...view,
@@ -173,10 +173,10 @@ interface MemberSchemas {
   readonly required?: readonly string[]
 }
 
-/** A spec is kept in the state, so its limit is lower than that of a ConfigSet's entries. */
+/** The state holds every spec, so the limit is lower than for a ConfigSet's entries. */
 function checkSpec(spec: PlainDocument['spec'], checks: Checks, blobMember?: string): readonly Problem[] {
   const problems = checks.json(spec, ['spec'])
   const inState = Object.fromEntries(Object.entries(spec).filter(([name]) => name !== blobMember))
-  if (problems.length > 0 || atLeastBytes(inState) <= DOCUMENT_BYTES_MAX) return problems
+  if (problems.length > 0 || minEncodedBytes(inState) <= DOCUMENT_BYTES_MAX) return problems
   return [{ pointer: '/spec', message: `expected at most ${DOCUMENT_BYTES_MAX} bytes` }]
 }

@@ -4,8 +4,8 @@ import { builtInPolicies } from '../../../policies/built-in.ts'
 import { documentSchema } from '../manifest/schemas.ts'
 import { KINDS } from '../../kinds.ts'
 
-// The reader of manifests compiles these schemas and takes for granted that they are some.
-test('what each kind and each built-in policy takes is described by a schema', t => {
+// The manifest parser compiles these schemas without validating them.
+test('every kind and built-in policy has a valid JSON Schema', t => {
   const ajv = new Ajv2020({ strict: true })
   for (const one of KINDS) t.true(ajv.validateSchema(documentSchema(one)), `${one.kind}: ${ajv.errorsText()}`)
   for (const [name, { options }] of builtInPolicies)

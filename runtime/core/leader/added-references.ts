@@ -1,10 +1,10 @@
-// The references that a job adds. One that a document already has was authorized when it was added.
+// Returns the references that a job adds. Existing references were authorized when they were added.
 
 import { addressNamed, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
-import { namedBy } from '../../../policies/resolve-policy.ts'
-import { hiddenAt, kept } from '../governance/reader.ts'
+import { referencedPolicies } from '../../../policies/resolve-policy.ts'
+import { hiddenAt, viewDenied } from '../governance/reader.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import {
   addressOfDocument,
@@ -14,7 +14,7 @@ import {
 } from '../manifest/manifest-document.ts'
 import { type Reference, referencesOf } from '../manifest/references.ts'
 import { declaredDocument } from './documents-to-changes.ts'
-import { declaredPolicy, groupNamed } from './lookups.ts'
+import { declaredPolicy, groupNamed } from './state-queries.ts'
 import type { AddedReference } from './commands/declare-body.ts'
 
 export function addedReferences(view: StateView, documents: readonly ManifestDocument[]): AddedReference[] {
@@ -26,12 +26,12 @@ export function addedReferences(view: StateView, documents: readonly ManifestDoc
   })
 }
 
-/** Drafts and previews for readers declare nothing, so their authors only have to see the Rules and Schemas named. */
+/** Drafts and previews declare nothing, so their authors only need to see the referenced Rules and Schemas. */
 export function refuseHidden(view: StateView, principal: string, references: readonly Reference[]): void {
   const hidden = references.find(
     ({ to }) => ['rule', 'schema'].includes(kindOf(to)) && hiddenAt(view, principal, `/${restOf(to)}`),
   )
-  if (hidden !== undefined) throw kept(hidden.to)
+  if (hidden !== undefined) throw viewDenied(hidden.to)
 }
 
 function beforeAndAfter(
@@ -64,5 +64,8 @@ function ofGroup(group: Pick<GroupDocument, 'sets' | 'policy'> | undefined): rea
 function ofPolicy(policy: Pick<PolicyDocument, 'with'> | undefined): readonly Reference[] {
   if (policy === undefined) return []
   const checks = checksNamedBy(policy.with).map(name => addressNamed('check', name))
-  return [...namedBy(policy.with).map(policyAddress), ...checks].map(to => ({ to, needs: 'viewer' }))
+  return [...referencedPolicies(policy.with).map(policyAddress), ...checks].map(to => ({
+    to,
+    needs: 'viewer',
+  }))
 }

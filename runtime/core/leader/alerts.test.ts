@@ -1,7 +1,7 @@
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
 import test from 'ava'
-import type { Delivery } from '../../../actors/alert/chart.ts'
+import type { Delivery } from '../../../actors/alert/statechart.ts'
 import { alertAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { contextOf, valueOf } from '../kernel/actor-record.ts'
@@ -20,8 +20,8 @@ import { REGISTRY } from '../../modules.ts'
 const SUBJECT = 'node/n1'
 const ADDRESS = alertAddress('flapping', SUBJECT)
 
-/** A leader with nobody to run its effects: what is owed stays to be looked at. */
-async function lead(journal = new MemoryJournal()) {
+/** Starts a leader without an effect runner, so that effects stay in the outbox for inspection. */
+async function startLeader(journal = new MemoryJournal()) {
   const { kernel } = await openKernel(REGISTRY, journal)
   const leader = createLeader({
     registry: REGISTRY,
@@ -63,7 +63,7 @@ async function lead(journal = new MemoryJournal()) {
     owed: () => [...leader.view.effects().values()],
     state: () => valueOf(leader.view.get(ADDRESS) ?? missing()),
     context: () => contextOf(leader.view.get(ADDRESS) ?? missing()),
-    async told() {
+    async outputTypes() {
       const types: string[] = []
       for await (const { outputs } of journal.read(1))
         types.push(
@@ -80,10 +80,10 @@ function missing(): never {
   throw new Error('there is no alert')
 }
 
-test('what is said twice is raised once, and owed to each webhook once', async t => {
-  const engine = await lead()
+test('a duplicate raise creates one alert and one delivery per webhook', async t => {
+  const engine = await startLeader()
   await Promise.all([engine.raise(['a', 'b']), engine.raise(['a', 'b'])])
-  t.deepEqual(await engine.told(), ['audit', 'alert.raised'])
+  t.deepEqual(await engine.outputTypes(), ['audit', 'alert.raised'])
   t.deepEqual(
     engine.owed().map(({ data }) => (data as unknown as Delivery).target),
     ['a', 'b'],
@@ -91,8 +91,8 @@ test('what is said twice is raised once, and owed to each webhook once', async t
   t.is(engine.state(), 'raised')
 })
 
-test('an alert that is over ends when everybody was told, or nobody can be', async t => {
-  const engine = await lead()
+test('a cleared alert finishes once every delivery has succeeded or failed', async t => {
+  const engine = await startLeader()
   await engine.raise(['a'])
   await engine.clear(['a'])
   t.is(engine.state(), 'clearing')
@@ -102,11 +102,17 @@ test('an alert that is over ends when everybody was told, or nobody can be', asy
   await engine.settle(cleared ?? '', { type: 'UNDELIVERED', reason: 'away' })
   t.is(engine.state(), 'cleared')
   t.like(engine.context(), { delivered: 1, undelivered: 1, pending: [], reason: 'calm' })
-  t.deepEqual(await engine.told(), ['audit', 'alert.raised', 'audit', 'alert.cleared', 'alert.undelivered'])
+  t.deepEqual(await engine.outputTypes(), [
+    'audit',
+    'alert.raised',
+    'audit',
+    'alert.cleared',
+    'alert.undelivered',
+  ])
 })
 
-test('what comes back before everybody was told is the same alert; afterwards it is another', async t => {
-  const engine = await lead()
+test('an alert raised again with pending deliveries is the same occurrence, and otherwise a new one', async t => {
+  const engine = await startLeader()
   await engine.raise(['a'])
   await engine.clear(['a'])
   await engine.raise(['a'])
@@ -121,20 +127,20 @@ test('what comes back before everybody was told is the same alert; afterwards it
   t.is(engine.leader.view.ended('alert').length, 0)
 })
 
-test('past the bound of deliveries alerts are raised all the same, and say that nobody is told', async t => {
-  const engine = await lead()
+test('above the delivery limit, alerts are still raised and reported as undelivered', async t => {
+  const engine = await startLeader()
   const targets = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
   const alerts = DELIVERIES_WAITING_MAX / targets.length
   const raised = Array.from({ length: alerts + 1 }, (_, index) => engine.raise(targets, `node/m${index}`))
   await Promise.all(raised)
   t.is(engine.owed().length, DELIVERIES_WAITING_MAX)
-  t.is((await engine.told()).filter(type => type === 'alert.undelivered').length, targets.length)
+  t.is((await engine.outputTypes()).filter(type => type === 'alert.undelivered').length, targets.length)
   await engine.raise(targets, 'group/web', 'degraded-group')
   t.is(engine.owed().length, DELIVERIES_WAITING_MAX + targets.length, 'another kind is still delivered')
 })
 
-test('nobody but the leader raises one; replay gives the same bytes, with what is owed', async t => {
-  const engine = await lead()
+test('only the leader can raise an alert, and replay reproduces the state and outbox', async t => {
+  const engine = await startLeader()
   const body = { change: 'raise', kind: 'flapping', subject: SUBJECT, targets: [] }
   await t.throwsAsync(engine.leader.submitFact({ route: 'alert', by: 'key/x', scopes: ['admin'], body }), {
     code: 'KONOR_ENGINE_DENIED',

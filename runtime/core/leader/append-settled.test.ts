@@ -13,32 +13,32 @@ function journalOf(appended: Error | undefined, find: () => Promise<number | und
   return { append, find } as unknown as Journal
 }
 
-const unclear = new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no answer')
+const ambiguous = new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no answer')
 const full = new KonorError('KONOR_JOURNAL_FULL', 'no room')
-const nobodyAsks = (): Promise<number> => Promise.reject(new Error('nobody has a reason to look'))
+const unexpectedFind = (): Promise<number> => Promise.reject(new Error('nobody has a reason to look'))
 
-test('an unclear append is looked for: it happened, or it did not', async t => {
-  await t.notThrowsAsync(appendSettled(journalOf(undefined, nobodyAsks), REQUEST))
+test('an ambiguous append is resolved by finding its record ID', async t => {
+  await t.notThrowsAsync(appendSettled(journalOf(undefined, unexpectedFind), REQUEST))
   await t.notThrowsAsync(
     appendSettled(
-      journalOf(unclear, async () => 1),
+      journalOf(ambiguous, async () => 1),
       REQUEST,
     ),
   )
   await t.throwsAsync(
     appendSettled(
-      journalOf(unclear, async () => undefined),
+      journalOf(ambiguous, async () => undefined),
       REQUEST,
     ),
     { code: 'KONOR_JOURNAL_IO' },
   )
-  await t.throwsAsync(appendSettled(journalOf(full, nobodyAsks), REQUEST), { code: 'KONOR_JOURNAL_FULL' })
+  await t.throwsAsync(appendSettled(journalOf(full, unexpectedFind), REQUEST), { code: 'KONOR_JOURNAL_FULL' })
 })
 
-test('where it cannot be looked for, nobody is told that it did not happen', async t => {
+test('an append stays ambiguous if the lookup fails', async t => {
   const silent = (): Promise<number> =>
     Promise.reject(new KonorError('KONOR_JOURNAL_IO', 'the log does not answer'))
-  const error = await t.throwsAsync(appendSettled(journalOf(unclear, silent), REQUEST), {
+  const error = await t.throwsAsync(appendSettled(journalOf(ambiguous, silent), REQUEST), {
     instanceOf: KonorError,
   })
   t.is(error?.code, 'KONOR_JOURNAL_AMBIGUOUS')

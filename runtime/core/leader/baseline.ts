@@ -1,4 +1,4 @@
-import type { ConfigSetContext } from '../../../actors/configset/chart.ts'
+import type { ConfigSetContext } from '../../../actors/configset/statechart.ts'
 import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
@@ -13,22 +13,22 @@ import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { Preparation } from './leader.ts'
-import { groupNamed, groupsLayering } from './lookups.ts'
+import { groupNamed, groupsLayering } from './state-queries.ts'
 
 /*
- * The baseline of a ConfigSet: the entries that an edit of single keys starts from. It is not always the head, the
- * newest declared version, since the head may hold a value that was taken back. With one group:
+ * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
+ * which may contain a rolled-back value. For example, with one group:
  *
- *   version  edit          its job                   the version holds   baseline afterwards
- *   1        a=1 b=1 c=1   committed                 a=1 b=1 c=1         a=1 b=1 c=1
- *   2        a=2           rejected and rolled back  a=2 b=1 c=1         a=1 b=1 c=1
- *   3        b=2           still rolling             a=1 b=2 c=1         a=1 b=2 c=1
- *   4        c=2           waits for job 3           a=1 b=2 c=2         a=1 b=2 c=2
+ *     version  edit          job                       version's entries   baseline afterwards
+ *     1        a=1 b=1 c=1   committed                 a=1 b=1 c=1         a=1 b=1 c=1
+ *     2        a=2           rejected and rolled back  a=2 b=1 c=1         a=1 b=1 c=1
+ *     3        b=2           still rolling out         a=1 b=2 c=1         a=1 b=2 c=1
+ *     4        c=2           waits for job 3           a=1 b=2 c=2         a=1 b=2 c=2
  *
- * Made from the head, version 3 would have brought the rejected a=2 back. Should job 3 fail too, job 4 is made again
- * from the baseline of then, and brings a=1 b=1 c=2.
+ * Based on the head, version 3 would reintroduce the rejected a=2. If job 3 also fails, job 4 is rebased and rolls out
+ * a=1 b=1 c=2.
  *
- * So the baseline is what the groups have committed, and on top of it the edits of the jobs that may still commit.
+ * The baseline is therefore the committed entries plus the edits of jobs that may still commit.
  */
 
 /** A group that committed a version of a path. */
@@ -37,7 +37,7 @@ export interface RunningGroup {
   readonly pin: Pin
 }
 
-/** What each group runs of a path, the newest first. `among`: only these groups are asked. */
+/** Returns the version of a path that each group runs, newest first. `among` restricts the groups. */
 export function runningGroups(view: StateView, path: string, among?: readonly string[]): RunningGroup[] {
   const found: RunningGroup[] = []
   const asked = among && new Set(among)
@@ -49,11 +49,11 @@ export function runningGroups(view: StateView, path: string, among?: readonly st
 }
 
 /**
- * The baseline of a path; undefined where it is simply the head. Throws `KONOR_ENGINE_VERSIONS_DIFFER` when its groups
- * have different baselines.
+ * Returns a path's baseline, or undefined if it is the head. Throws `KONOR_ENGINE_VERSIONS_DIFFER` if its groups have
+ * different baselines.
  *
- * @param among only these groups are asked.
- * @param without jobs whose edits do not count: those that are `rolling` out, or all that are `open`.
+ * @param among Restricts the groups.
+ * @param without Excludes the edits of `rolling` jobs, or of all `open` jobs.
  */
 export function baselineOf(
   preparation: Preparation,
@@ -63,50 +63,50 @@ export function baselineOf(
 ): Entries | undefined {
   const { view } = preparation
   const set = setAt(view, path)
-  // Where no group runs the path yet, nothing can have been taken back.
+  // If no group runs the path yet, nothing can have been rolled back.
   const running = set === undefined ? [] : runningGroups(view, path, among)
   if (set === undefined || running.every(({ pin }) => pin.version === set.head.version)) return undefined
-  // Groups that run the same version and await the same changes have the same entries: these are made once.
-  const made = new Map<string, Entries>()
+  // Groups with the same version and the same pending changes share one result.
+  const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
     const undone = without === 'rolling' ? groupNamed(view, group)?.holder : undefined
-    const coming = set.versions.filter(
+    const pending = set.versions.filter(
       ({ version, job }) =>
-        without !== 'open' && job !== undone && version > pin.version && mayStillCome(view, job, group),
+        without !== 'open' && job !== undone && version > pin.version && mayStillDeliver(view, job, group),
     )
-    const key = [pin.version, ...coming.map(({ version }) => version)].join()
-    if (!made.has(key)) made.set(key, entriesAfter(preparation, path, pin, coming))
+    const key = [pin.version, ...pending.map(({ version }) => version)].join()
+    if (!entriesByKey.has(key)) entriesByKey.set(key, entriesAfter(preparation, path, pin, pending))
   }
-  const found = [...made.values()]
+  const found = [...entriesByKey.values()]
   if (new Set(found.map(entries => canonicalForm(entries).digest)).size > 1)
     throw versionsDiffer(path, running)
   return found[0]
 }
 
-/** The entries of every version of a path that a group runs, or that is on its way to one. */
+/** Returns the entries of every version of a path that a group runs or may still receive. */
 export function liveVersions({ view, blob }: Preparation, path: string): readonly Entries[] {
   const running = runningGroups(view, path)
-  const coming = (setAt(view, path)?.versions ?? []).filter(
+  const pending = (setAt(view, path)?.versions ?? []).filter(
     ({ deleted, job }) =>
       !deleted &&
       jobNamed(view, job) !== undefined &&
-      running.some(({ group }) => mayStillCome(view, job, group)),
+      running.some(({ group }) => mayStillDeliver(view, job, group)),
   )
-  const digests = new Set([...running.map(({ pin }) => pin.digest), ...coming.map(({ digest }) => digest)])
+  const digests = new Set([...running.map(({ pin }) => pin.digest), ...pending.map(({ digest }) => digest)])
   digests.delete(NO_ENTRIES_DIGEST)
   return [...digests].map(digest => mapInBlob(blob(digest)))
 }
 
-/** What a group runs, with the changes that are on their way to it. */
+/** Applies the pending changes to the entries that a group runs. */
 function entriesAfter(
   { view, blob }: Preparation,
   path: string,
   pin: Pin,
-  coming: ConfigSetContext['versions'],
+  pending: ConfigSetContext['versions'],
 ): Entries {
   const entriesOf = (digest: Digest): Entries =>
     digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(digest))
-  return coming.reduceRight((before, { job, deleted, digest }) => {
+  return pending.reduceRight((before, { job, deleted, digest }) => {
     if (deleted) return NO_ENTRIES
     const after = entriesOf(digest)
     const edit = jobNamed(view, job)?.edits?.find(one => one.path === path)
@@ -114,43 +114,47 @@ function entriesAfter(
   }, entriesOf(pin.digest))
 }
 
-/** Whether a job may still bring a group what it declared: it is not over, neither as a whole nor there. */
-function mayStillCome(view: StateView, job: string, group: string): boolean {
+/**
+ * Returns whether a job may still deliver its change to a group: it has finished neither overall nor for that group.
+ */
+function mayStillDeliver(view: StateView, job: string, group: string): boolean {
   const found = jobNamed(view, job)
   if (found === undefined) return false
   const revisions = groupNamed(view, group)?.revisions ?? []
   const isOver =
     revisions.some(one => one.job === job && one.kind !== 'restore' && one.outcome !== 'pending') ||
-    // It shares the end of another job that tried the same, and has no revision of its own there.
+    // A job that shares another job's outcome has no revision of its own.
     (outcomeIn(found.outcomes, group)?.outcome ?? 'pending') !== 'pending'
   return !isOver
 }
 
-/** Whether a version above the newest one that runs will not come any more: the head may hold what was taken back. */
-export function isTakenBack(view: StateView, path: string, newest: Pin): boolean {
+/**
+ * Returns whether a version newer than the running one was abandoned, so that the head may contain rolled-back values.
+ */
+export function isRolledBack(view: StateView, path: string, newest: Pin): boolean {
   const later = setAt(view, path)?.versions.filter(({ version }) => version > newest.version) ?? []
   return later.some(
-    ({ job }) => jobNamed(view, job)?.groups.some(group => mayStillCome(view, job, group)) !== true,
+    ({ job }) => jobNamed(view, job)?.groups.some(group => mayStillDeliver(view, job, group)) !== true,
   )
 }
 
-/** The job under way that may still bring a group the newest version of a path. */
-export function jobBringingHead(view: StateView, path: string, group: string): string | undefined {
+/** Returns the open job that may still deliver a path's head to a group. */
+export function jobDeliveringHead(view: StateView, path: string, group: string): string | undefined {
   const job = setAt(view, path)?.head.job
   const isComing = job !== undefined && jobNamed(view, job)?.groups.includes(group) === true
-  return isComing && mayStillCome(view, job, group) ? job : undefined
+  return isComing && mayStillDeliver(view, job, group) ? job : undefined
 }
 
-/** Groups that run an older version of a path, and to which its newest one is not on its way. */
+/** Returns the groups that run an older version of a path and will not receive its head. */
 export function groupsBehindHead(view: StateView, path: string): readonly string[] {
   const head = setAt(view, path)?.head
   if (head === undefined) return []
   return runningGroups(view, path)
-    .filter(({ group, pin }) => pin.version !== head.version && !mayStillCome(view, head.job, group))
+    .filter(({ group, pin }) => pin.version !== head.version && !mayStillDeliver(view, head.job, group))
     .map(({ group }) => group)
 }
 
-/** The entries of a version that is kept, or runs. */
+/** Returns the entries of a retained or running version. */
 export function entriesAt({ view, blob }: Preparation, path: string, version: number): Entries {
   const found =
     setAt(view, path)?.versions.find(one => one.version === version && !one.deleted) ??
@@ -162,7 +166,6 @@ export function entriesAt({ view, blob }: Preparation, path: string, version: nu
   return found.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(found.digest))
 }
 
-/** Entries with some keys set and others removed. */
 export function withEdit(
   entries: Entries,
   set: Readonly<Record<string, CborValue>>,
@@ -178,7 +181,7 @@ function setAt(view: StateView, path: string): ConfigSetContext | undefined {
   return record === undefined ? undefined : contextOf(record)
 }
 
-/** A job that is not over. */
+/** Returns the job only if it is still open. */
 function jobNamed(view: StateView, id: string): JobContext | undefined {
   const record = view.get(jobAddress(id))
   return record === undefined || isDone(record) ? undefined : contextOf(record)
@@ -213,8 +216,8 @@ export interface PathHeld {
 }
 
 /**
- * The sets of a group whose committed version is behind the newest, by path. What its candidate brings is on its way
- * and not held; before its first commit a group holds nothing back.
+ * Returns a group's held paths, sorted. A path whose head is in the candidate is not held. A group has no held paths
+ * before its first commit.
  */
 export function pathsHeld(
   view: StateView,

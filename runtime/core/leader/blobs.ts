@@ -1,12 +1,12 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** Bytes of blobs kept in memory: heads and bundles that the next change is likely to need. */
+/** Size of the in-memory cache of heads and bundles that the next change is likely to need. */
 export const BLOB_CACHE_BYTES_MAX = 64 * 1024 * 1024
 
 type ReadBlob = (digest: Digest) => Promise<Uint8Array | undefined>
 
-/** The blobs used last, by digest, bounded by their bytes. Reads that are under way are shared. */
+/** An LRU cache of blobs, bounded by bytes. Concurrent reads of one digest are coalesced. */
 export class BlobCache {
   readonly #blobs = new Map<Digest, Uint8Array>()
   readonly #loading = new Map<Digest, Promise<Uint8Array | undefined>>()
@@ -21,7 +21,7 @@ export class BlobCache {
     return bytes
   }
 
-  /** The blob from memory, or from `read`; undefined when `read` has none. */
+  /** Returns the blob from the cache or from `read`, or undefined if it does not exist. */
   async load(digest: Digest, read: ReadBlob): Promise<Uint8Array | undefined> {
     return this.get(digest) ?? this.#loading.get(digest) ?? this.#start(digest, read)
   }
@@ -31,7 +31,7 @@ export class BlobCache {
     this.#blobs.set(digest, bytes)
     this.#bytes += bytes.length
     for (const [oldest, held] of this.#blobs) {
-      // What was just put in stays, however large: the caller is about to use it.
+      // Never evict the new blob, whatever its size. The caller is about to use it.
       if (this.#bytes <= BLOB_CACHE_BYTES_MAX || oldest === digest) break
       this.#blobs.delete(oldest)
       this.#bytes -= held.length
@@ -50,12 +50,12 @@ export class BlobCache {
   }
 }
 
-/** Bytes of stored entries that one change may be made from: several times what it may write. */
+/** Maximum bytes of stored entries that one change may read. This is several times what it may write. */
 export const NEEDED_BYTES_MAX = 256 * 1024 * 1024
 
 /**
- * The blobs that one change was found to need. They stay until it is made: a cache would let the first go for the last,
- * and the change would ask for them without end.
+ * Pins the blobs that one change needs until it completes. A cache could evict the first blob to load the last, and
+ * the change would retry forever.
  */
 export class NeededBlobs {
   readonly #blobs = new Map<Digest, Uint8Array>()
@@ -70,25 +70,28 @@ export class NeededBlobs {
     return this.#blobs.get(digest)
   }
 
-  /** `KONOR_JOURNAL_CORRUPT` when one is gone, `KONOR_JOURNAL_TOO_LARGE` past the bound, or what the journal throws. */
+  /**
+   * Throws `KONOR_JOURNAL_CORRUPT` if a blob is missing and `KONOR_JOURNAL_TOO_LARGE` above the limit. Journal errors
+   * propagate.
+   */
   async load(digests: readonly Digest[]): Promise<void> {
     for (const digest of digests) {
       if (this.#blobs.has(digest)) continue
       const bytes = await this.#read(digest)
-      if (bytes === undefined) throw gone(digest)
+      if (bytes === undefined) throw missingBlobError(digest)
       this.#bytes += bytes.length
-      if (this.#bytes > NEEDED_BYTES_MAX) throw tooMuch()
+      if (this.#bytes > NEEDED_BYTES_MAX) throw readLimitError()
       this.#blobs.set(digest, bytes)
     }
   }
 }
 
-function gone(digest: Digest): KonorError {
+function missingBlobError(digest: Digest): KonorError {
   const message = `blob ${digest} is missing from the journal`
   return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { digest } })
 }
 
-function tooMuch(): KonorError {
+function readLimitError(): KonorError {
   const message = `this change reads more than ${NEEDED_BYTES_MAX} bytes of stored entries: split it into smaller changes`
   return new KonorError('KONOR_JOURNAL_TOO_LARGE', message, {
     details: { bound: 'NEEDED_BYTES_MAX', max: NEEDED_BYTES_MAX },

@@ -1,36 +1,36 @@
-import type { SubscriptionContext } from '../../../actors/subscription/chart.ts'
+import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import { type Cohort, isOffered } from '../../../actors/vocabulary/cohort.ts'
-import type { Candidate } from '../../../actors/vocabulary/desire.ts'
+import type { Candidate } from '../../../actors/vocabulary/desired-state.ts'
 
-/** A candidate as a group wants it of its nodes. */
+/** The candidate that a group wants its nodes to have. */
 export interface WantedCandidate {
   readonly candidate: Candidate | null
-  /** Those that may have it; undefined: everybody. */
+  /** The nodes that may receive the candidate. Undefined means all. */
   readonly cohort?: Cohort | undefined
-  /** Paused or frozen: a node that did not stage it yet does not begin with it. */
+  /** The rollout is paused or frozen, so nodes that have not staged the candidate must not start. */
   readonly isHeld: boolean
 }
 
-/** The candidate that a node heard last on its present link. */
+/** The candidate last sent to a node on its current link. */
 export interface SentCandidate {
   readonly candidate: Candidate
-  /** It was held by then: the node had said that it has begun with it. */
+  /** It was sent during a hold, because the node had reported that it already started. */
   readonly whileHeld: boolean
 }
 
-/** What of a candidate is for one node. */
+/** Returns the candidate for one node, or null if the node must not have it. */
 export function candidateFor(
   { candidate, cohort, isHeld }: WantedCandidate,
   { node, active, progress }: Pick<SubscriptionContext, 'node' | 'active' | 'progress'>,
-  told: SentCandidate | null,
+  sent: SentCandidate | null,
 ): Candidate | null {
   if (candidate === null) return null
   const { revision } = candidate
   const phase = progress?.revision === revision ? progress.phase : undefined
   const wasActivated = active === revision || phase === 'activated' || phase === 'applied'
-  const known = told?.candidate.revision === revision ? told : null
+  const known = sent?.candidate.revision === revision ? sent : null
   if (wasActivated || known?.candidate.activate === true) return { ...candidate, activate: true }
   if (!isOffered(cohort, node)) return null
-  const hasBegun = (phase !== undefined && phase !== 'staging') || known?.whileHeld === true
-  return isHeld && !hasBegun ? null : candidate
+  const hasStarted = (phase !== undefined && phase !== 'staging') || known?.whileHeld === true
+  return isHeld && !hasStarted ? null : candidate
 }

@@ -1,6 +1,6 @@
 import type { JobDocument, JobOutcome, JobPlan } from '../../../actors/job/context.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { type DeclaredPolicy, namedBy, resolvePolicy } from '../../../policies/resolve-policy.ts'
+import { type DeclaredPolicy, referencedPolicies, resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
@@ -16,70 +16,66 @@ import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { contextOf } from '../kernel/actor-record.ts'
-import { like } from './documents-to-changes.ts'
+import { deltaHint } from './documents-to-changes.ts'
 import { BlobsNeeded, type Preparation } from './leader.ts'
-import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from './lookups.ts'
+import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from './state-queries.ts'
 import { refuseTooFar, refuseTooWide } from './job-limits.ts'
-import { isTakenBack, runningGroups } from './baseline.ts'
+import { isRolledBack, runningGroups } from './baseline.ts'
 import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 
-/**
- * A job's plan, ready to be an input: what the state keeps of it, and the blobs that must be durable with it.
- */
+/** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
 export interface CompiledJob {
   readonly compiled: Compiled
   readonly plan: JobPlan
   readonly blobs: readonly Blob[]
 }
 
-/**
- * What is to be compiled: documents that are not declared yet, paths whose head moved already, or a retry.
- */
-export interface JobWish {
+/** The input of a compilation: undeclared documents, paths whose head has already changed, or a retry. */
+export interface CompileRequest {
   readonly documents: readonly ManifestDocument[]
   readonly touched: readonly string[]
   readonly removed: readonly string[]
-  /** Groups that the job made, or whose list of sets it changed, and that are declared already. */
+  /** Already declared groups that the job created, or whose ConfigSet list it changed. */
   readonly relayered: readonly string[]
-  /** Plain documents that the job declares or declared already. */
+  /** Plain documents that the job declares or has declared. */
   readonly planned?: readonly JobDocument[] | undefined
-  /** Groups that run an adopted bundle in place of a set that the job declares, also one that it leaves as it is. */
+  /**
+   * Groups that run an adopted bundle instead of a ConfigSet that the job declares, even if that ConfigSet is
+   * unchanged.
+   */
   readonly adopted?: readonly string[]
   /** Paths among `documents` that get a new version even if their content equals the head. */
   readonly redeclared?: readonly string[]
-  /** If no group gets another bundle, the groups commit under `eventual` instead of their own policies. */
+  /** If no group's bundle changes, the groups commit under `eventual` instead of their own policies. */
   readonly skipsPolicyIfSame?: boolean
-  /** The group that a retry is about. */
+  /** The group to retry. */
   readonly retry?: string
   /**
-   * The groups whose locks the job holds. One that began to layer a touched path since is the business of the job that
-   * declared it so: this one could neither begin a rollout there nor ever end.
+   * The groups whose locks the job holds. A group that added a touched path later belongs to the job that added it.
+   * Without that lock, this job could neither start a rollout there nor finish.
    */
   readonly only?: readonly string[]
 }
 
-/**
- * Compiles against the state as `preparation` sees it; asks for blobs that are not in memory by
- * `BlobsNeeded`.
- */
-export function compileJob(preparation: Preparation, wish: JobWish): CompiledJob {
+/** Compiles a job against the state in `preparation`. Throws `BlobsNeeded` for blobs that are not in memory. */
+export function compileJob(preparation: Preparation, request: CompileRequest): CompiledJob {
   const { view } = preparation
-  const paths = new Set([...wish.touched, ...wish.removed])
-  for (const document of wish.documents) if (document.kind === 'ConfigSet') paths.add(document.path)
-  const declared = wish.documents.filter(document => document.kind === 'Group')
+  const paths = new Set([...request.touched, ...request.removed])
+  for (const document of request.documents) if (document.kind === 'ConfigSet') paths.add(document.path)
+  const declared = request.documents.filter(document => document.kind === 'Group')
   const listed = new Set(declared.flatMap(({ sets }) => sets))
-  const groups = new Set([...wish.relayered, ...(wish.only ?? wish.adopted ?? [])])
-  if (wish.retry !== undefined) groups.add(wish.retry)
-  const soon = wish.documents.filter(document => document.kind === 'Policy')
-  const policies = new Set(soon.flatMap(document => namedBy(document.with)))
+  const groups = new Set([...request.relayered, ...(request.only ?? request.adopted ?? [])])
+  if (request.retry !== undefined) groups.add(request.retry)
+  const upcoming = request.documents.filter(document => document.kind === 'Policy')
+  const policies = new Set(upcoming.flatMap(document => referencedPolicies(document.with)))
   for (const document of declared) {
     groups.add(document.name)
     policies.add(document.policy)
   }
-  const observed = within(observe(view, { paths, listed, groups, policies }, soon), wish.only)
-  const { documents, touched, removed, relayered, planned, redeclared, retry } = wish
+  const observed = within(observe(view, { paths, listed, groups, policies }, upcoming), request.only)
+  const { documents, touched, removed, relayered, planned, redeclared, retry } = request
   const desired: Desired = { documents, touched, removed, relayered, planned, redeclared }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
   const entriesOf = entriesIn(preparation, needed)
@@ -88,7 +84,7 @@ export function compileJob(preparation: Preparation, wish: JobWish): CompiledJob
       ? compilePlan(desired, observed, entriesOf)
       : planRetry(retry, observed, entriesOf, touched)
   const compiled =
-    wish.skipsPolicyIfSame === true && keepsEveryBundle(regular)
+    request.skipsPolicyIfSame === true && keepsEveryBundle(regular)
       ? compilePlan(desired, underEventual(observed), entriesOf)
       : regular
   refuseTooFar(view, compiled.groupPlans)
@@ -106,15 +102,15 @@ export function compileJob(preparation: Preparation, wish: JobWish): CompiledJob
       groups: compiled.groupPlans,
     },
     blobs: [
-      ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...like(before.get(digest)) })),
+      ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...deltaHint(before.get(digest)) })),
       planBlob,
     ],
   }
 }
 
 /**
- * Jobs that tried this very content after this job was accepted: it shares their outcome instead of repeating
- * it.
+ * Finds attempts at the same content that other jobs made after this job was accepted. This job shares their outcomes
+ * instead of repeating them.
  */
 export function sharedOutcomes(
   view: StateView,
@@ -126,10 +122,10 @@ export function sharedOutcomes(
     const attempt = context?.attempt
     if (attempt === undefined || attempt === null || attempt.job === job.id) return []
     if (attempt.digest !== digest || attempt.seq < job.createdSeq || attempt.outcome === 'pending') return []
-    // What committed may have been taken back since, by a rollback or since a sibling failed: then nobody has it.
-    const isTakenBack = attempt.outcome === 'committed' && context?.committed?.digest !== digest
-    // Otherwise the group has it by the other job: this one did nothing there, and has nothing to take back.
-    const fromCommit = isTakenBack ? 'rolled-back' : 'unchanged'
+    // A manual rollback or a failed sibling may have rolled the commit back since.
+    const isRolledBack = attempt.outcome === 'committed' && context?.committed?.digest !== digest
+    // Otherwise the other job delivered the content, so this job changed nothing and has nothing to roll back.
+    const fromCommit = isRolledBack ? 'rolled-back' : 'unchanged'
     return [
       {
         group,
@@ -146,7 +142,7 @@ function keepsEveryBundle({ plan }: Compiled): boolean {
   return plan.groups.every(({ base, generation }) => base?.digest === generation.digest)
 }
 
-/** Waves and bakes of a bundle that every node already runs would only delay the next change. */
+/** Waves and bakes for a bundle that every node already runs would only delay the next change. */
 function underEventual(observed: Observed): Observed {
   const eventual = resolvePolicy({ name: 'eventual', uses: 'eventual', with: {} })
   if (eventual === undefined) throw new TypeError('the policy eventual is not built in')
@@ -163,7 +159,7 @@ function within(observed: Observed, only: readonly string[] | undefined): Observ
   return { ...observed, groups }
 }
 
-/** The entries behind digests. Throws `BlobsNeeded` with all of them that are not in memory. */
+/** Returns a lookup of entries by digest. Throws `BlobsNeeded` with all digests that are not in memory. */
 function entriesIn({ blob }: Preparation, needed: readonly Digest[]): (digest: Digest) => Entries {
   const missing = needed.filter(digest => {
     try {
@@ -175,7 +171,7 @@ function entriesIn({ blob }: Preparation, needed: readonly Digest[]): (digest: D
     }
   })
   if (missing.length > 0) throw new BlobsNeeded(missing)
-  // A shared set is asked for by every group.
+  // Cache decoded entries, because every group reads a shared ConfigSet.
   const known = new Map<Digest, Entries>()
   return digest => {
     const entries = known.get(digest) ?? mapInBlob(blob(digest))
@@ -185,8 +181,8 @@ function entriesIn({ blob }: Preparation, needed: readonly Digest[]): (digest: D
 }
 
 /**
- * What the compiler is told of the state: the groups that layer one of `paths` or are named, the named policies, and
- * all they refer to. `listed` are paths that groups are about to layer: their other groups have no part in that.
+ * Collects the planner's view of the state: the named groups and policies, the groups that layer one of `paths`, and
+ * everything that they reference. `listed` paths are about to be added to groups, so their other groups are excluded.
  */
 export function observe(
   view: StateView,
@@ -196,8 +192,8 @@ export function observe(
     groups,
     policies: named,
   }: Readonly<Record<'paths' | 'listed' | 'groups' | 'policies', ReadonlySet<string>>>,
-  /** Policies that are about to be declared: those that go on with one of them do so as it will be. */
-  soon: readonly DeclaredPolicy[] = [],
+  /** Policies that are about to be declared. A `then` that names one resolves to the new definition. */
+  upcoming: readonly DeclaredPolicy[] = [],
 ): Observed {
   const heads: Record<string, Head> = {}
   const observed: Record<string, ObservedGroup> = {}
@@ -207,41 +203,46 @@ export function observe(
     if (head !== undefined) heads[path] = head
   }
   const notePolicy = (name: string): void => {
-    const resolved = Object.hasOwn(policies, name) ? undefined : policyNamed(view, name, soon)
+    const resolved = Object.hasOwn(policies, name) ? undefined : policyNamed(view, name, upcoming)
     if (resolved !== undefined) policies[name] = resolved
   }
-  // A document may name a policy that an earlier job declared. The built-in ones are hints for a misspelt name.
+  // A document may name a policy from an earlier job. The built-in names serve as suggestions for a typo.
   for (const name of named.size === 0 ? [] : [...builtInPolicies.keys(), ...named]) notePolicy(name)
   for (const path of [...paths, ...listed]) noteHead(path)
   const unpinned = new Set(listed)
-  const concerned = [
+  const affected = [
     ...[...groups].flatMap(name => groupNamed(view, name) ?? []),
     ...[...paths].flatMap(path => groupsLayering(view, path)),
   ]
-  for (const group of new Set(concerned)) {
+  for (const group of new Set(affected)) {
     observed[group.name] = observedGroup(group)
     notePolicy(group.policy)
     for (const path of pathsOf(group)) noteHead(path)
     for (const path of group.sets) if (group.committed?.pins[path] === undefined) unpinned.add(path)
   }
-  const standing = standingHeads(view, heads, unpinned)
-  return { heads, groups: observed, policies, ...(Object.keys(standing).length === 0 ? {} : { standing }) }
+  const runningVersions = runningVersionsOf(view, heads, unpinned)
+  return {
+    heads,
+    groups: observed,
+    policies,
+    ...(Object.keys(runningVersions).length === 0 ? {} : { standing: runningVersions }),
+  }
 }
 
-/** What runs of the paths whose newest version was taken back from every group. Only a new pin asks for that. */
-function standingHeads(
+/** Returns the running versions of paths whose head was rolled back in every group. Only new pins need them. */
+function runningVersionsOf(
   view: StateView,
   heads: Readonly<Record<string, Head>>,
   unpinned: ReadonlySet<string>,
 ): Record<string, Head> {
-  const standing: Record<string, Head> = {}
+  const runningVersions: Record<string, Head> = {}
   for (const path of unpinned) {
     const head = heads[path]
     if (head === undefined || isVersionRunning(view, path, head.version)) continue
     const [newest] = runningGroups(view, path)
-    if (newest !== undefined && isTakenBack(view, path, newest.pin)) standing[path] = newest.pin
+    if (newest !== undefined && isRolledBack(view, path, newest.pin)) runningVersions[path] = newest.pin
   }
-  return standing
+  return runningVersions
 }
 
 export function headOf(view: StateView, path: string): Head | undefined {
@@ -251,16 +252,16 @@ export function headOf(view: StateView, path: string): Head | undefined {
   return deleted ? { version, tombstone: true } : { version, digest }
 }
 
-/** A declared policy, or a built-in one by its own name with its defaults. */
+/** Resolves a declared policy, or a built-in one with its defaults. */
 export function policyNamed(
   view: StateView,
   name: string,
-  soon: readonly DeclaredPolicy[] = [],
+  upcoming: readonly DeclaredPolicy[] = [],
 ): ResolvedPolicy | undefined {
   const declared = (wanted: string): DeclaredPolicy | undefined => {
     const record = view.get(policyAddress(wanted))
     const known = record === undefined ? undefined : contextOf(record)
-    return soon.find(one => one.name === wanted) ?? known
+    return upcoming.find(one => one.name === wanted) ?? known
   }
   return resolvePolicy(declared(name) ?? { name, uses: name, with: {} }, declared)
 }

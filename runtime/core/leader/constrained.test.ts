@@ -3,19 +3,19 @@ import { rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { constrained } from '../../../policies/constrained.ts'
 import { calendarAt } from '../../lib/calendar/calendar-at.ts'
 import { contextOf } from '../kernel/actor-record.ts'
-import { ADMIN } from './engine.test.kit.ts'
-import { NODES, PolicyStory } from './policies.test.kit.ts'
+import { ADMIN } from './core.test.kit.ts'
+import { NODES, PolicyScenario } from './policies.test.kit.ts'
 
 const HOUR = 3_600_000
 const at = (text: string) => Date.parse(text)
 
-test('a clock that was set back does not hold up the next rollout', t => {
+test('a clock that was set back does not delay the next rollout', t => {
   const noon = Date.parse('2026-12-20T12:00:00Z')
   t.true(calendarAt({ every: '5m' }, noon, noon + 3_600_000).open)
   t.false(calendarAt({ every: '5m' }, noon, noon + 1_000).open, 'clocks of two centrals differ a little')
 })
 
-test('a window opens and closes by the clocks of its zone, also on the day they are changed', t => {
+test('a window follows its time zone, including on daylight saving changes', t => {
   const windows = [{ days: 'mon-fri', from: '09:00', to: '16:30', zone: 'Europe/Berlin' }]
   t.true(calendarAt({ windows }, at('2026-12-21T08:00:00Z'), null).open)
   t.true(calendarAt({ windows }, at('2026-07-20T07:00:00Z'), null).open)
@@ -26,7 +26,7 @@ test('a window opens and closes by the clocks of its zone, also on the day they 
   t.is(weekend.reason, 'outside of its windows; it opens mon 2026-03-30 09:00 Europe/Berlin')
 })
 
-test('a window may last over midnight, and a freeze covers its last day', t => {
+test('a window may span midnight, and a freeze includes its last day', t => {
   const night = { windows: [{ days: 'sat', from: '22:00', to: '04:00' }] }
   t.true(calendarAt(night, at('2026-12-20T03:59:00Z'), null).open)
   t.false(calendarAt(night, at('2026-12-20T22:30:00Z'), null).open)
@@ -39,7 +39,7 @@ test('a window may last over midnight, and a freeze covers its last day', t => {
   t.is(problems('2026-12-23T18:00', '2026-12-22'), 1)
 })
 
-test('what stands in the way together is waited for together', t => {
+test('the next opening satisfies windows, freezes and the minimum interval together', t => {
   const calendar = {
     windows: [{ from: '09:00', to: '10:00' }],
     freezes: [{ from: '2026-12-21', to: '2026-12-22' }],
@@ -52,39 +52,39 @@ test('what stands in the way together is waited for together', t => {
   t.false(calendarAt({ every: '1h' }, at('2026-12-20T12:00:00Z'), at('2026-12-20T11:30:00Z')).open)
 })
 
-test('a rollout waits until the calendar opens, then another policy decides', async t => {
-  const story = await PolicyStory.begin('{ uses: constrained, with: { every: 30m, then: eventual } }')
-  await story.publish('two')
-  t.deepEqual(story.offered(), [], 'the group was born a moment ago')
-  await story.wait(HOUR)
-  const { startedAtMs, offeredAtMs = 0 } = contextOf(story.engine.record(rolloutAddress('web', 2)))
+test('a rollout waits until the calendar opens and then hands over to the next policy', async t => {
+  const scenario = await PolicyScenario.start('{ uses: constrained, with: { every: 30m, then: eventual } }')
+  await scenario.publish('two')
+  t.deepEqual(scenario.offered(), [], 'the group was born a moment ago')
+  await scenario.wait(HOUR)
+  const { startedAtMs, offeredAtMs = 0 } = contextOf(scenario.core.record(rolloutAddress('web', 2)))
   t.true(offeredAtMs >= startedAtMs + HOUR / 2, 'checks count from here')
-  t.deepEqual(await story.passWave(2), NODES)
-  t.is(story.committed, 2)
-  await story.publish('three')
-  t.deepEqual(story.offered(), [])
-  await story.engine.submit(ADMIN, 'control', { group: 'web', action: 'promote' })
-  t.deepEqual(story.offered(), NODES, 'a person may insist')
-  await story.engine.stop()
+  t.deepEqual(await scenario.passWave(2), NODES)
+  t.is(scenario.committed, 2)
+  await scenario.publish('three')
+  t.deepEqual(scenario.offered(), [])
+  await scenario.core.submit(ADMIN, 'control', { group: 'web', action: 'promote' })
+  t.deepEqual(scenario.offered(), NODES, 'a person may insist')
+  await scenario.core.stop()
 })
 
-test('a change that was superseded before its turn does not put off the next', async t => {
-  const story = await PolicyStory.begin('{ uses: constrained, with: { every: 30m, then: eventual } }')
+test('a change that was superseded while waiting does not delay the next one', async t => {
+  const scenario = await PolicyScenario.start('{ uses: constrained, with: { every: 30m, then: eventual } }')
   for (const value of ['two', 'three', 'four']) {
-    await story.publish(value, { supersede: true })
-    await story.wait(HOUR / 6)
+    await scenario.publish(value, { supersede: true })
+    await scenario.wait(HOUR / 6)
   }
-  t.deepEqual(await story.passWave(4), NODES)
-  await story.publish('five', { supersede: true })
-  await story.wait(HOUR / 4)
-  t.deepEqual(story.offered(), [], 'what was rolled out does')
-  await story.engine.stop()
+  t.deepEqual(await scenario.passWave(4), NODES)
+  await scenario.publish('five', { supersede: true })
+  await scenario.wait(HOUR / 4)
+  t.deepEqual(scenario.offered(), [], 'what was rolled out does')
+  await scenario.core.stop()
 })
 
-test('a change that reaches more nodes than its policy allows is refused', async t => {
-  const story = await PolicyStory.begin('{ uses: constrained, with: { maxNodes: 6, then: eventual } }')
-  await story.engine.join('web', 'g')
-  const error = await t.throwsAsync(story.publish('two'))
+test('rejects a change that reaches more nodes than maxNodes', async t => {
+  const scenario = await PolicyScenario.start('{ uses: constrained, with: { maxNodes: 6, then: eventual } }')
+  await scenario.core.join('web', 'g')
+  const error = await t.throwsAsync(scenario.publish('two'))
   t.regex(error?.message ?? '', /reaches 7 nodes, but policy mine of group web allows at most 6/)
-  await story.engine.stop()
+  await scenario.core.stop()
 })

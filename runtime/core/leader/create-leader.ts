@@ -7,19 +7,19 @@ import type { Position } from '../kernel/kernel-state.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
 import { BlobCache, NeededBlobs } from './blobs.ts'
-import { DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
+import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import type { Folded, LeaderOptions, Preparation, Prepared, Recorded, RunningLeader } from './leader.ts'
-import { Evaluations, Turns } from './evaluations.ts'
+import { Evaluations, KeyedMutex } from './evaluations.ts'
 import { Registry } from './registry.ts'
 
-/** Inputs that may wait to be folded: past it a sender is told to come back. */
+/** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
 export const INPUTS_WAITING_MAX = 10_000
-/** Controls that may wait beyond those. */
+/** Additional queue capacity reserved for controls. */
 const CONTROLS_WAITING_MAX = 1_000
-/** Inputs folded ahead of one append. */
+/** Maximum number of inputs per append (group commit). */
 const BATCH_MAX = 512
-/** Starts leading: the journal's head must already carry this leader's epoch. */
+/** Starts the leader. The journal's head must already have this leader's epoch. */
 export function createLeader(options: LeaderOptions): RunningLeader {
   return new EmbeddedLeader(options)
 }
@@ -31,7 +31,7 @@ class EmbeddedLeader implements RunningLeader {
   readonly #time: JournalClock
   readonly #queue: WaitingInput[] = []
   readonly #listeners = new Set<(folded: Folded) => void>()
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
   #order: CommandOrder
   #running: Promise<void> | undefined
   #stopped: KonorError | undefined
@@ -45,7 +45,7 @@ class EmbeddedLeader implements RunningLeader {
       clock: options.clock,
       time: this.#time,
       holdMs: options.holdDeadlinesMs,
-      most: FACTS_PER_RECORD_MAX,
+      limit: FACTS_PER_RECORD_MAX,
       onDue: due => this.#foldDue(due),
     })
     for (const record of options.kernel.state.actors()) this.#deadlines.note(record)
@@ -80,28 +80,28 @@ class EmbeddedLeader implements RunningLeader {
   }
 
   submit(prepare: (preparation: Preparation) => Prepared, isControl = false): Promise<Recorded> {
-    const roomMore = isControl ? CONTROLS_WAITING_MAX : 0
-    if (this.evaluator === undefined) return this.#enqueue(false, prepare, roomMore)
+    const extraCapacity = isControl ? CONTROLS_WAITING_MAX : 0
+    if (this.evaluator === undefined) return this.#enqueue(false, prepare, extraCapacity)
     const evaluations = new Evaluations(this.evaluator)
-    const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, prepare), roomMore)
+    const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, prepare), extraCapacity)
     return evaluations.settle(attempt, this.#turns)
   }
 
-  submitFact(input: Input, anew = (): Input => input): Promise<Recorded> {
-    return this.#enqueue(true, () => ({ input: anew() }))
+  submitFact(input: Input, rebuild = (): Input => input): Promise<Recorded> {
+    return this.#enqueue(true, () => ({ input: rebuild() }))
   }
 
-  dryRun<Made extends Prepared>(prepare: (preparation: Preparation) => Made): Promise<Made> {
+  dryRun<Result extends Prepared>(prepare: (preparation: Preparation) => Result): Promise<Result> {
     if (this.evaluator === undefined) return this.#dryRun(prepare)
     const evaluations = new Evaluations(this.evaluator)
     return evaluations.settle(() => this.#dryRun(given => evaluations.prepare(given, prepare)))
   }
 
-  async #dryRun<Made extends Prepared>(prepare: (preparation: Preparation) => Made): Promise<Made> {
+  async #dryRun<Result extends Prepared>(prepare: (preparation: Preparation) => Result): Promise<Result> {
     const needed = new NeededBlobs(digest => this.getBlob(digest))
     for (;;) {
       if (this.#stopped !== undefined) throw this.#stopped
-      const { made, missing } = this.#tryOut(prepare, needed)
+      const { made, missing } = this.#foldSpeculatively(prepare, needed)
       if (made !== undefined) return made
       await needed.load(missing)
     }
@@ -116,14 +116,15 @@ class EmbeddedLeader implements RunningLeader {
     return this.#blobs.load(digest, missing => this.#options.journal.getBlob(missing))
   }
 
-  blobAtHand(digest: Digest): Uint8Array | undefined {
+  cachedBlob(digest: Digest): Uint8Array | undefined {
     return this.#blobs.get(digest)
   }
 
   async fence(above: CommandOrder): Promise<void> {
     if (compareOrder(above, this.#order) <= 0) return
     const { timeline, epoch } = this.#order
-    // This journal lacks what was told there: what it goes on with must not bear the same names.
+    // An agent has seen a history that this journal lacks. Continue in a new timeline and epoch, so that the two
+    // cannot be confused.
     this.#order = {
       timeline: newTimeline(Math.max(timeline, above.timeline), this.#options),
       epoch: Math.max(epoch, above.epoch) + 1,
@@ -152,9 +153,9 @@ class EmbeddedLeader implements RunningLeader {
     await this.#running
   }
 
-  #enqueue(fact: boolean, prepare: WaitingInput['prepare'], roomMore = 0): Promise<Recorded> {
+  #enqueue(fact: boolean, prepare: WaitingInput['prepare'], extraCapacity = 0): Promise<Recorded> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped)
-    if (this.#queue.length >= INPUTS_WAITING_MAX + roomMore) return Promise.reject(queueFull())
+    if (this.#queue.length >= INPUTS_WAITING_MAX + extraCapacity) return Promise.reject(queueFull())
     return new Promise((resolve, reject) => {
       this.#queue.push({ fact, prepare, resolve, reject })
       this.#running ??= this.#run()
@@ -162,7 +163,7 @@ class EmbeddedLeader implements RunningLeader {
   }
 
   async #run(): Promise<void> {
-    // One turn later, so that what arrives together is folded together.
+    // Yield once, so that inputs that arrive together share a batch.
     await Promise.resolve()
     while (this.#queue.length > 0) {
       const batch = this.#queue.splice(0, BATCH_MAX)
@@ -173,7 +174,8 @@ class EmbeddedLeader implements RunningLeader {
         this.depose(cause)
       }
     }
-    // In the same turn as the last look at the queue: an input that came between the two would wait for the next one.
+    // This must follow the last queue check synchronously. Otherwise an input that arrives in between would wait for
+    // the next one.
     this.#running = undefined
   }
 
@@ -184,7 +186,7 @@ class EmbeddedLeader implements RunningLeader {
     const { rest, needed } = folding.fold(batch)
     faults.hit('engine.after-fold')
     if (folding.pending.length > 0) await this.#append(folding)
-    // What could not be prepared goes first, in its order, as soon as its blobs are at hand.
+    // Requeue the unprepared inputs at the front, in order, and load the blobs that they need.
     this.#queue.unshift(...rest)
     await this.#load(needed, rest[0])
   }
@@ -197,12 +199,15 @@ class EmbeddedLeader implements RunningLeader {
     })
   }
 
-  /** Folds an input ahead, and leaves it there. Without `made` the blobs that are `missing` have to be read first. */
-  #tryOut<Made extends Prepared>(
-    prepare: (preparation: Preparation) => Made,
+  /**
+   * Folds an input speculatively and discards the result. If `made` is absent, the `missing` blobs must be loaded
+   * first.
+   */
+  #foldSpeculatively<Result extends Prepared>(
+    prepare: (preparation: Preparation) => Result,
     needed: NeededBlobs,
-  ): { readonly made?: Made; readonly missing: readonly Digest[] } {
-    const made: Made[] = []
+  ): { readonly made?: Result; readonly missing: readonly Digest[] } {
+    const made: Result[] = []
     const refused: unknown[] = []
     const waiting: WaitingInput = {
       fact: false,
@@ -235,13 +240,13 @@ class EmbeddedLeader implements RunningLeader {
         blobs: fresh,
       })
     } catch (cause) {
-      // Nothing of the batch is durable: its draft is dropped, and with it every change. If another central has written
-      // meanwhile, that is no fault of the request: the other one will take it.
-      const isOutrun = isKonorError(cause, 'KONOR_JOURNAL_CONFLICT')
-      const told = isOutrun ? noLeader('another central has written to the journal') : cause
+      // No part of the batch is durable, so its draft is discarded. A conflict is not the request's fault: another
+      // central has written, and can accept the request.
+      const isConflict = isKonorError(cause, 'KONOR_JOURNAL_CONFLICT')
+      const rejection = isConflict ? noLeader('another central has written to the journal') : cause
       for (const { replies, refused } of pending)
-        for (const { waiting } of [...replies, ...refused]) waiting.reject(told)
-      // Nothing was written, and what comes next may be smaller.
+        for (const { waiting } of [...replies, ...refused]) waiting.reject(rejection)
+      // Nothing was written, and the next batch may be smaller.
       if (isKonorError(cause, 'KONOR_JOURNAL_TOO_LARGE')) return
       if (cause instanceof KonorError && cause.spec.retryable && !this.#isDeposed) {
         logger.error({ code: cause.code }, 'the journal rejected an append; no change was accepted')
@@ -250,7 +255,8 @@ class EmbeddedLeader implements RunningLeader {
       }
       throw cause
     }
-    // The records are durable, but another central may lead by now: callers learn from that one what became of them.
+    // The records are durable, but another central may be the leader now. Callers must get the outcome from that
+    // central.
     if (this.#isDeposed) throw noLeader('another central may be the leader')
     this.#options.onAppended?.({
       durationMs: this.#options.clock.monotonicMs() - startedMs,
@@ -289,7 +295,7 @@ class EmbeddedLeader implements RunningLeader {
     }
   }
 
-  /** Reads what the first of the queue needs. What cannot be read harms that one alone. */
+  /** Loads the blobs for the first queued input. A read failure rejects only that input. */
   async #load(digests: readonly Digest[], first: WaitingInput | undefined): Promise<void> {
     if (first === undefined || digests.length === 0) return
     first.needed ??= new NeededBlobs(digest => this.getBlob(digest))
@@ -301,15 +307,14 @@ class EmbeddedLeader implements RunningLeader {
     }
   }
 
-  #foldDue(due: readonly Due[]): void {
+  #foldDue(due: readonly DueDeadline[]): void {
     for (const one of due) {
       const { address, timer } = one
       if (this.view.get(address)?.deadlines[timer] === undefined) continue
       this.submitFact({ route: 'timer', by: 'system', scopes: ['system'], body: { address, timer } }).catch(
         (cause: unknown) => {
           this.#options.logger.error({ err: cause, address, timer }, 'cannot record a deadline')
-          // The deadline is still in the state and still due: it must not be forgotten because a disk or a queue was
-          // full.
+          // The deadline is still due in the state. A full disk or queue must not lose it.
           this.#deadlines.retryLater(one)
         },
       )
@@ -336,22 +341,24 @@ function queueFull(): KonorError {
 }
 
 /**
- * Appends, and settles an ambiguous outcome before anything else is appended: the record is looked for by its id. It
- * is there: the append succeeded. It is not: nothing was written, since an append is all or nothing; the leader goes on
- * and the request may be repeated (`KONOR_JOURNAL_IO`). When it cannot be looked for, nobody knows, and nobody may be
- * told that it did not happen: it stays `KONOR_JOURNAL_AMBIGUOUS`, and the leader ends.
+ * Appends records, and resolves an ambiguous outcome before any further append by searching for the first record's ID:
+ * - Found: the append succeeded.
+ * - Not found: appends are atomic, so nothing was written. Throws the retryable `KONOR_JOURNAL_IO`, and the leader
+ *   continues.
+ * - The search fails: the outcome is unknown and must not be reported as a failure. Throws `KONOR_JOURNAL_AMBIGUOUS`,
+ *   and the leader stops.
  */
 export async function appendSettled(journal: Journal, request: AppendRequest): Promise<void> {
   try {
     await journal.append(request)
   } catch (cause) {
     if (!isKonorError(cause, 'KONOR_JOURNAL_AMBIGUOUS')) throw cause
-    if (await hasHappened(journal, request)) return
+    if (await wasStored(journal, request)) return
     throw new KonorError('KONOR_JOURNAL_IO', 'the write was not stored: retry the request', { cause })
   }
 }
 
-async function hasHappened(journal: Journal, { records: [first] }: AppendRequest): Promise<boolean> {
+async function wasStored(journal: Journal, { records: [first] }: AppendRequest): Promise<boolean> {
   try {
     return first !== undefined && (await journal.find(first.id)) !== undefined
   } catch (cause) {

@@ -8,7 +8,7 @@ import { DEADLINE_RETRY_MS, DeadlineTimer, JournalClock } from './deadline-timer
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 20_000 : 1_000
 const HOLD_MS = 1_000
 
-/** An actor sets its deadline, moves it or cancels it (`inMs` is undefined); or nothing can be written for a while. */
+/** An actor sets, moves or cancels (`inMs` is undefined) its deadline, and writes may fail for a while. */
 const step = fc.record({
   actor: fc.nat(5),
   inMs: fc.option(fc.integer({ min: 0, max: 5_000 }), { nil: undefined }),
@@ -16,8 +16,8 @@ const step = fc.record({
   passMs: fc.integer({ min: 0, max: 2_000 }),
 })
 
-test('whatever is moved, cancelled or refused, a deadline is told when it is due, and not before', t => {
-  let told = 0
+test('every deadline fires when due and never early, despite moves, cancellations and failed writes', t => {
+  let fired = 0
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const clock = new VirtualClock()
@@ -28,15 +28,15 @@ test('whatever is moved, cancelled or refused, a deadline is told when it is due
         clock,
         time,
         holdMs: HOLD_MS,
-        most: 3,
+        limit: 3,
         onDue: due => {
           t.true(clock.monotonicMs() >= HOLD_MS, 'it is told before anybody can answer')
           for (const one of due) {
             const wantedMs = dueMs.get(one.address)
-            // The fold passes over what was moved or cancelled meanwhile.
+            // The fold ignores deadlines that were moved or canceled meanwhile.
             if (wantedMs === undefined || wantedMs > time.nowMs()) continue
             if (isFull) timer.retryLater(one)
-            else if (dueMs.delete(one.address)) told++
+            else if (dueMs.delete(one.address)) fired++
           }
         },
       })
@@ -62,5 +62,5 @@ test('whatever is moved, cancelled or refused, a deadline is told when it is due
     }),
     { numRuns: RUNS, seed: 1 },
   )
-  t.true(told > RUNS)
+  t.true(fired > RUNS)
 })

@@ -4,8 +4,8 @@ import type { AppendRequest, JournalHead } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { DEADLINE_RETRY_MS, DeadlineTimer, type Due, JournalClock } from './deadline-timer.ts'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { DEADLINE_RETRY_MS, DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 
 const rolloutDueAt = (dueMs: number) =>
   ({
@@ -13,48 +13,54 @@ const rolloutDueAt = (dueMs: number) =>
     deadlines: { settle: { dueMs, event: { type: 'SETTLE' } } },
   }) as unknown as ActorRecord
 
-function begin() {
+function setup() {
   const clock = new VirtualClock()
-  const told: Due[] = []
+  const fired: DueDeadline[] = []
   const time = new JournalClock(clock, 0)
-  const timer = new DeadlineTimer({ clock, time, holdMs: 0, most: 10, onDue: due => void told.push(...due) })
+  const timer = new DeadlineTimer({
+    clock,
+    time,
+    holdMs: 0,
+    limit: 10,
+    onDue: due => void fired.push(...due),
+  })
   clock.advanceBy(1)
-  return { clock, told, time, timer }
+  return { clock, told: fired, time, timer }
 }
 
-test('a deadline that could not be folded is told again a little later', t => {
-  const { clock, told, timer, time } = begin()
+test('a deadline that could not be folded fires again after the retry delay', t => {
+  const { clock, told: fired, timer, time } = setup()
   timer.note(rolloutDueAt(time.nowMs()))
   timer.arm()
   clock.advanceBy(0)
-  const [due] = told
+  const [due] = fired
   if (due === undefined) return t.fail()
   timer.retryLater(due)
   clock.advanceBy(DEADLINE_RETRY_MS - 1)
-  t.is(told.length, 1)
+  t.is(fired.length, 1)
   clock.advanceBy(1)
-  t.is(told.length, 2)
+  t.is(fired.length, 2)
 })
 
-test('one that is set anew before its refusal is known is told at its new time', t => {
-  const { clock, told, timer, time } = begin()
+test('a deadline that is rescheduled before its retry fires at the new time', t => {
+  const { clock, told: fired, timer, time } = setup()
   timer.note(rolloutDueAt(time.nowMs()))
   timer.arm()
   clock.advanceBy(0)
-  const [due] = told
+  const [due] = fired
   if (due === undefined) return t.fail()
-  const anewMs = time.nowMs() + 10 * DEADLINE_RETRY_MS
-  timer.note(rolloutDueAt(anewMs))
+  const rescheduledMs = time.nowMs() + 10 * DEADLINE_RETRY_MS
+  timer.note(rolloutDueAt(rescheduledMs))
   timer.retryLater(due)
   clock.advanceBy(10 * DEADLINE_RETRY_MS)
   t.deepEqual(
-    told.map(({ dueMs }) => dueMs),
-    [due.dueMs, anewMs],
+    fired.map(({ dueMs }) => dueMs),
+    [due.dueMs, rescheduledMs],
   )
 })
 
-/** Has no room while it is told so. */
-class NarrowJournal extends MemoryJournal {
+/** Rejects appends while `isFull` is set. */
+class FullJournal extends MemoryJournal {
   isFull = false
 
   override async append(request: AppendRequest): Promise<JournalHead> {
@@ -63,20 +69,20 @@ class NarrowJournal extends MemoryJournal {
   }
 }
 
-test('a rollout whose time is up while the journal is full is undone when there is room', async t => {
-  const journal = new NarrowJournal()
-  const engine = await TestEngine.start(journal)
-  await engine.apply(declare('one'))
-  await engine.join('web', 'n1')
-  await engine.applied('web', 1, 'n1')
-  await engine.apply(declare('two', 'strong'))
+test('a rollout that times out while the journal is full rolls back once space is free', async t => {
+  const journal = new FullJournal()
+  const core = await TestCore.start(journal)
+  await core.apply(declare('one'))
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
+  await core.apply(declare('two', 'strong'))
   journal.isFull = true
-  engine.clock.advanceBy(11 * 60_000)
-  await engine.quiet()
-  t.is(engine.group('web').candidate?.revision, 2)
+  core.clock.advanceBy(11 * 60_000)
+  await core.quiet()
+  t.is(core.group('web').candidate?.revision, 2)
   journal.isFull = false
-  engine.clock.advanceBy(DEADLINE_RETRY_MS)
-  await engine.quiet()
-  t.like(engine.group('web'), { candidate: null, committed: { revision: 1 } })
-  await engine.stop()
+  core.clock.advanceBy(DEADLINE_RETRY_MS)
+  await core.quiet()
+  t.like(core.group('web'), { candidate: null, committed: { revision: 1 } })
+  await core.stop()
 })

@@ -2,20 +2,20 @@ import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 
-/** How long a due deadline waits that the journal or the queue refused. */
+/** Retry delay for a due deadline that the journal or the queue rejected. */
 export const DEADLINE_RETRY_MS = 1_000
 
 export interface DeadlineTimerOptions {
   readonly clock: Clock
   readonly time: JournalClock
-  /** Nothing fires before this much has passed: the world must first be able to answer. */
+  /** No deadline fires during this initial grace period, so that agents can reconnect and respond first. */
   readonly holdMs: number
-  /** Deadlines handed over at once. */
-  readonly most: number
-  onDue(due: readonly Due[]): void
+  /** Maximum number of deadlines per `onDue` call. */
+  readonly limit: number
+  onDue(due: readonly DueDeadline[]): void
 }
 
-/** Arms one timer of the host for the earliest of all journaled deadlines. */
+/** Arms a single runtime timer for the earliest journaled deadline. */
 export class DeadlineTimer {
   readonly #options: DeadlineTimerOptions
   readonly #queue = new DeadlineQueue()
@@ -34,7 +34,7 @@ export class DeadlineTimer {
     this.#queue.note(record)
   }
 
-  /** After deadlines were noted: waits for the earliest. */
+  /** Schedules the timer for the earliest deadline. Call it after `note`. */
   arm(): void {
     const { nextMs } = this.#queue
     if (this.#holding || nextMs === undefined) return
@@ -43,8 +43,8 @@ export class DeadlineTimer {
     this.#cancel = clock.startTimer(Math.max(0, nextMs - time.nowMs()), () => this.#fire())
   }
 
-  /** A deadline that was handed over could not be folded: it is still due. */
-  retryLater(due: Due): void {
+  /** Requeues a due deadline that could not be folded. */
+  retryLater(due: DueDeadline): void {
     this.#queue.putBack(due, this.#options.time.nowMs() + DEADLINE_RETRY_MS)
     this.arm()
   }
@@ -55,28 +55,28 @@ export class DeadlineTimer {
   }
 
   #fire(): void {
-    const { time, most, onDue } = this.#options
-    onDue(this.#queue.take(time.nowMs(), most))
+    const { time, limit, onDue } = this.#options
+    onDue(this.#queue.take(time.nowMs(), limit))
     this.arm()
   }
 }
 
-export interface Due {
+export interface DueDeadline {
   readonly dueMs: number
   readonly address: Address
   readonly timer: string
 }
 
 /**
- * The journaled deadlines of all actors, earliest first: a binary heap with lazy removal. It is a cache of
- * the state: an entry whose deadline was cancelled or moved is harmless, the fold ignores it.
+ * A binary min-heap of all actors' deadlines, with lazy deletion. It only caches the state, and the fold ignores
+ * entries whose deadline was canceled or moved.
  */
 class DeadlineQueue {
-  #heap: Due[] = []
-  /** When each deadline in the heap is due: an actor that changes often is not noted again each time. */
+  #heap: DueDeadline[] = []
+  /** The due time of each queued deadline, so that a frequently changing actor adds no duplicates. */
   readonly #noted = new Map<string, number>()
 
-  /** Notes the deadlines of an actor that was just made or changed. */
+  /** Queues the deadlines of a new or changed actor. */
   note(record: ActorRecord): void {
     for (const timer of Object.keys(record.deadlines)) {
       const deadline = record.deadlines[timer]
@@ -84,17 +84,17 @@ class DeadlineQueue {
     }
   }
 
-  /** Notes a deadline again that was taken and could not be folded, unless it was set anew meanwhile. */
-  putBack(due: Due, dueMs: number): void {
+  /** Requeues a deadline that could not be folded, unless it was rescheduled meanwhile. */
+  putBack(due: DueDeadline, dueMs: number): void {
     if (!this.#noted.has(keyOf(due))) this.#note({ ...due, dueMs })
   }
 
-  /** How many are in the heap, cancelled ones that were not yet met included. */
+  /** The heap size, including canceled entries that have not been popped yet. */
   get size(): number {
     return this.#heap.length
   }
 
-  #note(due: Due): void {
+  #note(due: DueDeadline): void {
     const key = keyOf(due)
     if (this.#noted.get(key) === due.dueMs) return
     this.#noted.set(key, due.dueMs)
@@ -106,15 +106,15 @@ class DeadlineQueue {
     return this.#heap[0]?.dueMs
   }
 
-  /** Takes what is due at `nowMs`, at most `most`. */
-  take(nowMs: number, most: number): Due[] {
-    const due: Due[] = []
-    while (due.length < most) {
+  /** Removes and returns at most `limit` deadlines that are due at `nowMs`. */
+  take(nowMs: number, limit: number): DueDeadline[] {
+    const due: DueDeadline[] = []
+    while (due.length < limit) {
       const first = this.#heap[0]
       if (first === undefined || first.dueMs > nowMs) break
       this.#pop()
       const key = keyOf(first)
-      // It was moved since, or put in again at another time: the entry of that time speaks for it.
+      // Skip a stale entry. The deadline was rescheduled and has a newer entry.
       if (this.#noted.get(key) !== first.dueMs) continue
       this.#noted.delete(key)
       due.push(first)
@@ -122,7 +122,7 @@ class DeadlineQueue {
     return due
   }
 
-  #push(due: Due): void {
+  #push(due: DueDeadline): void {
     const heap = this.#heap
     let at = heap.push(due) - 1
     while (at > 0) {
@@ -158,11 +158,11 @@ class DeadlineQueue {
   }
 }
 
-function keyOf({ address, timer }: Due): string {
+function keyOf({ address, timer }: DueDeadline): string {
   return `${address}#${timer}`
 }
 
-function isBefore(a: Due | undefined, b: Due | undefined): boolean {
+function isBefore(a: DueDeadline | undefined, b: DueDeadline | undefined): boolean {
   if (a === undefined || b === undefined) return false
   if (a.dueMs !== b.dueMs) return a.dueMs < b.dueMs
   if (a.address !== b.address) return a.address < b.address
@@ -170,8 +170,8 @@ function isBefore(a: Due | undefined, b: Due | undefined): boolean {
 }
 
 /**
- * Journal time: the last record's time plus what the leader saw pass since it began. It stands still while no leader
- * observes, so a bake time that a crash interrupts goes on where it was and is never over at once after a restart.
+ * Journal time: the last record's time plus the time elapsed since this leader started. It stops while there is no
+ * leader, so a bake resumes after a crash instead of expiring at the restart.
  */
 export class JournalClock {
   readonly #clock: Clock

@@ -1,5 +1,5 @@
 import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
-import type { DocumentContext } from '../../../actors/document/chart.ts'
+import type { DocumentContext } from '../../../actors/document/statechart.ts'
 import type { JobDocument } from '../../../actors/job/context.ts'
 import {
   type Address,
@@ -13,7 +13,7 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { ownerField } from '../governance/access.ts'
 import { notifyIn } from '../governance/notify.ts'
-import { type SealEntries, sealEntries, sealNotify } from '../governance/seal-entries.ts'
+import { type SealEntriesOptions, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -32,19 +32,19 @@ import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from
 import { plannedSelectors, selectorOf } from './selection.ts'
 import { liveVersions } from './baseline.ts'
 
-/** The declared head of a path with its content, or nothing when it was never declared. */
+/** The head of a path with its content. It is empty if the path was never declared. */
 export interface DeclaredSet {
   readonly version: number
   readonly deleted: boolean
   readonly digest: Digest | null
   readonly labels: Labels
   readonly entries: Entries
-  /** Key → version at which it last changed. */
+  /** The version at which each key last changed. */
   readonly versions: Readonly<Record<string, number>>
   readonly versionsDigest: Digest | null
 }
 
-/** Whether an entry has the value that it had: then its version stays. */
+/** Returns whether an entry's value is unchanged, in which case it keeps its version. */
 export type IsSame = (key: string, before: CborValue, after: CborValue) => boolean
 
 interface PreparedChange {
@@ -78,10 +78,7 @@ export function declaredSet({ view, blob }: Preparation, path: string): Declared
   }
 }
 
-/**
- * The change that makes `entries` the head of a path, with its blobs; undefined when they are the head
- * already.
- */
+/** Returns the change and blobs that make `entries` the head of a path, or undefined if they already are. */
 export function changeOf(
   path: string,
   head: DeclaredSet,
@@ -94,12 +91,12 @@ export function changeOf(
   return changeFrom(path, head, entries, labels, { bytes, digest }, isSame)
 }
 
-/** The change that declares the head of a path again, as a new version. It needs no new blob. */
+/** Returns the change that redeclares a path's head as a new version. It needs no new blob. */
 export function repeatedChangeOf(path: string, head: DeclaredSet): SetChange {
   return changeFrom(path, head, head.entries, head.labels, canonicalForm(head.entries)).change
 }
 
-/** The change that declares a path for the first time, whatever is there. */
+/** Returns the change that declares a path as new, ignoring any existing head. */
 export function firstChangeOf(path: string, entries: Entries, labels: Labels): PreparedChange {
   return changeFrom(path, UNDECLARED, entries, labels, canonicalForm(entries))
 }
@@ -126,20 +123,20 @@ function changeFrom(
       },
     },
     blobs: [
-      { digest, bytes, ...like(head.digest) },
-      { ...versions, ...like(head.versionsDigest) },
+      { digest, bytes, ...deltaHint(head.digest) },
+      { ...versions, ...deltaHint(head.versionsDigest) },
     ],
   }
 }
 
-/** Labels have no order. */
+/** Label order is irrelevant. */
 function sameLabels(one: Labels, other: Labels): boolean {
   const names = Object.keys(one)
   return names.length === Object.keys(other).length && names.every(name => one[name] === other[name])
 }
 
-/** What a blob comes after has nearly its content: the journal may store the difference. */
-export function like(digest: Digest | null | undefined): Pick<Blob, 'like'> {
+/** Hints at a similar earlier blob, so that the journal can store a delta. */
+export function deltaHint(digest: Digest | null | undefined): Pick<Blob, 'like'> {
   return digest ? { like: digest } : {}
 }
 
@@ -154,15 +151,15 @@ function versionsAfter(head: DeclaredSet, entries: Entries, isSame: IsSame): Rec
   return versions
 }
 
-/** A plain document as it is declared now; undefined when it is not. */
+/** Returns a plain document's current declaration, or undefined if there is none. */
 export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
   const record = view.get(documentAddress(kind, name))
   return record === undefined || isIn(record, 'deleted') ? undefined : contextOf(record)
 }
 
 /**
- * What the plain documents of a job change: nothing where they say what is declared already. Refuses with
- * `KONOR_ENGINE_INVALID` one that refers to what is neither declared nor in the same job.
+ * Returns the changes to a job's plain documents, omitting unchanged ones. Throws `KONOR_ENGINE_INVALID` for a
+ * reference to a resource that is neither declared nor in the same job.
  */
 export function documentChanges(view: StateView, documents: readonly ManifestDocument[]): DocumentChange[] {
   const together = new Set(documents.map(addressOfDocument))
@@ -183,7 +180,7 @@ export function documentChanges(view: StateView, documents: readonly ManifestDoc
   })
 }
 
-/** All that a version of a plain document is. */
+/** Returns the full content of a plain document version. */
 export function documentContent({ labels, spec, files, ...rest }: PlainDocument): CborValue {
   return { ...ownerField(rest), labels, spec, ...(files && { files }) }
 }
@@ -192,7 +189,10 @@ export function documentDigest(document: PlainDocument): Digest {
   return digestOf(documentContent(document))
 }
 
-/** The state holds the newest spec alone, and no files: deployments find their version of an offer by its digest. */
+/**
+ * Stores each offer version as a blob, which deployments load by digest. The state has only the newest spec and no
+ * files.
+ */
 export function offerBlobs(
   documents: readonly ManifestDocument[],
   changes: readonly DocumentChange[],
@@ -205,7 +205,7 @@ export function offerBlobs(
   })
 }
 
-/** The changes of plain documents, and of selectors among `documents`, as a plan names them. */
+/** Returns the changes to plain documents and group selectors, as a plan lists them. */
 export function plannedDocuments(
   view: StateView,
   changes: readonly DocumentChange[],
@@ -243,13 +243,13 @@ function isDeclared(view: StateView, address: Address): boolean {
 }
 
 /**
- * Documents as they may be written down: every way in which a value comes to be durable goes through here. It is asked
- * of the state that the change is folded on, so no schema can come between the two.
+ * Seals the secrets in documents. Every value passes through here before it becomes durable. It reads the state that
+ * the change is folded on, so a schema cannot change in between (TOCTOU).
  */
 export function sealedDocuments(
   preparation: Preparation,
   documents: readonly ManifestDocument[],
-  sealed?: SealEntries['sealed'],
+  sealed?: SealEntriesOptions['sealed'],
 ): readonly ManifestDocument[] {
   const { view, seals, evaluate } = preparation
   const mode = sealed === undefined ? {} : { sealed }
@@ -258,28 +258,28 @@ export function sealedDocuments(
     if (document.kind !== 'ConfigSet') return document
     const { path, unseal } = document
     const before = declaredSet(preparation, path).entries
-    const standing = () => liveVersions(preparation, path)
-    const wish = {
+    const getLiveVersions = () => liveVersions(preparation, path)
+    const sealOptions = {
       view,
       seals,
       evaluate,
       path,
       before,
-      standing,
+      standing: getLiveVersions,
       together: documents,
       ...mode,
       ...(unseal && { unseal }),
     }
-    const entries = sealEntries(wish, document.entries)
+    const entries = sealEntries(sealOptions, document.entries)
     return entries === document.entries ? document : { ...document, entries }
   })
 }
 
-/** Of plain documents only Namespaces hold secrets: the addresses of their webhooks. */
+/** The only secrets in plain documents are the webhook URLs of Namespaces. */
 export function sealedPlain(
   { view, seals }: Pick<Preparation, 'view' | 'seals'>,
   document: PlainDocument,
-  sealed?: SealEntries['sealed'],
+  sealed?: SealEntriesOptions['sealed'],
 ): PlainDocument {
   const { of: kind, name, spec } = document
   const notify = notifyIn(kind, spec)

@@ -2,10 +2,10 @@ import test from 'ava'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 import { prepareEntries } from './prepare-apply.ts'
 
-/** Refuses appends while it is full. */
+/** Rejects appends while `isFull` is set. */
 class FullJournal extends MemoryJournal {
   isFull = false
 
@@ -15,15 +15,17 @@ class FullJournal extends MemoryJournal {
   }
 }
 
-/** Found by `konor simulate --seed 456`: two admins were refused for a write that never happened. */
-test('nobody is refused for what another wrote before that is durable', async t => {
+/**
+ * Regression test for `konor simulate --seed 456`: two admins were rejected because of a write that was never stored.
+ */
+test('a request is not rejected because of another write that is not durable yet', async t => {
   const journal = new FullJournal()
-  const engine = await TestEngine.start(journal)
-  await engine.apply(declare('one'))
+  const core = await TestCore.start(journal)
+  await core.apply(declare('one'))
   const edit = (value: string): Promise<unknown> => {
     const change = { path: '/a', set: { greeting: value }, remove: [], ifMatch: { version: 1 } }
-    const request = engine.request('entries')
-    return engine.leader.submit(preparation => prepareEntries(preparation, request, change))
+    const request = core.request('entries')
+    return core.leader.submit(preparation => prepareEntries(preparation, request, change))
   }
   const codesOf = async (): Promise<unknown[]> => {
     const results = await Promise.allSettled([edit('x'), edit('y')])
@@ -35,5 +37,5 @@ test('nobody is refused for what another wrote before that is durable', async t 
   t.deepEqual(await codesOf(), ['KONOR_JOURNAL_FULL', 'KONOR_JOURNAL_FULL'])
   journal.isFull = false
   t.deepEqual(await codesOf(), ['done', 'KONOR_ENGINE_VERSION_MOVED'])
-  await engine.stop()
+  await core.stop()
 })

@@ -1,4 +1,4 @@
-import type { BroughtBack, KeyEdit } from '../../../actors/job/context.ts'
+import type { RestoredVersion, KeyEdit } from '../../../actors/job/context.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, Entries, Labels } from '../manifest/manifest-document.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
@@ -8,18 +8,18 @@ import { declaredSet } from './documents-to-changes.ts'
 import type { Preparation } from './leader.ts'
 import { entriesAt, baselineOf, withEdit } from './baseline.ts'
 
-/** A path of which somebody names keys, or a version, in place of a document. */
-export interface PathWish {
+/** A path that a caller changes by keys or by version instead of with a document. */
+export interface PathRequest {
   readonly path: string
   readonly edit?: KeyEdit
-  readonly broughtBack?: BroughtBack
+  readonly broughtBack?: RestoredVersion
 }
 
-/** A path as it is with some of its keys changed, and those sealed that somebody wants sealed. */
+/** Returns the ConfigSet document that results from a per-key edit, with the requested keys sealed. */
 export function editedSet(preparation: Preparation, change: EntryChange): ConfigSetDocument {
   const { path, from, set, remove, seal = [], unseal = [] } = change
   const head = declaredSet(preparation, path)
-  // A superseded rollout can end in this very record. The job then starts without compiling again.
+  // A superseded rollout can end in this same record. The job then starts without recompiling.
   const without = change.supersede === true ? 'rolling' : undefined
   const before =
     from === undefined
@@ -27,7 +27,7 @@ export function editedSet(preparation: Preparation, change: EntryChange): Config
       : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
   refuseUnknown(path, entries, seal, 'set a value for it')
-  // Unsealing needs the value: otherwise an editor could read what only publishers may reveal.
+  // Unsealing requires the value. Otherwise an editor could read a secret that only publishers may reveal.
   const plain = Object.fromEntries(Object.entries(set).filter(([, value]) => !isSealed(value)))
   refuseUnknown(path, plain, unseal, 'to unseal a key, also pass its value')
   const document = documentAt(path, head.labels, withSealed(preparation.seals, path, entries, seal))
@@ -38,13 +38,13 @@ export function documentAt(path: string, labels: Labels, entries: Entries): Conf
   return { kind: 'ConfigSet', path, labels, entries, origin: { file: 'request', line: 1 } }
 }
 
-/** A change that names the version to start from wants all of it, and not only its keys. */
-export function wishOf({ path, set, remove, from, seal = [] }: EntryChange): PathWish {
+/** A change with a base version applies that whole version, and not only the edited keys. */
+export function pathRequestOf({ path, set, remove, from, seal = [] }: EntryChange): PathRequest {
   if (from !== undefined) return { path }
   return { path, edit: { path, set: [...new Set([...Object.keys(set), ...seal])], remove } }
 }
 
-/** Entries with these keys sealed, as far as they are there. What is sealed stands for its value wherever it goes. */
+/** Seals the given keys, if present. The sealed form replaces the value everywhere downstream. */
 export function withSealed(seals: Seals, path: string, entries: Entries, keys: readonly string[]): Entries {
   const sealed = keys.flatMap(key => {
     const value = Object.hasOwn(entries, key) ? entries[key] : undefined

@@ -10,12 +10,12 @@ import {
   type TaskOutput,
 } from '../manifest/evaluation.ts'
 import { BlobsNeeded, type Preparation, type Prepared } from './leader.ts'
-import { gate } from './commands/gate.ts'
+import { authorizeCommand } from './commands/authorize.ts'
 
-/** How often one request is prepared again because the state changed during its evaluation. */
+/** Maximum number of times that a request is prepared again because the state changed during its evaluation. */
 const ROUNDS_MAX = 32
 
-/** Thrown instead of a result that rests on assumed outputs. */
+/** Thrown instead of a result that depends on assumed outputs. */
 class EvaluationNeeded extends Error {}
 
 /**
@@ -27,7 +27,7 @@ export class Evaluations {
   readonly #outputs = new Map<string, unknown>()
   readonly #missing = new Map<string, Task>()
   #owner: string | undefined
-  /** Whether an attempt has passed without a refusal. From then on, every task is evaluated. */
+  /** Whether an attempt has passed without a rejection. From then on, every task is evaluated. */
   #isAdmitted = false
   #run: EvaluateAsync | undefined
 
@@ -38,7 +38,7 @@ export class Evaluations {
   }
 
   /** Calls `attempt` until it needs no further evaluation. `attempt` must use `compute` or `prepare`. */
-  async settle<Result>(attempt: () => Promise<Result>, turns?: Turns): Promise<Result> {
+  async settle<Result>(attempt: () => Promise<Result>, mutex?: KeyedMutex): Promise<Result> {
     let release: (() => void) | undefined
     try {
       for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -48,10 +48,10 @@ export class Evaluations {
           if (!(thrown instanceof EvaluationNeeded)) throw thrown
         }
         const subject = [...this.#missing.values()].find(task => task.subject !== undefined)?.subject
-        if (turns !== undefined && subject !== undefined && release === undefined) {
-          const hasToWait = turns.isTaken(subject)
-          release = await turns.take(subject)
-          // The write before this one has probably changed what there is to evaluate.
+        if (mutex !== undefined && subject !== undefined && release === undefined) {
+          const hasToWait = mutex.isTaken(subject)
+          release = await mutex.take(subject)
+          // The preceding write has probably changed the tasks to evaluate.
           if (hasToWait) continue
         }
         await this.#evaluateMissing()
@@ -69,15 +69,16 @@ export class Evaluations {
     throw new EvaluationNeeded()
   }
 
-  /** Nothing is evaluated for a caller who lacks the rights. The fold denies that input, and audits the denial. */
-  prepare<Made extends Prepared>(
+  /** Nothing is evaluated for an unauthorized caller. The fold denies that input and audits the denial. */
+  prepare<Result extends Prepared>(
     preparation: Preparation,
-    prepare: (preparation: Preparation) => Made,
-  ): Made {
+    prepare: (preparation: Preparation) => Result,
+  ): Result {
     const made = this.#speculate(evaluate => prepare({ ...preparation, evaluate }))
     if (this.#missing.size === 0) return made
     const { input } = made
-    if (input.route === 'declare' && gate(preparation, input)?.code === 'KONOR_ENGINE_DENIED') return made
+    if (input.route === 'declare' && authorizeCommand(preparation, input)?.code === 'KONOR_ENGINE_DENIED')
+      return made
     this.#owner ??= input.by
     this.#isAdmitted = true
     throw new EvaluationNeeded()
@@ -89,7 +90,8 @@ export class Evaluations {
       return work(task => this.#outputOf(task))
     } catch (thrown) {
       if (thrown instanceof BlobsNeeded) throw thrown
-      // A refusal stands although every value was assumed valid. Only the assumption of what is sealed can cause one.
+      // The input was rejected although every value was assumed valid. Only a wrong assumption about sealing can
+      // change that result.
       if (isKonorError(thrown) && !this.#isAdmitted)
         for (const [key, { kind }] of this.#missing) if (kind !== 'notes') this.#missing.delete(key)
       throw this.#missing.size === 0 ? thrown : new EvaluationNeeded()
@@ -108,7 +110,7 @@ export class Evaluations {
     let hasFailedCheck = false
     for (const [key, task] of this.#missing) {
       const isCheck = task.kind === 'rule' || task.kind === 'schema'
-      // Other tasks may use the document that has failed its check. The request is refused without them.
+      // Other tasks may use the document that failed its check. Reject the request without running them.
       if (hasFailedCheck && !isCheck) return
       const output = await run(task)
       this.#outputs.set(key, output)
@@ -118,17 +120,17 @@ export class Evaluations {
 }
 
 /**
- * Writes to one path take turns for their evaluation. Otherwise each accepted write would invalidate the evaluation of
- * all the others, and one of them could starve.
+ * Serializes the evaluation of writes to one path. Otherwise each accepted write would invalidate the other
+ * evaluations, and one write could starve.
  */
-export class Turns {
+export class KeyedMutex {
   readonly #waiting = new Map<string, (() => void)[]>()
 
   isTaken(subject: string): boolean {
     return this.#waiting.has(subject)
   }
 
-  /** Resolves with the function that ends the turn. */
+  /** Resolves with the function that releases the lock. */
   async take(subject: string): Promise<() => void> {
     const queue = this.#waiting.get(subject)
     if (queue === undefined) this.#waiting.set(subject, [])

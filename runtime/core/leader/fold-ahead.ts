@@ -18,15 +18,15 @@ import { BlobsNeeded, type LeaderOptions, type Preparation, type Prepared, type 
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'
 
-/** Bytes after which an append is full enough; the rest of a batch comes with the next. */
+/** Soft size limit of one append. The rest of the batch goes into the next append. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024
-/** Facts that share one record. */
+/** Maximum number of facts in one record. */
 export const FACTS_PER_RECORD_MAX = 1_024
 
 /** An input that waits to be folded. */
 export interface WaitingInput {
   readonly fact: boolean
-  /** What had to be read before it can be prepared. */
+  /** The blobs that were loaded so that it can be prepared. */
   needed?: NeededBlobs
   prepare(preparation: Preparation): Prepared
   resolve(recorded: Recorded): void
@@ -35,69 +35,71 @@ export interface WaitingInput {
 
 type PreparedWaiting = Prepared & { readonly waiting: WaitingInput }
 
-/** A record that is folded, and not durable yet. */
+/** A folded record that is not durable yet. */
 export interface PendingRecord {
   readonly draft: RecordDraft
   readonly position: Position
   readonly outputs: readonly Output[]
   readonly changed: ReadonlySet<Address>
   readonly replies: readonly { readonly waiting: WaitingInput; readonly reply: Reply }[]
-  /** What cannot be because of this record, or one before it: true as soon as they are durable, and not before. */
+  /**
+   * Rejections that depend on this record or an earlier one. They are reported only after those records are durable.
+   */
   readonly refused: { readonly waiting: WaitingInput; readonly why: unknown }[]
 }
 
-/** What the leader knows beside its options. */
-interface Standing {
+/** The leader's runtime state. */
+interface LeaderState {
   readonly order: CommandOrder
   timeMs(): number
-  /** A blob that is at hand. */
+  /** Returns a cached blob. */
   blob(digest: Digest): Uint8Array | undefined
 }
 
-/** What has to wait for a next append, and the blobs that its first input needs. */
-interface Left {
+/** The inputs that must wait for the next append, and the blobs that the first one needs. */
+interface Remainder {
   readonly rest: readonly WaitingInput[]
   readonly needed: readonly Digest[]
 }
 
-/** Folds inputs ahead of the journal, into the records and blobs of one append. */
+/** Folds inputs speculatively into the records and blobs of one append (group commit). */
 export class FoldAhead {
   readonly draft: Draft
   readonly load = new AppendLoad()
   readonly pending: PendingRecord[] = []
   readonly #options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals'>
-  readonly #standing: Standing
+  readonly #leaderState: LeaderState
 
   constructor(
     options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals'>,
-    standing: Standing,
+    leaderState: LeaderState,
   ) {
     this.#options = options
-    this.#standing = standing
+    this.#leaderState = leaderState
     this.draft = options.kernel.draft()
   }
 
-  /** Folds as much as can be prepared now, and fits; the first input that cannot ends it, so order is kept. */
-  fold(batch: readonly WaitingInput[]): Left {
-    let factsMost = FACTS_PER_RECORD_MAX
+  /** Folds inputs until one cannot be prepared or does not fit. Stopping there preserves input order. */
+  fold(batch: readonly WaitingInput[]): Remainder {
+    let factsLimit = FACTS_PER_RECORD_MAX
     for (let next = 0; next < batch.length;) {
       if (this.load.bytes > BATCH_BYTES_MAX) return { rest: batch.slice(next), needed: [] }
-      const together = factsFrom(batch, next, factsMost)
+      const together = factsFrom(batch, next, factsLimit)
       const prepared = this.#prepare(together)
       if (prepared instanceof BlobsNeeded) return { rest: batch.slice(next), needed: prepared.digests }
       try {
         if (prepared.length > 0 && !this.#foldRecord(prepared)) return { rest: batch.slice(next), needed: [] }
       } catch (thrown) {
-        // What cannot be written down (it has no canonical form, or is too large) never happened: its layer is dropped.
-        // Facts that share a record are tried again in smaller ones, so that the one at fault is refused alone.
+        // A record that has no canonical form or is too large is discarded. If it contains several facts, bisect it,
+        // so that only the faulty one is rejected.
         if (prepared.length > 1) {
-          factsMost = Math.ceil(prepared.length / 2)
+          factsLimit = Math.ceil(prepared.length / 2)
           continue
         }
         for (const { waiting } of prepared) this.#refuse(waiting, thrown)
       }
       next += together.length
-      factsMost = Math.min(2 * factsMost, FACTS_PER_RECORD_MAX)
+      factsLimit = Math.min(2 * factsLimit, FACTS_PER_RECORD_MAX)
     }
     return { rest: [], needed: [] }
   }
@@ -125,7 +127,8 @@ export class FoldAhead {
       seals,
       evaluate: evaluateInline,
       blob: digest => {
-        const bytes = this.load.blobs.get(digest)?.bytes ?? needed?.get(digest) ?? this.#standing.blob(digest)
+        const bytes =
+          this.load.blobs.get(digest)?.bytes ?? needed?.get(digest) ?? this.#leaderState.blob(digest)
         if (bytes === undefined) throw new BlobsNeeded([digest])
         return bytes
       },
@@ -142,15 +145,15 @@ export class FoldAhead {
     else last.refused.push({ waiting, why })
   }
 
-  /** False when the append has no room left for it: then nothing of it is folded. */
+  /** Returns false, and folds nothing, if the record does not fit in this append. */
   #foldRecord(prepared: readonly PreparedWaiting[]): boolean {
     const { kernel, clock, random } = this.#options
-    const { timeline, epoch } = this.#standing.order
+    const { timeline, epoch } = this.#leaderState.order
     const position: Position = {
       timeline,
       epoch,
       seq: this.#position.seq + 1,
-      timeMs: this.#standing.timeMs(),
+      timeMs: this.#leaderState.timeMs(),
       foldVersion: FOLD_VERSION,
     }
     const { timeMs } = position
@@ -181,7 +184,7 @@ export class FoldAhead {
   }
 }
 
-/** The next input, or the facts that stand together and may share a record. */
+/** Returns the next input, or a run of consecutive facts that may share a record. */
 function factsFrom(batch: readonly WaitingInput[], from: number, most: number): readonly WaitingInput[] {
   let to = from + 1
   if (batch[from]?.fact === true) {
@@ -190,7 +193,7 @@ function factsFrom(batch: readonly WaitingInput[], from: number, most: number): 
   return batch.slice(from, to)
 }
 
-/** What one append takes along: records, and each of their blobs once. */
+/** The records and deduplicated blobs of one append. */
 class AppendLoad {
   readonly #blobs = new Map<Digest, Blob>()
   #bytes = 0
@@ -204,8 +207,8 @@ class AppendLoad {
   }
 
   /**
-   * Takes a record with the blobs that it names; false when it has to wait for the next append. Throws
-   * `KONOR_JOURNAL_TOO_LARGE` when it would fit into none.
+   * Adds a record and its blobs. Returns false if it must wait for the next append. Throws `KONOR_JOURNAL_TOO_LARGE`
+   * if it fits in no append.
    */
   take(record: Pick<RecordDraft, 'payload' | 'outputs'>, blobs: readonly Blob[]): boolean {
     refuseTooLarge(record, blobs)
@@ -218,7 +221,7 @@ class AppendLoad {
   }
 }
 
-/** Refuses (`KONOR_JOURNAL_TOO_LARGE`) what no append could take, were it alone in it. */
+/** Throws `KONOR_JOURNAL_TOO_LARGE` if a record would not fit even in an empty append. */
 export function refuseTooLarge(
   record: Pick<RecordDraft, 'payload' | 'outputs'>,
   blobs: readonly Blob[],

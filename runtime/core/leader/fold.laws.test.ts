@@ -3,54 +3,54 @@ import fc from 'fast-check'
 import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import { type ActorRecord, isDone } from '../kernel/actor-record.ts'
-import { createChartRegistry } from '../kernel/machine.ts'
+import { createStatechartRegistry } from '../kernel/machine.ts'
 import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
-import { TestEngine } from './engine.test.kit.ts'
-import { freezeOf } from './lookups.ts'
-import { PRELUDE, Storyteller, story } from './story.test.kit.ts'
+import { TestCore } from './core.test.kit.ts'
+import { freezeOf } from './state-queries.ts'
+import { PRELUDE, ScenarioRunner, scenario } from './scenario.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'
 
-/** The everyday suite tells the same stories each time; the long one others each time. */
-const TRIED = process.env['KONOR_TEST'] === 'full' ? { numRuns: 1_000 } : { numRuns: 12, seed: 1 }
-/** Compiled once: without the shortcuts of the kernel each step is made by XState, and must come to the same. */
-const machines = createChartRegistry(REGISTRY.statecharts, { shortcuts: false })
+/** Regular runs use a fixed seed. The full suite uses new scenarios each time. */
+const RUN_OPTIONS = process.env['KONOR_TEST'] === 'full' ? { numRuns: 1_000 } : { numRuns: 12, seed: 1 }
+/** Compiled once, without the transition cache, so that XState computes every step and must agree. */
+const machines = createStatechartRegistry(REGISTRY.statecharts, { shortcuts: false })
 
-/** What one record of a random story may never do, whatever the charts say. */
-test('what is owed stays owed until its result comes, what has ended stays as it was, what is due is told once', async t => {
+/** Invariants of every record in a random scenario, for any statechart. */
+test('effects stay queued until their result, stopped actors never change, and timers fire once', async t => {
   await t.notThrowsAsync(
     fc.assert(
-      fc.asyncProperty(story, async batches => {
-        const engine = await TestEngine.start()
-        await new Storyteller(engine).tell([...PRELUDE, ...batches])
-        await engine.stop()
-        await holds(engine)
+      fc.asyncProperty(scenario, async batches => {
+        const core = await TestCore.start()
+        await new ScenarioRunner(core).run([...PRELUDE, ...batches])
+        await core.stop()
+        await holds(core)
       }),
-      { ...TRIED, includeErrorInReport: true },
+      { ...RUN_OPTIONS, includeErrorInReport: true },
     ),
   )
 })
 
-/** What comes again when its sender did not hear that it was recorded, or when another leader takes over. */
-const SENT_AGAIN: ReadonlySet<string> = new Set(['report', 'timer', 'effect'])
-/** So many of the last reports may still be on their way. */
+/** Inputs that are resent after a lost acknowledgement or a failover. */
+const RESENT_COMMANDS: ReadonlySet<string> = new Set(['report', 'timer', 'effect'])
+/** Number of recent inputs that may be redelivered. */
 const LATE_MAX = 5
 
-async function holds({ journal }: TestEngine): Promise<void> {
+async function holds({ journal }: TestCore): Promise<void> {
   const kernel = new Kernel(machines, REGISTRY.handlers)
   const actors = new Map<Address, ActorRecord>()
-  let owed: ReadonlyMap<string, Effect> = new Map()
+  let queued: ReadonlyMap<string, Effect> = new Map()
   let late: readonly Input[] = []
   for await (const record of journal.read(1)) {
     const changed = [...kernel.replay(record).changed()]
     const at = `record ${record.seq}`
     const inputs = decodeInputs(record.payload)
     const settled = new Set(inputs.map(({ body }) => (body as { readonly key?: string }).key))
-    for (const [key, effect] of owed)
-      must(settled.has(key) || kernel.state.effect(key) === effect, `${at}: ${key} is owed no longer`)
-    owed = new Map(kernel.state.effects())
+    for (const [key, effect] of queued)
+      assertThat(settled.has(key) || kernel.state.effect(key) === effect, `${at}: ${key} is owed no longer`)
+    queued = new Map(kernel.state.effects())
     for (const address of changed) {
       const [before, now] = [actors.get(address), kernel.state.get(address)]
       if (now === undefined) {
@@ -58,40 +58,49 @@ async function holds({ journal }: TestEngine): Promise<void> {
         continue
       }
       actors.set(address, now)
-      // One that is born anew under its address begins with a context of its own.
+      // An actor that is respawned at the same address has a new context.
       const isSame = before?.snapshot.context === now.snapshot.context
-      must(before === undefined || !isDone(before) || !isSame, `${at}: ${address} had ended, and changed`)
+      assertThat(
+        before === undefined || !isDone(before) || !isSame,
+        `${at}: ${address} had ended, and changed`,
+      )
       const due = Object.values(now.deadlines).filter(({ dueMs }) => dueMs <= record.timeMs)
-      // While the cluster is frozen, the deadlines of policies stand still.
+      // Policy deadlines stop during a freeze.
       const isHeldUp = kindOf(address) === 'policy-run' && freezeOf(kernel.state) !== null
-      const isTold =
+      const hasFired =
         !isHeldUp && inputs.some(({ body }) => (body as { readonly address?: string }).address === address)
-      must(!isTold || due.length === 0, `${at}: ${address} was told of its time, and waits for it still`)
-      must(!isDone(now) || Object.keys(now.deadlines).length === 0, `${at}: ${address} has ended, and waits`)
+      assertThat(
+        !hasFired || due.length === 0,
+        `${at}: ${address} was told of its time, and waits for it still`,
+      )
+      assertThat(
+        !isDone(now) || Object.keys(now.deadlines).length === 0,
+        `${at}: ${address} has ended, and waits`,
+      )
     }
-    // A node that joins under the name of a removed one counts its reports anew.
+    // A node that reuses a removed node's name restarts its report sequence.
     if (inputs.some(({ route }) => route === 'redeem')) late = []
-    // A policy that is told of its time in a freeze takes no notice, and is told again after it.
+    // A policy ignores a timer during a freeze and receives it again afterwards.
     const isFrozen = freezeOf(kernel.state) !== null
     const isHeldUp = ({ route, body }: Input): boolean =>
       isFrozen &&
       route === 'timer' &&
       kindOf((body as { readonly address: Address }).address) === 'policy-run'
-    const sentAgain = inputs.filter(input => SENT_AGAIN.has(input.route) && !isHeldUp(input))
+    const sentAgain = inputs.filter(input => RESENT_COMMANDS.has(input.route) && !isHeldUp(input))
     late = [...late, ...sentAgain].slice(-LATE_MAX)
-    for (const input of late) changesNothing(kernel, input, record)
+    for (const input of late) assertNoOp(kernel, input, record)
   }
 }
 
-/** An acknowledgement that counts twice, or after a later one, makes a node stand where it does not. */
-function changesNothing(kernel: Kernel, input: Input, at: JournalRecord): void {
+/** A duplicate or reordered input must be a no-op. Otherwise it would corrupt a node's status. */
+function assertNoOp(kernel: Kernel, input: Input, at: JournalRecord): void {
   const draft = kernel.draft()
   const { outputs } = kernel.fold(draft, input, at, kernel.position)
   const again = `record ${at.seq}: ${input.route} ${JSON.stringify(input.body)} comes again, and`
-  must(draft.changedCount === 0, `${again} changes ${[...draft.changed()].join()}`)
-  must(outputs.length === 0, `${again} is announced again`)
+  assertThat(draft.changedCount === 0, `${again} changes ${[...draft.changed()].join()}`)
+  assertThat(outputs.length === 0, `${again} is announced again`)
 }
 
-function must(holds: boolean, what: string): void {
+function assertThat(holds: boolean, what: string): void {
   if (!holds) throw new Error(what)
 }

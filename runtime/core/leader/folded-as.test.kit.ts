@@ -2,20 +2,20 @@ import type { Stamp } from '../../../actors/vocabulary/instruction.ts'
 import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
-import { SYSTEM, type TestEngine } from './engine.test.kit.ts'
+import { SYSTEM, type TestCore } from './core.test.kit.ts'
 import { inputOf } from './input-of.ts'
 import type { CommandName } from './commands/commands.ts'
 import { REGISTRY } from '../../modules.ts'
 
-/** What an engine was told until now, folded as an earlier version did. */
-export async function foldedAs(foldVersion: number, { journal }: TestEngine): Promise<Kernel> {
+/** Refolds the journal so far under an earlier fold version. */
+export async function foldedAs(foldVersion: number, { journal }: TestCore): Promise<Kernel> {
   const kernel = REGISTRY.createKernel()
   for await (const record of journal.read(1))
     foldInputs(kernel, decodeInputs(record.payload), record, foldVersion)
   return kernel
 }
 
-/** The next record, so much later: the system says one thing. */
+/** Folds one system command as the next record, `afterMs` later. */
 export function foldNext(kernel: Kernel, foldVersion: number, route: CommandName, afterMs = 0): void {
   const { seq, timeMs } = kernel.position
   const at = { seq: seq + 1, timeMs: timeMs + afterMs, wallMs: timeMs + afterMs }

@@ -5,20 +5,22 @@ import { encodeState } from '../kernel/state-codec.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 import { Follower } from './follower.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
-import { LEASE_MS, SILENT_LEASES } from './lease.ts'
+import { LEASE_MS, ELECTION_TIMEOUT_LEASES } from './lease.ts'
 import { REGISTRY } from '../../modules.ts'
 
-/** @param stoodMs it begins, and stands still for so long: what is due then fires when it goes on. */
-async function follow(log: TestSharedLog, stoodMs = 0) {
+/**
+ * @param stalledMs How long the follower stalls after it starts. Timers that are due meanwhile fire when it resumes.
+ */
+async function follow(log: TestSharedLog, stalledMs = 0) {
   const journal = log.open()
   const { kernel } = await openKernel(REGISTRY, journal)
   const clock = new VirtualClock()
   const startTimer = clock.startTimer.bind(clock)
-  clock.startTimer = (ms, fire) => startTimer(Math.max(ms, stoodMs - clock.monotonicMs()), fire)
+  clock.startTimer = (ms, fire) => startTimer(Math.max(ms, stalledMs - clock.monotonicMs()), fire)
   const random = new SeededRandom('follower')
   const follower = new Follower({
     registry: REGISTRY,
@@ -37,7 +39,7 @@ async function follow(log: TestSharedLog, stoodMs = 0) {
   return { journal, kernel, clock, follower, silent, outcome: () => outcome }
 }
 
-/** In steps between which the log may answer. */
+/** Advances the clock in steps, so that the journal can respond in between. */
 async function pass(clock: VirtualClock, ms: number): Promise<void> {
   const untilMs = clock.monotonicMs() + ms
   while (clock.monotonicMs() < untilMs) {
@@ -46,12 +48,12 @@ async function pass(clock: VirtualClock, ms: number): Promise<void> {
   }
 }
 
-test('a follower has, byte for byte, what the leader has, and tells listeners of each record once', async t => {
+test("a follower reaches the leader's exact state and notifies listeners once per record", async t => {
   const log = new TestSharedLog()
   const { kernel, follower } = await follow(log)
   const seqs: number[] = []
   follower.onFolded(({ seq }) => seqs.push(seq))
-  const leader = await TestEngine.start(log.open())
+  const leader = await TestCore.start(log.open())
   await leader.apply(declare('one'))
   await leader.quiet()
   t.deepEqual(encodeState(kernel.state), encodeState(leader.kernel.state))
@@ -62,16 +64,16 @@ test('a follower has, byte for byte, what the leader has, and tells listeners of
   await leader.stop()
 })
 
-test('beats of the epoch that leads keep a follower from claiming; those of one that is over do not', async t => {
+test('heartbeats of the current epoch stop a follower from claiming, but those of an old epoch do not', async t => {
   const log = new TestSharedLog()
-  const leader = await TestEngine.start(log.open())
+  const leader = await TestCore.start(log.open())
   const { clock, outcome, silent } = await follow(log)
   for (let beat = 0; beat < 20; beat++) {
     clock.advanceBy(LEASE_MS)
     log.beat(1)
   }
   clock.jumpWallBy(3_600_000)
-  await pass(clock, SILENT_LEASES * LEASE_MS - 1)
+  await pass(clock, ELECTION_TIMEOUT_LEASES * LEASE_MS - 1)
   t.is(outcome(), 'follows', 'an hour on the wall is no silence')
   log.beat(0)
   await pass(clock, 1.1 * LEASE_MS)
@@ -80,9 +82,9 @@ test('beats of the epoch that leads keep a follower from claiming; those of one 
   await leader.stop()
 })
 
-test('a follower claims at once after a last beat, but not before it has folded all that this leader wrote', async t => {
+test("after a final heartbeat, a follower claims as soon as it has folded the leader's last record", async t => {
   const log = new TestSharedLog()
-  const leader = await TestEngine.start(log.open())
+  const leader = await TestCore.start(log.open())
   const { clock, kernel, outcome, silent } = await follow(log)
   const { epoch, seq } = kernel.position
   log.beat(epoch, seq + 1)
@@ -96,31 +98,31 @@ test('a follower claims at once after a last beat, but not before it has folded 
   await leader.stop()
 })
 
-test('a last beat of an epoch that is over hurries nobody', async t => {
+test('a final heartbeat of an old epoch does not trigger an early claim', async t => {
   const log = new TestSharedLog()
-  const leader = await TestEngine.start(log.open())
+  const leader = await TestCore.start(log.open())
   const { clock, kernel, outcome, follower, silent } = await follow(log)
   log.beat(kernel.position.epoch - 1, 0)
-  await pass(clock, SILENT_LEASES * LEASE_MS - 1)
+  await pass(clock, ELECTION_TIMEOUT_LEASES * LEASE_MS - 1)
   t.is(outcome(), 'follows')
   follower.stop()
   await silent
   await leader.stop()
 })
 
-test('a follower that stood still counts none of that as silence, also when its patience ended meanwhile', async t => {
-  const stoodMs = (SILENT_LEASES + 0.5) * LEASE_MS
+test('a stalled follower does not count the stall as leader silence, even if its timeout expired', async t => {
+  const stalledMs = (ELECTION_TIMEOUT_LEASES + 0.5) * LEASE_MS
   const log = new TestSharedLog()
-  await (await TestEngine.start(log.open())).stop()
-  const { clock, outcome, silent } = await follow(log, stoodMs)
-  await pass(clock, stoodMs + SILENT_LEASES * LEASE_MS - 1)
+  await (await TestCore.start(log.open())).stop()
+  const { clock, outcome, silent } = await follow(log, stalledMs)
+  await pass(clock, stalledMs + ELECTION_TIMEOUT_LEASES * LEASE_MS - 1)
   t.is(outcome(), 'follows')
   await pass(clock, 1.1 * LEASE_MS)
   await silent
   t.is(outcome(), 'silent')
 })
 
-test('in a new cluster nobody is waited for', async t => {
+test('a follower in a new cluster does not wait for a leader', async t => {
   const { clock, outcome, silent } = await follow(new TestSharedLog())
   t.is(outcome(), 'follows')
   clock.advanceBy(LEASE_MS)
@@ -128,21 +130,21 @@ test('in a new cluster nobody is waited for', async t => {
   t.is(outcome(), 'silent')
 })
 
-test('a follower refuses writes, and names who leads', async t => {
+test('a follower rejects writes and names the leader', async t => {
   const log = new TestSharedLog()
   const { follower } = await follow(log)
   const error = await t.throwsAsync(follower.submit())
   t.true(isKonorError(error, 'KONOR_ENGINE_NO_LEADER'))
   t.regex(error?.message ?? '', /the leader is unknown/)
-  const leader = await TestEngine.start(log.open())
+  const leader = await TestCore.start(log.open())
   await leader.submit({ principal: 'system', scopes: ['system'] }, 'claim', { central: 'central-2' })
   t.is(follower.leader, undefined, 'only a claim of a later epoch says who leads')
   await leader.stop()
 })
 
-test('a record whose outputs are not what it folds to ends the follower, and moves nothing', async t => {
+test('a record with diverging outputs stops the follower and leaves its state unchanged', async t => {
   const log = new TestSharedLog()
-  const leader = await TestEngine.start(log.open())
+  const leader = await TestCore.start(log.open())
   await leader.apply(declare('one'))
   await leader.stop()
   const [last] = log.disk.records.splice(-1)
@@ -152,7 +154,7 @@ test('a record whose outputs are not what it folds to ends the follower, and mov
   const { seq: _, prevHash: __, hash: ___, ...draft } = last
   const forged = { ...draft, outputs: new Uint8Array([0x80]) }
   log.disk.records.push(...chainRecords(await journal.head(), [forged]))
-  log.tell()
+  log.deliver()
   await silent
   t.true(isKonorError(outcome(), 'KONOR_KERNEL_DIVERGED'))
   t.deepEqual(encodeState(kernel.state), before)

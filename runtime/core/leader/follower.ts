@@ -10,21 +10,23 @@ import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { BlobCache } from './blobs.ts'
 import type { Folded, Leader, Recorded } from './leader.ts'
-import { Silence } from './lease.ts'
+import { ElectionTimer } from './lease.ts'
 import { Registry } from './registry.ts'
 
-/** No record has this id: a log that says so for certain has just taken a message of ours. */
+/**
+ * No record has this ID. A definite "not found" proves that the journal has just accepted a message from this central.
+ */
 const NO_RECORD = 'nobody-leads'
 
-/** After which record the leader of an epoch appends nothing. */
-interface Beat {
+/** The last record that the leader of an epoch will append. */
+interface FinalHeartbeat {
   readonly epoch: number
   readonly lastSeq: number
 }
 
 export interface FollowerOptions {
   readonly registry: Registry
-  /** Folded up to where the log is followed from. The follower alone moves it until it rests. */
+  /** Folded up to the record where following starts. Only the follower advances it until following stops. */
   readonly kernel: Kernel
   readonly journal: SharedJournal
   readonly clock: Clock
@@ -34,16 +36,16 @@ export interface FollowerOptions {
 }
 
 /**
- * A central that does not lead: it folds what the leader appends, each record's outputs compared with what the leader
- * recorded, and answers reads from that. For reads it is a `Leader`; every write is refused
- * (`KONOR_ENGINE_NO_LEADER`), with the leader's name where that is known.
+ * A central that is not the leader. It folds the leader's records, verifies their outputs and serves reads from the
+ * result. It implements `Leader` for reads, and rejects every write with `KONOR_ENGINE_NO_LEADER` and the leader's
+ * name, if known.
  */
 export class Follower implements Leader {
   readonly #options: FollowerOptions
   readonly #blobs = new BlobCache()
   readonly #listeners = new Set<(folded: Folded) => void>()
   #leader: string | undefined
-  #rest: () => void = () => {}
+  #stopFollowing: () => void = () => {}
 
   constructor(options: FollowerOptions) {
     this.#options = options
@@ -61,33 +63,33 @@ export class Follower implements Leader {
     return this.#options.kernel.position
   }
 
-  /** The central that claimed the epoch that is folded, by its own name; undefined when that was not followed here. */
+  /** The name of the central that claimed the current epoch. Undefined if this follower did not see the claim. */
   get leader(): string | undefined {
     return this.#leader
   }
 
   /**
-   * Follows until nobody leads, and rests then: the kernel stands still, for a claim. Rejects when the log cannot be
-   * followed or folds to something else than its leader recorded (`KONOR_KERNEL_DIVERGED`), and when `stop` is called.
+   * Follows the journal until there is no leader, then stops folding so that this central can claim. Rejects if the
+   * journal cannot be followed, if the outputs diverge (`KONOR_KERNEL_DIVERGED`), or if `stop` is called.
    */
   untilSilent(): Promise<void> {
     const { clock, random, leaseMs, journal } = this.#options
     return new Promise((resolve, reject) => {
       const settle = (act: () => void): void => {
-        this.#rest()
+        this.#stopFollowing()
         act()
       }
-      const ask = (): Promise<unknown> => this.#askLog()
-      const silence = new Silence({ clock, random, leaseMs, ask, onSilent: () => settle(resolve) })
-      // Nobody has ever led.
+      const ask = (): Promise<unknown> => this.#probeJournal()
+      const silence = new ElectionTimer({ clock, random, leaseMs, ask, onSilent: () => settle(resolve) })
+      // There has never been a leader.
       if (this.position.epoch === 0) silence.vacant()
       const broken = (error: unknown): void => settle(() => reject(error as Error))
       let isOver = false
-      let lastBeat: Beat | undefined
-      const heard = (): void => {
+      let lastBeat: FinalHeartbeat | undefined
+      const onLeaderActivity = (): void => {
         const { epoch, seq } = this.position
         if (lastBeat?.epoch === epoch && seq >= lastBeat.lastSeq) silence.vacant()
-        else silence.heard()
+        else silence.reset()
       }
       const unfollow = journal.follow(this.position.seq + 1, {
         onRecord: record => {
@@ -97,27 +99,27 @@ export class Follower implements Leader {
           } catch (error) {
             return broken(error)
           }
-          heard()
+          onLeaderActivity()
         },
         onBeat: (epoch, lastSeq) => {
-          // A beat of a leader that was deposed and does not know it yet counts for nothing.
+          // Ignore heartbeats from a deposed leader.
           if (isOver || epoch < this.position.epoch) return
           if (lastSeq !== undefined) lastBeat = { epoch, lastSeq }
-          heard()
+          onLeaderActivity()
         },
         onBroken: error => isOver || broken(error),
       })
-      this.#rest = () => {
+      this.#stopFollowing = () => {
         isOver = true
         silence.stop()
         unfollow()
-        this.#rest = () => {}
+        this.#stopFollowing = () => {}
       }
       this.#stop = () => broken(stopping())
     })
   }
 
-  /** Follows no more; `untilSilent` rejects. */
+  /** Stops following. `untilSilent` rejects. */
   stop(): void {
     this.#stop()
   }
@@ -132,7 +134,7 @@ export class Follower implements Leader {
     return Promise.reject(this.refusal())
   }
 
-  /** What a write is answered with. */
+  /** Returns the error for a write. */
   refusal(): KonorError {
     const leader = this.#leader
     const who = leader === undefined ? 'the leader is unknown' : `the leader is ${leader}`
@@ -154,8 +156,8 @@ export class Follower implements Leader {
     return this.#blobs.load(digest, missing => this.#options.journal.getBlob(missing))
   }
 
-  /** A read would not do: a server that is cut off with us answers those. */
-  async #askLog(): Promise<void> {
+  /** A plain read is not enough, because a server on our side of a partition still serves reads. */
+  async #probeJournal(): Promise<void> {
     const { journal, logger } = this.#options
     try {
       await journal.find(NO_RECORD)
@@ -186,7 +188,7 @@ export class Follower implements Leader {
   }
 }
 
-/** How the central that wrote this claim calls itself. */
+/** Returns the name of the central that wrote this claim. */
 function claimantOf({ payload }: JournalRecord): string | undefined {
   const claim = decodeInputs(payload).find(({ route }) => route === 'claim')
   const { central } = (claim?.body ?? {}) as { readonly central?: unknown }

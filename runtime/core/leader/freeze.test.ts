@@ -1,72 +1,74 @@
 import test from 'ava'
 import { policyRunAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Kernel } from '../kernel/kernel.ts'
-import { ADMIN } from './engine.test.kit.ts'
+import { ADMIN } from './core.test.kit.ts'
 import { foldedAs, foldNext } from './folded-as.test.kit.ts'
-import { PolicyStory } from './policies.test.kit.ts'
+import { PolicyScenario } from './policies.test.kit.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
 
-/** The first of six nodes is offered the second revision. */
-async function firstWave(): Promise<PolicyStory> {
-  const story = await PolicyStory.begin(
+/** Offers the second revision to the first of six nodes. */
+async function firstWave(): Promise<PolicyScenario> {
+  const scenario = await PolicyScenario.start(
     '{ uses: gradual, with: { waves: [1, "100%"], bake: 2m, progressTimeout: 10m } }',
   )
-  await story.publish('two')
-  return story
+  await scenario.publish('two')
+  return scenario
 }
 
-test('a freeze takes no time from the rollouts that it holds up', async t => {
-  const story = await firstWave()
-  const { engine } = story
-  await story.wait(9 * MINUTE)
-  await engine.submit(ADMIN, 'freeze', {})
-  await story.wait(5 * HOUR)
-  await engine.submit(ADMIN, 'thaw', {})
-  await story.wait(MINUTE / 2)
-  t.is(engine.group('web').candidate?.revision, 2, 'half a minute of its ten is left')
-  await story.wait(MINUTE)
-  const run = engine.leader.view.get(policyRunAddress('web', 2))
+test("a freeze does not count against a rollout's timeout", async t => {
+  const scenario = await firstWave()
+  const { core } = scenario
+  await scenario.wait(9 * MINUTE)
+  await core.submit(ADMIN, 'freeze', {})
+  await scenario.wait(5 * HOUR)
+  await core.submit(ADMIN, 'thaw', {})
+  await scenario.wait(MINUTE / 2)
+  t.is(core.group('web').candidate?.revision, 2, 'half a minute of its ten is left')
+  await scenario.wait(MINUTE)
+  const run = core.leader.view.get(policyRunAddress('web', 2))
   t.is(run?.snapshot.value, 'paused', 'then its time is up, and nobody refused')
-  await engine.stop()
+  await core.stop()
 })
 
-test('what begins to wait in a freeze has all of its time after it', async t => {
-  const story = await firstWave()
-  const { engine } = story
-  const [first = ''] = story.offered()
-  await engine.submit(ADMIN, 'freeze', {})
-  await story.wait(3 * HOUR)
-  await engine.applied('web', 2, first)
-  await story.wait(HOUR)
-  await engine.submit(ADMIN, 'thaw', {})
-  await story.wait(MINUTE)
-  t.deepEqual(story.offered(), [first], 'it bakes for two minutes, none of them frozen')
-  await story.wait(MINUTE + 1)
-  t.is(story.offered().length, 6)
-  await engine.stop()
+test('a timer that starts during a freeze runs in full after the thaw', async t => {
+  const scenario = await firstWave()
+  const { core } = scenario
+  const [first = ''] = scenario.offered()
+  await core.submit(ADMIN, 'freeze', {})
+  await scenario.wait(3 * HOUR)
+  await core.applied('web', 2, first)
+  await scenario.wait(HOUR)
+  await core.submit(ADMIN, 'thaw', {})
+  await scenario.wait(MINUTE)
+  t.deepEqual(scenario.offered(), [first], 'it bakes for two minutes, none of them frozen')
+  await scenario.wait(MINUTE + 1)
+  t.is(scenario.offered().length, 6)
+  await core.stop()
 })
 
-test('canaries are watched in a freeze, too: what fails goes back', async t => {
-  const story = await PolicyStory.begin('{ uses: canary, with: { cohort: 2, bake: 5m, checkEvery: 1m } }')
-  const { engine } = story
-  await story.publish('two')
-  await story.passWave(2)
-  await engine.submit(ADMIN, 'freeze', {})
-  await story.wait(10 * MINUTE)
-  t.is(story.offered().length, 2, 'all is well, and their time stands still')
-  engine.verdict = 'failed'
-  await story.wait(MINUTE)
-  t.like(engine.group('web').committed, { revision: 3, restores: 1 })
-  await engine.stop()
+test('canary checks continue during a freeze, and a failure rolls back', async t => {
+  const scenario = await PolicyScenario.start(
+    '{ uses: canary, with: { cohort: 2, bake: 5m, checkEvery: 1m } }',
+  )
+  const { core } = scenario
+  await scenario.publish('two')
+  await scenario.passWave(2)
+  await core.submit(ADMIN, 'freeze', {})
+  await scenario.wait(10 * MINUTE)
+  t.is(scenario.offered().length, 2, 'all is well, and their time stands still')
+  core.verdict = 'failed'
+  await scenario.wait(MINUTE)
+  t.like(core.group('web').committed, { revision: 3, restores: 1 })
+  await core.stop()
 })
 
-test('a freeze of an older central takes its time until the upgrade, and none after it', async t => {
-  const story = await firstWave()
-  await story.engine.submit(ADMIN, 'freeze', {})
-  await story.engine.stop()
-  const kernel = await foldedAs(4, story.engine)
+test('a freeze from an older fold version stops deadlines only from the upgrade on', async t => {
+  const scenario = await firstWave()
+  await scenario.core.submit(ADMIN, 'freeze', {})
+  await scenario.core.stop()
+  const kernel = await foldedAs(4, scenario.core)
   const before = dueMs(kernel)
   foldNext(kernel, 5, 'claim', 8 * MINUTE)
   foldNext(kernel, 5, 'claim', HOUR)
@@ -74,7 +76,7 @@ test('a freeze of an older central takes its time until the upgrade, and none af
   t.is(dueMs(kernel) - before, 2 * HOUR)
 })
 
-/** When the policy of the second revision loses its patience. */
+/** Returns the earliest deadline of the second revision's policy. */
 function dueMs({ state }: Kernel): number {
   const deadlines = Object.values(state.get(policyRunAddress('web', 2))?.deadlines ?? {})
   return Math.min(...deadlines.map(deadline => deadline.dueMs))

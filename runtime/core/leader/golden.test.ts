@@ -3,32 +3,32 @@ import { join } from 'node:path'
 import test from 'ava'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
-import { ownChartNamed } from '../../../policies/kit/policy-chart.ts'
-import { createChartRegistry } from '../kernel/machine.ts'
+import { customStatechartNamed } from '../../../policies/kit/policy-statechart.ts'
+import { createStatechartRegistry } from '../kernel/machine.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import { ADMIN, declare, SYSTEM, TestEngine } from './engine.test.kit.ts'
-import { tellApprovals, tellHistory, tellPeople, tellRequests } from './golden-requests.test.kit.ts'
+import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
+import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
-import { tellDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
+import { playDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
 import {
-  tellAdoption,
-  tellLooks,
-  tellReferences,
+  playAdoption,
+  playDriftChecks,
+  playReferences,
 } from '../../platform/deployments/controllers/played-platform.test.kit.ts'
-import { tellUpgrades } from '../../platform/deployments/controllers/played-upgrades.test.kit.ts'
-import { tellStacks } from './stack-story.test.kit.ts'
-import { type Deed, PRELUDE, Storyteller } from './story.test.kit.ts'
+import { playUpgrades } from '../../platform/deployments/controllers/played-upgrades.test.kit.ts'
+import { recordStacks } from './stack-scenario.test.kit.ts'
+import { type ClusterAction, PRELUDE, ScenarioRunner } from './scenario.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'
 
 /**
- * A journal as each fold version wrote it: one record a line, payload and outputs in base64, and at the end the hash of
- * the state that they fold to. `KONOR_ACCEPT=1` writes that of a new version, once: it is frozen from then on.
+ * One golden journal per fold version. Each line is a record with base64 payload and outputs, and the last line is the
+ * state hash. `KONOR_ACCEPT=1` writes the file for a new version. It must never change afterwards.
  */
 const FOLDER = join('runtime', 'core', 'kernel', 'golden')
-/** The oldest that any journal was written as. */
+/** The oldest fold version in any journal. */
 const FIRST_VERSION = 2
 
 interface Line {
@@ -42,19 +42,19 @@ interface Line {
 }
 
 for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
-  test(`the journal of fold version ${version} folds to what it did`, async t => {
+  test(`the golden journal of fold version ${version} replays identically`, async t => {
     const path = join(FOLDER, `fold-${version}.jsonl`)
-    if (process.env['KONOR_ACCEPT'] === '1' && !existsSync(path)) writeFileSync(path, await written())
+    if (process.env['KONOR_ACCEPT'] === '1' && !existsSync(path)) writeFileSync(path, await generateJournal())
     t.true(existsSync(path))
     const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
     const { stateHash } = JSON.parse(lines.pop() ?? '{}') as { stateHash: Digest }
     const kernel = new Kernel(
-      createChartRegistry(REGISTRY.statecharts, { chartNamed: ownChartNamed }),
+      createStatechartRegistry(REGISTRY.statecharts, { chartNamed: customStatechartNamed }),
       REGISTRY.handlers,
     )
-    // The kernel's own way through the commonest steps must be XState's.
-    const unhurried = new Kernel(
-      createChartRegistry(REGISTRY.statecharts, { shortcuts: false, chartNamed: ownChartNamed }),
+    // The transition cache must agree with XState.
+    const uncached = new Kernel(
+      createStatechartRegistry(REGISTRY.statecharts, { shortcuts: false, chartNamed: customStatechartNamed }),
       REGISTRY.handlers,
     )
     const types = new Set<string>()
@@ -63,21 +63,27 @@ for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
       const outputs = Buffer.from(record.outputs, 'base64')
       const foldable = { ...record, payload: Buffer.from(record.payload, 'base64'), outputs }
       kernel.replay(foldable)
-      unhurried.replay(foldable)
+      uncached.replay(foldable)
       for (const { type } of decodeOutputs(outputs)) types.add(type)
     }
     t.is(digestOfBytes(encodeState(kernel.state)), stateHash)
-    t.is(digestOfBytes(encodeState(unhurried.state)), stateHash)
-    const since3 = version < 3 ? [] : TOLD_SINCE_3
-    const since8 = version < 8 ? [] : TOLD_SINCE_8
-    const since4 = version < 4 ? [] : TOLD_SINCE_4
-    for (const type of [...TOLD, ...since3, ...since4, ...(version < 5 ? [] : TOLD_SINCE_5), ...since8])
+    t.is(digestOfBytes(encodeState(uncached.state)), stateHash)
+    const since3 = version < 3 ? [] : EVENTS_SINCE_3
+    const since8 = version < 8 ? [] : EVENTS_SINCE_8
+    const since4 = version < 4 ? [] : EVENTS_SINCE_4
+    for (const type of [
+      ...EXPECTED_EVENTS,
+      ...since3,
+      ...since4,
+      ...(version < 5 ? [] : EVENTS_SINCE_5),
+      ...since8,
+    ])
       t.true(types.has(type), `the story never came to ${type}`)
   })
 }
 
-/** What the story must have come to, or it would guard too little. */
-const TOLD = [
+/** Events that the scenario must produce, so that it has enough coverage. */
+const EXPECTED_EVENTS = [
   'cluster.frozen',
   'configset.deleted',
   'group.committed',
@@ -90,7 +96,7 @@ const TOLD = [
   'token.revoked',
 ]
 
-const TOLD_SINCE_3 = [
+const EVENTS_SINCE_3 = [
   'key.created',
   'node.undrained',
   'team.declared',
@@ -98,7 +104,7 @@ const TOLD_SINCE_3 = [
   'subscription.returned',
 ]
 
-const TOLD_SINCE_4 = [
+const EVENTS_SINCE_4 = [
   'policy.notified',
   'request.stale',
   'request.published',
@@ -106,14 +112,14 @@ const TOLD_SINCE_4 = [
   'person.met',
 ]
 
-const TOLD_SINCE_8 = ['ready', 'paused', 'unknown', 'stopped', 'drifted', 'failed', 'deleted'].map(
+const EVENTS_SINCE_8 = ['ready', 'paused', 'unknown', 'stopped', 'drifted', 'failed', 'deleted'].map(
   what => `deployment.${what}`,
 )
 
-const TOLD_SINCE_5 = ['cluster.key-rotated']
+const EVENTS_SINCE_5 = ['cluster.key-rotated']
 
-/** Rollouts that do not go to all at once, by every policy that can do so. */
-async function tellSince4(engine: TestEngine): Promise<void> {
+/** Records partial rollouts under every policy that supports them. */
+async function recordSince4(core: TestCore): Promise<void> {
   const ends = { settled: { type: 'final', entry: 'finish' }, undone: { type: 'final' } }
   const machine = {
     initial: 'trying',
@@ -141,96 +147,98 @@ async function tellSince4(engine: TestEngine): Promise<void> {
   for (const [name, spec] of Object.entries(policies)) {
     const policy = JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name }, spec })
     for (const value of ['first', 'second', 'third']) {
-      await engine.apply(`${policy}\n---${declare(value, name, `/${name}`, `in-${name}`)}`)
-      if (value === 'first') await engine.join(`in-${name}`, 'n1', 'n2', 'n3', 'n4')
-      await engine.quiet()
+      await core.apply(`${policy}\n---${declare(value, name, `/${name}`, `in-${name}`)}`)
+      if (value === 'first') await core.join(`in-${name}`, 'n1', 'n2', 'n3', 'n4')
+      await core.quiet()
       for (let minute = 0; minute < 15; minute += 2) {
-        const { candidate, committed } = engine.group(`in-${name}`)
+        const { candidate, committed } = core.group(`in-${name}`)
         const revision = (candidate ?? committed)?.revision ?? 0
         const node = `n${(minute % 4) + 1}`
-        if (value === 'third' && minute === 4) await engine.rejected(`in-${name}`, revision, node)
-        else await engine.applied(`in-${name}`, revision, node, 'n1')
-        engine.clock.advanceBy(121_000)
-        await engine.quiet()
+        if (value === 'third' && minute === 4) await core.rejected(`in-${name}`, revision, node)
+        else await core.applied(`in-${name}`, revision, node, 'n1')
+        core.clock.advanceBy(121_000)
+        await core.quiet()
       }
     }
   }
 }
 
-/** Time that stands still, and groups that stay what they are. */
-async function tellSince5(engine: TestEngine): Promise<void> {
+/** Records freezes that stop deadlines, and groups that keep their status. */
+async function recordSince5(core: TestCore): Promise<void> {
   const waves = { uses: 'gradual', with: { waves: [1, '100%'], bake: '2m', progressTimeout: '10m' } }
   const policy = { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'calm' }, spec: waves }
   const publish = (value: string) =>
-    engine.apply(`${JSON.stringify(policy)}\n---${declare(value, 'calm', '/calm', 'calm')}`)
+    core.apply(`${JSON.stringify(policy)}\n---${declare(value, 'calm', '/calm', 'calm')}`)
   await publish('first')
-  await engine.join('calm', 'n1', 'n2')
-  await engine.applied('calm', 1, 'n1', 'n2')
+  await core.join('calm', 'n1', 'n2')
+  await core.applied('calm', 1, 'n1', 'n2')
   await publish('second')
-  await engine.submit(ADMIN, 'freeze', {})
-  engine.clock.advanceBy(700_000)
-  await engine.applied('calm', 2, 'n1', 'n2')
-  await engine.submit(ADMIN, 'thaw', {})
-  await engine.quiet()
-  engine.clock.advanceBy(121_000)
-  await engine.quiet()
-  await engine.apply(declare('first', 'strong', '/torn', 'torn'))
-  await engine.join('torn', 'n1', 'n2')
-  await engine.applied('torn', 1, 'n1')
-  await engine.rejected('torn', 1, 'n2')
-  await engine.apply(declare('second', 'strong', '/torn', 'torn'))
-  await engine.rejected('torn', 2, 'n1')
-  await engine.quiet()
-  await tellGoingBack(engine)
-  await tellSideBySide(engine)
-  await engine.apply(declare('one', 'eventual', '/closed', 'closed'))
+  await core.submit(ADMIN, 'freeze', {})
+  core.clock.advanceBy(700_000)
+  await core.applied('calm', 2, 'n1', 'n2')
+  await core.submit(ADMIN, 'thaw', {})
+  await core.quiet()
+  core.clock.advanceBy(121_000)
+  await core.quiet()
+  await core.apply(declare('first', 'strong', '/torn', 'torn'))
+  await core.join('torn', 'n1', 'n2')
+  await core.applied('torn', 1, 'n1')
+  await core.rejected('torn', 1, 'n2')
+  await core.apply(declare('second', 'strong', '/torn', 'torn'))
+  await core.rejected('torn', 2, 'n1')
+  await core.quiet()
+  await recordRollbacks(core)
+  await recordConcurrentJobs(core)
+  await core.apply(declare('one', 'eventual', '/closed', 'closed'))
 }
 
-/** A canary that fails in a freeze, and older content that a node rejects after the next change was taken back. */
-async function tellGoingBack(engine: TestEngine): Promise<void> {
+/**
+ * Records a canary that fails during a freeze, and a rejection of earlier content after the next change rolled back.
+ */
+async function recordRollbacks(core: TestCore): Promise<void> {
   const spec = { uses: 'canary', with: { cohort: 1, bake: '5m', checkEvery: '1m' } }
   const policy = { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'watched' }, spec }
   const publish = (value: string) =>
-    engine.apply(`${JSON.stringify(policy)}\n---${declare(value, 'watched', '/watched', 'watched')}`)
+    core.apply(`${JSON.stringify(policy)}\n---${declare(value, 'watched', '/watched', 'watched')}`)
   await publish('first')
-  await engine.join('watched', 'n1', 'n2')
-  await engine.applied('watched', 1, 'n1', 'n2')
+  await core.join('watched', 'n1', 'n2')
+  await core.applied('watched', 1, 'n1', 'n2')
   await publish('second')
-  await engine.quiet()
-  await engine.applied('watched', 2, 'n1', 'n2')
-  await engine.submit(ADMIN, 'freeze', {})
-  engine.verdict = 'failed'
-  engine.clock.advanceBy(61_000)
-  await engine.quiet()
-  await engine.submit(SYSTEM, 'claim', {})
-  await engine.submit(ADMIN, 'thaw', {})
-  engine.verdict = 'passed'
-  await engine.apply(declare('third', 'strong', '/torn', 'torn'))
-  await engine.staged('torn', 3, 'n1', 'n2')
-  await engine.applied('torn', 3, 'n1', 'n2')
-  await engine.rollback('torn')
-  await engine.apply(declare('fourth', 'strong', '/torn', 'torn'))
-  await engine.rejected('torn', 5, 'n1')
-  await engine.rejected('torn', 4, 'n1')
-  await engine.applied('torn', 4, 'n2')
-  await engine.quiet()
+  await core.quiet()
+  await core.applied('watched', 2, 'n1', 'n2')
+  await core.submit(ADMIN, 'freeze', {})
+  core.verdict = 'failed'
+  core.clock.advanceBy(61_000)
+  await core.quiet()
+  await core.submit(SYSTEM, 'claim', {})
+  await core.submit(ADMIN, 'thaw', {})
+  core.verdict = 'passed'
+  await core.apply(declare('third', 'strong', '/torn', 'torn'))
+  await core.staged('torn', 3, 'n1', 'n2')
+  await core.applied('torn', 3, 'n1', 'n2')
+  await core.rollback('torn')
+  await core.apply(declare('fourth', 'strong', '/torn', 'torn'))
+  await core.rejected('torn', 5, 'n1')
+  await core.rejected('torn', 4, 'n1')
+  await core.applied('torn', 4, 'n2')
+  await core.quiet()
 }
 
-/** A group that is done gets its next change while the job before goes on in another group. */
-async function tellSideBySide(engine: TestEngine): Promise<void> {
+/** Records a finished group's next change while the previous job continues in another group. */
+async function recordConcurrentJobs(core: TestCore): Promise<void> {
   const documents = (value: string) =>
     ['left', 'right'].map(name => declare(value, 'eventual', `/${name}`, name)).join('\n---\n')
-  await engine.apply(documents('first'))
-  for (const name of ['left', 'right']) await engine.join(name, `in-${name}`)
-  await engine.apply(documents('second'))
-  await engine.applied('left', 2, 'in-left')
-  await engine.apply(declare('third', 'eventual', '/left', 'left'))
-  await engine.applied('left', 3, 'in-left')
-  await engine.applied('right', 2, 'in-right')
+  await core.apply(documents('first'))
+  for (const name of ['left', 'right']) await core.join(name, `in-${name}`)
+  await core.apply(documents('second'))
+  await core.applied('left', 2, 'in-left')
+  await core.apply(declare('third', 'eventual', '/left', 'left'))
+  await core.applied('left', 3, 'in-left')
+  await core.applied('right', 2, 'in-right')
 }
 
-/** What there was no word for before. */
-async function tellSince3(engine: TestEngine): Promise<void> {
+/** Records the features that fold version 3 added. */
+async function recordSince3(core: TestCore): Promise<void> {
   const team: ManifestDocument = {
     kind: 'Plain',
     of: 'team',
@@ -240,37 +248,42 @@ async function tellSince3(engine: TestEngine): Promise<void> {
     references: [],
     origin: { file: 'test.yaml', line: 1 },
   }
-  const request = engine.request('apply')
-  await engine.leader.submit(preparation => prepareApply(preparation, request, [team]))
-  const born = { name: 'ana', serial: '1', digest: digestOfBytes(Buffer.from('ana')), teams: ['payments'] }
-  const key = { ...born, readOnly: false, expiresAtMs: null, idempotency: null }
-  await engine.submit(ADMIN, 'create-key', key)
-  await engine.submit(ADMIN, 'undrain-node', { node: 'n3' })
-  // An edit that waited for one that is taken back is declared again without it.
-  await engine.apply(declare('one', 'eventual', '/again', 'again'))
-  await engine.join('again', 'n1')
-  await engine.applied('again', 1, 'n1')
-  for (const name of ['bad', 'good']) {
-    const edit = engine.request('entries')
-    const change = { path: '/again', set: { [name]: 1 }, remove: [] }
-    await engine.leader.submit(preparation => prepareEntries(preparation, edit, change))
+  const request = core.request('apply')
+  await core.leader.submit(preparation => prepareApply(preparation, request, [team]))
+  const keyFields = {
+    name: 'ana',
+    serial: '1',
+    digest: digestOfBytes(Buffer.from('ana')),
+    teams: ['payments'],
   }
-  await engine.rejected('again', 2, 'n1')
-  await engine.applied('again', 3, 'n1')
-  await engine.quiet()
+  const key = { ...keyFields, readOnly: false, expiresAtMs: null, idempotency: null }
+  await core.submit(ADMIN, 'create-key', key)
+  await core.submit(ADMIN, 'undrain-node', { node: 'n3' })
+  // An edit that queued behind a rolled-back edit is redeclared without it.
+  await core.apply(declare('one', 'eventual', '/again', 'again'))
+  await core.join('again', 'n1')
+  await core.applied('again', 1, 'n1')
+  for (const name of ['bad', 'good']) {
+    const edit = core.request('entries')
+    const change = { path: '/again', set: { [name]: 1 }, remove: [] }
+    await core.leader.submit(preparation => prepareEntries(preparation, edit, change))
+  }
+  await core.rejected('again', 2, 'n1')
+  await core.applied('again', 3, 'n1')
+  await core.quiet()
 }
 
-/** The same story every time: clock, randomness and order are given. */
-async function written(): Promise<string> {
-  const engine = await TestEngine.start()
-  const teller = new Storyteller(engine)
-  await teller.tell(PRELUDE)
+/** The scenario is deterministic: the clock, randomness and order are fixed. */
+async function generateJournal(): Promise<string> {
+  const core = await TestCore.start()
+  const runner = new ScenarioRunner(core)
+  await runner.run(PRELUDE)
   const all = ['n1', 'n2', 'n3', 'n4', 'n5']
   const reports = (
     group: string,
     phase: 'staged' | 'applied' | 'rejected',
     of: 'candidate' | 'committed',
-  ): Deed[] =>
+  ): ClusterAction[] =>
     all.map(node => ({
       do: 'report',
       node,
@@ -279,7 +292,7 @@ async function written(): Promise<string> {
       of,
       active: of === 'candidate' && phase !== 'staged' ? 'candidate' : 'committed',
     }))
-  const steps: readonly (readonly Deed[])[] = [
+  const steps: readonly (readonly ClusterAction[])[] = [
     reports('web', 'applied', 'committed'),
     [
       { do: 'edit', path: '/a', value: 1 },
@@ -336,31 +349,31 @@ async function written(): Promise<string> {
       { do: 'cancel', job: 9, mode: 'abort-and-observe' },
     ],
   ]
-  await teller.tell(steps)
-  await teller.heal()
-  await tellSince3(engine)
-  await tellSince4(engine)
-  await tellPeople(engine)
-  await tellSince5(engine)
-  await tellStacks(engine)
-  await tellRequests(engine)
-  await tellHistory(engine)
-  await tellApprovals(engine)
-  await tellReferences(engine)
-  await tellLooks(engine)
-  await tellAdoption(engine)
-  await tellUpgrades(engine)
-  await tellDeliveries(engine)
-  // Since then only the leads change anything of that group.
+  await runner.run(steps)
+  await runner.heal()
+  await recordSince3(core)
+  await recordSince4(core)
+  await recordUsers(core)
+  await recordSince5(core)
+  await recordStacks(core)
+  await recordRequests(core)
+  await recordHistory(core)
+  await recordApprovals(core)
+  await playReferences(core)
+  await playDriftChecks(core)
+  await playAdoption(core)
+  await playUpgrades(core)
+  await playDeliveries(core)
+  // By now, only the `leads` team may change that group.
   const labelled = { kind: 'Group', metadata: { name: 'closed', labels: { tier: 'one' } } }
   const spec = { sets: ['/closed'], policy: 'eventual' }
-  const relabel = engine.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', ...labelled, spec }))
+  const relabel = core.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', ...labelled, spec }))
   await relabel.catch(() => undefined)
-  await engine.apply(declare('last', 'strong', '/last', 'last'))
-  await engine.quiet()
-  await engine.stop()
+  await core.apply(declare('last', 'strong', '/last', 'last'))
+  await core.quiet()
+  await core.stop()
   const lines: string[] = []
-  for await (const record of engine.journal.read(1)) {
+  for await (const record of core.journal.read(1)) {
     const { seq, timeline, epoch, timeMs, wallMs, payload, outputs } = record
     const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString('base64')
     lines.push(
@@ -375,6 +388,6 @@ async function written(): Promise<string> {
       }),
     )
   }
-  lines.push(JSON.stringify({ stateHash: digestOfBytes(encodeState(engine.kernel.state)) }))
+  lines.push(JSON.stringify({ stateHash: digestOfBytes(encodeState(core.kernel.state)) }))
   return `${lines.join('\n')}\n`
 }

@@ -1,7 +1,7 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { DOCUMENTS_MAX } from '../manifest/manifest-bounds.ts'
 import type { ApplyOptions } from '../contract/writes.ts'
-import { TestEngine } from './engine.test.kit.ts'
+import { TestCore } from './core.test.kit.ts'
 import { prepareEntries } from './prepare-apply.ts'
 
 export const SHARED = '/shared'
@@ -18,30 +18,30 @@ export function documentText(kind: string, metadata: object, spec: object): stri
   return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
 }
 
-/** The names g0, g1, … */
+/** Returns the names g0, g1 and so on. */
 export function groupNames(count: number): string[] {
   return Array.from({ length: count }, (_, at) => `g${at}`)
 }
 
-/** An engine with so many groups that layer the shared set. */
-export async function startFleet(groups: number): Promise<TestEngine> {
-  const engine = await TestEngine.start()
-  await engine.apply(setText(SHARED))
+/** Starts a leader with this many groups that layer the shared ConfigSet. */
+export async function startFleet(groups: number): Promise<TestCore> {
+  const core = await TestCore.start()
+  await core.apply(setText(SHARED))
   const texts = groupNames(groups).map(name => groupText(name))
   for (let from = 0; from < groups; from += DOCUMENTS_MAX)
-    await engine.apply(texts.slice(from, from + DOCUMENTS_MAX).join(''))
-  return engine
+    await core.apply(texts.slice(from, from + DOCUMENTS_MAX).join(''))
+  return core
 }
 
-/** Sets one key, as `konor config set` does. Answers the job. */
+/** Sets one key, as `konor config set` does, and returns the job ID. */
 export async function setLevel(
-  engine: TestEngine,
+  core: TestCore,
   path: string,
   level: CborValue,
   options: ApplyOptions = {},
 ): Promise<string> {
-  const request = engine.request('config.set', options)
+  const request = core.request('config.set', options)
   const change = { path, set: { level }, remove: [] }
-  await engine.leader.submit(preparation => prepareEntries(preparation, request, change))
+  await core.leader.submit(preparation => prepareEntries(preparation, request, change))
   return request.id
 }

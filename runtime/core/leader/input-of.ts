@@ -6,7 +6,7 @@ import type { Caller } from '../contract/caller.ts'
 import type { Idempotency } from './commands/idempotency.ts'
 import type { CommandName } from './commands/commands.ts'
 
-/** What a caller asks of a route, as an input. */
+/** Builds the input for a caller's command. */
 export function inputOf<Name extends string = CommandName>(
   caller: Caller,
   route: NoInfer<Name>,
@@ -24,7 +24,7 @@ export function inputOf<Name extends string = CommandName>(
   }
 }
 
-/** A call's claim to be done once, without the key itself: that may be guessable. */
+/** Returns a call's idempotency data. It contains a digest instead of the key, which may be guessable. */
 export function idempotencyOf({ principal, idempotencyKey, requestDigest }: Caller): Idempotency | null {
   if (idempotencyKey === undefined) return null
   return { key: digestOf([principal, idempotencyKey]), digest: requestDigest ?? '' }

@@ -3,7 +3,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 
 type Invariants = Readonly<Record<string, boolean>>
 
-/** Throws unless the state is as the comments on `GroupContext` and `JobContext` say. */
+/** Throws if the state violates the invariants documented on `GroupContext` and `JobContext`. */
 export function checkInvariants(view: StateView): void {
   for (const group of view.list('group')) if (!isDone(group)) check(group, ofGroup(group))
   for (const job of view.list('job')) check(job, ofJob(job))

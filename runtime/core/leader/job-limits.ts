@@ -3,13 +3,13 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { planBytesOf } from '../planner/plan.ts'
-import { bundleBytesOf, groupNamed, groupsLayering, pathsOf, widthOf } from './lookups.ts'
+import { bundleBytesOf, groupNamed, groupsLayering, pathsOf, widthOf } from './state-queries.ts'
 
-/** Groups that may layer one set. A change of the set begins in all of them at once, and others wait meanwhile. */
+/** Maximum number of groups per ConfigSet. A change starts in all of them at once, while other writes wait. */
 export const SET_GROUPS_MAX = 10_000
-/** Bytes that those groups may take in the plan of that change. It is one blob, and this leaves it room. */
+/** Maximum plan size for those groups. The plan is one blob, and this leaves headroom below the blob limit. */
 export const SET_PLAN_BYTES_MAX = 12 * 1024 * 1024
-/** Bytes of their different bundles. One append takes several times that, so their values can still grow. */
+/** Maximum total size of their distinct bundles. An append fits several times this, so values can still grow. */
 export const SET_BUNDLES_BYTES_MAX = 64 * 1024 * 1024
 
 interface Declared {
@@ -17,7 +17,7 @@ interface Declared {
   readonly sets: readonly string[]
 }
 
-/** What a job adds to the groups of one set. */
+/** What a job adds to the groups of one ConfigSet. */
 interface Growth {
   groups: number
   planBytes: number
@@ -27,9 +27,8 @@ interface Growth {
 }
 
 /**
- * Refuses (`KONOR_PLAN_TOO_WIDE`) groups that would make a later change of one of their sets too large. The change
- * of a set is never refused here, nor is anything that adds nothing to a set: so a set that is past a bound stays
- * changeable.
+ * Throws `KONOR_PLAN_TOO_WIDE` for groups that would make a later change to one of their ConfigSets too large. It
+ * rejects only growth, so a ConfigSet that is already above a limit can still be changed.
  */
 export function refuseTooWide(
   view: StateView,
@@ -75,13 +74,13 @@ function growthOf(view: StateView, declared: readonly Declared[]): ReadonlyMap<s
   return growths
 }
 
-/** The bytes of a set's different bundles, when the groups that join it bring new ones and these pass the bound. */
+/** Returns the total size of a ConfigSet's distinct bundles if the joining groups add new ones and exceed the limit. */
 function bundleBytesPastBound(
   view: StateView,
   path: string,
   joining: readonly GroupPlan[],
 ): number | undefined {
-  // The sum that counts equal bundles again is at hand. The groups are walked only when even that passes the bound.
+  // The indexed sum includes duplicates, so it is an upper bound. Scan the groups only if it exceeds the limit.
   const atMost = joining.reduce((sum, { sizeBytes }) => sum + sizeBytes, bundleBytesOf(view, path))
   if (joining.length === 0 || atMost <= SET_BUNDLES_BYTES_MAX) return undefined
   const sizes = new Map<Digest, number>()
@@ -108,7 +107,7 @@ function tooWide(
   return new KonorError('KONOR_PLAN_TOO_WIDE', message, { details: { group, path, bound, max, found } })
 }
 
-/** Refuses (`KONOR_PLAN_TOO_FAR`) a plan that reaches more nodes than a policy of one of its groups allows. */
+/** Throws `KONOR_PLAN_TOO_FAR` if a plan reaches more nodes than one of its groups' policies allows. */
 export function refuseTooFar(view: StateView, plans: readonly GroupPlan[]): void {
   const reached = plans.reduce((sum, { group }) => sum + (groupNamed(view, group)?.nodes ?? 0), 0)
   for (const { group, policy } of plans) {
@@ -119,7 +118,7 @@ export function refuseTooFar(view: StateView, plans: readonly GroupPlan[]): void
   }
 }
 
-/** The least of all policies that follow one another. */
+/** Returns the smallest `maxNodes` in a policy chain. */
 function greatestReachOf({ options, then }: ResolvedPolicy): number | undefined {
   const own = options['maxNodes']
   const next = then === undefined ? undefined : greatestReachOf(then)

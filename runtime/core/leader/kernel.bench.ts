@@ -2,66 +2,69 @@ import { performance } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
-import { type ChartRegistry, createChartRegistry, type ChartMachine } from '../kernel/machine.ts'
+import {
+  type StatechartRegistry,
+  createStatechartRegistry,
+  type StatechartMachine,
+} from '../kernel/machine.ts'
 import type { Input } from '../kernel/input.ts'
 import { type FoldableRecord, Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'
 
 const NODES = 1_000
 const REVISIONS = 4
 
-/** Transitions a second; one is one step of one actor. */
+/** Rates are transitions per second. A transition is one step of one actor. */
 export interface KernelFigures {
   readonly records: number
   readonly transitions: number
-  /** Folding inputs that are at hand, on a draft, and making it state. */
+  /** Folding decoded inputs into a draft and committing it. */
   readonly foldPerSecond: number
-  /** From encoded records: decode, fold, compare the outputs, and at the end hash the whole state. */
+  /** Decoding, folding and comparing outputs, plus one final hash of the state. */
   readonly replayPerSecond: number
-  /** How many times longer the same fold takes when XState makes every step. */
+  /** The slowdown factor when XState computes every step. */
   readonly shortcutsWorth: number
 }
 
 /**
- * A group of 1,000 nodes takes four revisions; every node reports that it staged, activated and applied each. The
- * reports are coalesced as the leader does it, and go through the real charts: node, subscription, group, rollout and
- * policy.
+ * Rolls four revisions out to 1,000 nodes, each of which reports staged, activated and applied. Reports are batched as
+ * in the leader, and run through the real node, subscription, group, rollout and policy statecharts.
  */
 export async function benchKernel(): Promise<KernelFigures> {
   const records = await recordsOfRollouts()
   const inputs = records.map(record => decodeInputs(record.payload))
   const transitions = countTransitions(records)
   const foldMs = best(() => foldAll(records, inputs))
-  const unhurriedMs = best(() => foldAll(records, inputs, { shortcuts: false }))
+  const uncachedMs = best(() => foldAll(records, inputs, { shortcuts: false }))
   const replayMs = best(() => replayAll(records))
   return {
     records: records.length,
     transitions,
     foldPerSecond: Math.round((transitions / foldMs) * 1_000),
     replayPerSecond: Math.round((transitions / replayMs) * 1_000),
-    shortcutsWorth: Math.round((unhurriedMs / foldMs) * 10) / 10,
+    shortcutsWorth: Math.round((uncachedMs / foldMs) * 10) / 10,
   }
 }
 
 async function recordsOfRollouts(): Promise<readonly FoldableRecord[]> {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('0'))
+  const core = await TestCore.start()
+  await core.apply(declare('0'))
   const nodes = Array.from({ length: NODES }, (_, index) => `n${index}`)
-  await engine.join('web', ...nodes)
+  await core.join('web', ...nodes)
   for (let revision = 2; revision < 2 + REVISIONS; revision++) {
-    await engine.apply(declare(String(revision)))
+    await core.apply(declare(String(revision)))
     for (const phase of ['staged', 'activated', 'applied'] as const) {
       const active = phase === 'staged' ? revision - 1 : revision
-      await Promise.all(nodes.map(node => engine.reportFact(node, 'web', { revision, phase }, active)))
+      await Promise.all(nodes.map(node => core.reportFact(node, 'web', { revision, phase }, active)))
     }
-    await engine.quiet()
+    await core.quiet()
   }
-  await engine.stop()
+  await core.stop()
   const records: FoldableRecord[] = []
-  for await (const record of engine.journal.read(1)) records.push(record)
+  for await (const record of core.journal.read(1)) records.push(record)
   return records
 }
 
@@ -70,7 +73,7 @@ function foldAll(
   inputs: readonly (readonly Input[])[],
   options = { shortcuts: true },
 ): void {
-  const kernel = new Kernel(createChartRegistry(REGISTRY.statecharts, options), REGISTRY.handlers)
+  const kernel = new Kernel(createStatechartRegistry(REGISTRY.statecharts, options), REGISTRY.handlers)
   for (const [index, { seq, timeline, epoch, timeMs, wallMs }] of records.entries()) {
     const position = { seq, timeline, epoch, timeMs, foldVersion: FOLD_VERSION }
     const draft = kernel.draft()
@@ -87,8 +90,8 @@ function replayAll(records: readonly FoldableRecord[]): void {
 
 function countTransitions(records: readonly FoldableRecord[]): number {
   let count = 0
-  const registry = createChartRegistry(REGISTRY.statecharts)
-  const counted = new Map<string, ChartMachine>()
+  const registry = createStatechartRegistry(REGISTRY.statecharts)
+  const counted = new Map<string, StatechartMachine>()
   for (const name of registry.names) {
     const machine = registry.machineOf(name)
     counted.set(name, {
@@ -103,7 +106,7 @@ function countTransitions(records: readonly FoldableRecord[]): number {
       },
     })
   }
-  const counting: ChartRegistry = {
+  const counting: StatechartRegistry = {
     ...registry,
     machineOf: name => counted.get(name) ?? registry.machineOf(name),
   }
@@ -112,7 +115,7 @@ function countTransitions(records: readonly FoldableRecord[]): number {
   return count
 }
 
-/** The best of several runs: what the code can do when the machine lets it. */
+/** Returns the fastest of several runs, to exclude machine noise. */
 function best(run: () => void): number {
   let bestMs = Number.POSITIVE_INFINITY
   for (let round = 0; round < 6; round++) {

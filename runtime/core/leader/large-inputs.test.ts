@@ -4,7 +4,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { APPEND_BYTES_MAX, type Blob } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import { BLOB_CACHE_BYTES_MAX, NEEDED_BYTES_MAX } from './blobs.ts'
-import { ADMIN, TestEngine } from './engine.test.kit.ts'
+import { ADMIN, TestCore } from './core.test.kit.ts'
 import type { Preparation } from './leader.ts'
 import { inputOf } from './input-of.ts'
 
@@ -12,7 +12,7 @@ const MIB = 1024 * 1024
 const BLOB_BYTES = 16 * MIB
 const barrier = inputOf(ADMIN, 'barrier', {})
 
-/** Has every blob that is asked for, all of the same size; one that begins with `f` cannot be read. */
+/** Returns a fixed-size blob for any digest. A digest that starts with `f` fails to read. */
 class FullJournal extends MemoryJournal {
   override getBlob(digest: Digest): Promise<Uint8Array> {
     if (digest.startsWith('f'))
@@ -30,59 +30,64 @@ function blobs(count: number): Blob[] {
   }))
 }
 
-/** A change that is made from so many blobs, and needs all of them at hand. */
-function madeFrom(count: number) {
+/** Returns a change that needs `count` blobs in memory at once. */
+function changeNeeding(count: number) {
   return ({ blob }: Preparation) => {
     for (let index = 0; index < count; index++) blob(digestAt(index))
     return { input: barrier }
   }
 }
 
-async function refusedAlone(t: ExecutionContext, engine: TestEngine, asked: Promise<unknown>, code: string) {
-  const beside = engine.leader.submit(() => ({ input: barrier }))
-  await t.throwsAsync(asked, { code })
-  await t.notThrowsAsync(beside)
+async function assertOnlyThisRejected(
+  t: ExecutionContext,
+  core: TestCore,
+  submitted: Promise<unknown>,
+  code: string,
+) {
+  const concurrent = core.leader.submit(() => ({ input: barrier }))
+  await t.throwsAsync(submitted, { code })
+  await t.notThrowsAsync(concurrent)
   await t.notThrowsAsync(
-    engine.leader.submit(() => ({ input: barrier })),
+    core.leader.submit(() => ({ input: barrier })),
     'the leader has ended',
   )
 }
 
-test('a change with more results than one append holds is refused, and nothing else', async t => {
-  const engine = await TestEngine.start()
-  const asked = engine.leader.submit(() => ({
+test('a change whose blobs exceed one append is rejected without affecting other inputs', async t => {
+  const core = await TestCore.start()
+  const submitted = core.leader.submit(() => ({
     input: barrier,
     blobs: blobs(APPEND_BYTES_MAX / BLOB_BYTES + 1),
   }))
-  await refusedAlone(t, engine, asked, 'KONOR_JOURNAL_TOO_LARGE')
+  await assertOnlyThisRejected(t, core, submitted, 'KONOR_JOURNAL_TOO_LARGE')
 })
 
-test('a record that is too large is refused, and not the reports that came with it', async t => {
-  const engine = await TestEngine.start()
-  const small = Array.from({ length: 4 }, () => engine.leader.submitFact(barrier))
-  const large = engine.leader.submitFact(inputOf(ADMIN, 'barrier', { text: 'x'.repeat(9 * MIB) }))
-  const later = Array.from({ length: 4 }, () => engine.leader.submitFact(barrier))
-  await refusedAlone(t, engine, large, 'KONOR_JOURNAL_TOO_LARGE')
+test('an oversized fact is rejected without affecting the facts in its batch', async t => {
+  const core = await TestCore.start()
+  const small = Array.from({ length: 4 }, () => core.leader.submitFact(barrier))
+  const large = core.leader.submitFact(inputOf(ADMIN, 'barrier', { text: 'x'.repeat(9 * MIB) }))
+  const later = Array.from({ length: 4 }, () => core.leader.submitFact(barrier))
+  await assertOnlyThisRejected(t, core, large, 'KONOR_JOURNAL_TOO_LARGE')
   await t.notThrowsAsync(Promise.all([...small, ...later]))
 })
 
-test('a change that needs more stored entries than the cache holds is made', async t => {
-  const engine = await TestEngine.start(new FullJournal())
-  const asked = engine.leader.submit(madeFrom(BLOB_CACHE_BYTES_MAX / BLOB_BYTES + 2))
-  await t.notThrowsAsync(asked)
+test('a change succeeds although it needs more stored entries than the cache holds', async t => {
+  const core = await TestCore.start(new FullJournal())
+  const submitted = core.leader.submit(changeNeeding(BLOB_CACHE_BYTES_MAX / BLOB_BYTES + 2))
+  await t.notThrowsAsync(submitted)
 })
 
-test('a change that needs more stored entries than fit into memory is refused', async t => {
-  const engine = await TestEngine.start(new FullJournal())
-  const asked = engine.leader.submit(madeFrom(NEEDED_BYTES_MAX / BLOB_BYTES + 1))
-  await refusedAlone(t, engine, asked, 'KONOR_JOURNAL_TOO_LARGE')
+test('rejects a change that needs more stored entries than the memory limit', async t => {
+  const core = await TestCore.start(new FullJournal())
+  const submitted = core.leader.submit(changeNeeding(NEEDED_BYTES_MAX / BLOB_BYTES + 1))
+  await assertOnlyThisRejected(t, core, submitted, 'KONOR_JOURNAL_TOO_LARGE')
 })
 
-test('a stored entry that cannot be read ends the change that needs it, and nothing else', async t => {
-  const engine = await TestEngine.start(new FullJournal())
-  const asked = engine.leader.submit(({ blob }) => {
+test('an unreadable blob fails only the change that needs it', async t => {
+  const core = await TestCore.start(new FullJournal())
+  const submitted = core.leader.submit(({ blob }) => {
     blob('f'.repeat(64) as Digest)
     return { input: barrier }
   })
-  await refusedAlone(t, engine, asked, 'KONOR_JOURNAL_CORRUPT')
+  await assertOnlyThisRejected(t, core, submitted, 'KONOR_JOURNAL_CORRUPT')
 })

@@ -17,15 +17,15 @@ import { TestSharedLog } from './shared-log.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 100
-/** Turns of the event loop that are enough for every answer that can be given. */
+/** Enough event loop turns for every possible response to arrive. */
 const TURNS_TO_REST = 60
 
-/** `after`: it is written, and its writer told that nobody knows; `never`: it is not, and told the same. */
-type Trouble = 'none' | 'full' | 'after' | 'never' | 'blind'
+/** Both `after` and `never` report an ambiguous append. Only `after` stores it. */
+type JournalFault = 'none' | 'full' | 'after' | 'never' | 'blind'
 
-/** A journal that takes its time, has no room, or does not say what became of an append. */
-class FickleJournal extends MemoryJournal {
-  trouble: Trouble = 'none'
+/** A journal that is slow, full or ambiguous about an append. */
+class FaultyJournal extends MemoryJournal {
+  trouble: JournalFault = 'none'
 
   override async append(request: AppendRequest): Promise<JournalHead> {
     const { trouble } = this
@@ -42,21 +42,21 @@ class FickleJournal extends MemoryJournal {
   }
 }
 
-interface Life {
-  readonly journal: FickleJournal
+interface LeaderInstance {
+  readonly journal: FaultyJournal
   readonly leader: RunningLeader
   readonly asked: number[]
   isDeposed: boolean
 }
 
-/** What became of an input, by the word of the leader that was asked. */
-type Word = { readonly seq: number; readonly afterSeq: number } | 'not written' | 'unclear'
+/** The outcome of an input, as its leader reported it. */
+type Outcome = { readonly seq: number; readonly afterSeq: number } | 'not written' | 'unclear'
 
 class Contest {
   readonly #disk: MemoryDisk = new TestSharedLog().disk
   readonly #clock = new VirtualClock()
-  readonly words = new Map<number, Word | undefined>()
-  readonly lives: Life[] = []
+  readonly outcomes = new Map<number, Outcome | undefined>()
+  readonly lives: LeaderInstance[] = []
   readonly wrong: string[] = []
 
   get records() {
@@ -64,10 +64,10 @@ class Contest {
   }
 
   async begin(): Promise<void> {
-    const journal = new FickleJournal({ disk: this.#disk })
+    const journal = new FaultyJournal({ disk: this.#disk })
     const { kernel } = await openKernel(REGISTRY, journal)
     const { timeline, epoch } = kernel.position
-    const life: Life = {
+    const life: LeaderInstance = {
       journal,
       asked: [],
       isDeposed: false,
@@ -98,9 +98,9 @@ class Contest {
       .catch(() => {})
   }
 
-  ask(life: Life, isPossible = true): void {
-    const number = this.words.size + 1
-    this.words.set(number, undefined)
+  ask(life: LeaderInstance, isPossible = true): void {
+    const number = this.outcomes.size + 1
+    this.outcomes.set(number, undefined)
     life.asked.push(number)
     let afterSeq = 0
     const answer = life.leader.submit(({ position }) => {
@@ -109,12 +109,12 @@ class Contest {
       return { input: { route: 'barrier', by: 'admin', scopes: ['admin'], body: { number } } }
     })
     answer.then(
-      ({ seq }) => this.words.set(number, { seq, afterSeq }),
+      ({ seq }) => this.outcomes.set(number, { seq, afterSeq }),
       (error: unknown) => {
         const isUnclear =
           isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS') || isKonorError(error, 'KONOR_ENGINE_NO_LEADER')
-        this.words.set(number, isUnclear ? 'unclear' : 'not written')
-        // Its cause was seen in a record that others are to believe in, too.
+        this.outcomes.set(number, isUnclear ? 'unclear' : 'not written')
+        // The rejection depends on a record, which must therefore be durable.
         if (error instanceof RangeError && afterSeq > this.records.length)
           this.wrong.push(`${number} is refused for what record ${afterSeq} was to say`)
       },
@@ -137,13 +137,13 @@ async function take(contest: Contest, one: Step): Promise<void> {
   if (life === undefined || one.do === 'rival') return contest.begin()
   if (one.do === 'wait') return turns(3)
   if (one.do === 'ask-impossible') return contest.ask(life, false)
-  if (one.do !== 'ask') return void (life.journal.trouble = one.do as Trouble)
-  // The leader before this one may not know yet that it was deposed: it is asked as well.
+  if (one.do !== 'ask') return void (life.journal.trouble = one.do as JournalFault)
+  // Also submit to the previous leader, which may not know yet that it was deposed.
   const { count } = one as { count: number }
   for (let index = 0; index < count; index++) contest.ask(contest.lives.at(index === 0 ? -2 : -1) ?? life)
 }
 
-test('whatever becomes of the journal, each input is written once, in order, and its sender told what is so', async t => {
+test('under journal faults, each input is stored at most once, in order, and reported correctly', async t => {
   let written = 0
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async steps => {
@@ -165,7 +165,7 @@ test('whatever becomes of the journal, each input is written once, in order, and
       const seqs = new Map(places.map(({ number, seq }) => [number, seq]))
       t.is(seqs.size, places.length, 'an input is written twice')
       t.deepEqual(contest.wrong, [])
-      for (const [number, word] of contest.words) {
+      for (const [number, word] of contest.outcomes) {
         t.not(word, undefined, `${number} waits for ever`)
         if (word === 'not written') t.is(seqs.get(number), undefined, `${number} is refused, and written`)
         if (word === undefined || typeof word === 'string') continue
@@ -180,7 +180,11 @@ test('whatever becomes of the journal, each input is written once, in order, and
           order.toSorted((one, other) => one - other),
         )
       }
-      t.is(typeof contest.words.get(contest.words.size), 'object', 'a leader that is well takes nothing')
+      t.is(
+        typeof contest.outcomes.get(contest.outcomes.size),
+        'object',
+        'a leader that is well takes nothing',
+      )
       t.is(contest.lives.filter(({ isDeposed }) => !isDeposed).length, 1, 'one alone leads')
     }),
     { numRuns: RUNS, seed: 1, endOnFailure: true },

@@ -15,35 +15,40 @@ import type { Random } from '../../lib/ports/random.ts'
 import type { Evaluate, Evaluator } from '../manifest/evaluation.ts'
 import { Registry } from './registry.ts'
 
-/** An input with the blobs that it names: they become durable together with its record. */
+/** An input and the blobs that it references. They become durable together with its record. */
 export interface Prepared {
   readonly input: Input
   readonly blobs?: readonly Blob[]
 }
 
-/** What `prepare` may use: the state just before the input is folded, and blobs that are at hand. */
+/** The context of `prepare`: the state immediately before the input is folded, and the blobs in memory. */
 export interface Preparation {
   readonly registry: Registry
   readonly view: StateView
   readonly position: Position
   /** The leader's wall clock. */
   readonly wallMs: number
-  /** Seals what must not be written down in plain. */
+  /** Seals values that must not be stored in plaintext. */
   readonly seals: Seals
-  /** A blob's bytes; when they are not in memory it throws `BlobsNeeded`, and `prepare` is called again with them. */
+  /**
+   * Returns a blob's bytes. If they are not in memory, it throws `BlobsNeeded`, and `prepare` runs again once they are
+   * loaded.
+   */
   blob(digest: Digest): Uint8Array
-  /** Runs a rule or a schema. The output may be assumed at first: `prepare` is then called again with the real one. */
+  /**
+   * Evaluates a rule or schema. The first output may be assumed, in which case `prepare` runs again with the real one.
+   */
   readonly evaluate: Evaluate
 }
 
-/** What became of an input, once its record is durable. */
+/** The result of an input whose record is durable. */
 export interface Recorded {
   readonly body: CborValue
   readonly timeline: number
   readonly seq: number
 }
 
-/** A durable record's outputs and what it changed: what streams, links and waiting readers are fed with. */
+/** The outputs and changes of a durable record, for streams, links and waiting readers. */
 export interface Folded {
   readonly timeline: number
   readonly seq: number
@@ -53,8 +58,8 @@ export interface Folded {
 }
 
 /**
- * The one writer. It folds inputs ahead of the journal, appends them in groups, and only then lets replies, effects
- * and listeners see them.
+ * The single writer. It folds inputs speculatively and appends them with group commit. Replies, effects and listeners
+ * see only durable records.
  */
 export interface Leader {
   readonly registry: Registry
@@ -62,41 +67,42 @@ export interface Leader {
   readonly view: StateView
   readonly position: Position
   /**
-   * Folds the input that `prepare` makes from the state just before it, so that what it was made from cannot move.
-   * Resolves when its record is durable; rejects with the fold's refusal as a `KonorError`, with
-   * `KONOR_ENGINE_QUEUE_FULL` past the bound, or with `KONOR_ENGINE_NO_LEADER`. A control finds room where others are
-   * told to come back: it may be what ends the flood.
-   * An input that needs the evaluator leaves the queue meanwhile, so later inputs may overtake it.
+   * Folds the input that `prepare` builds from the immediately preceding state, so no write can intervene. Resolves
+   * when the record is durable. Rejects with the fold's error as a `KonorError`, with `KONOR_ENGINE_QUEUE_FULL`, or
+   * with `KONOR_ENGINE_NO_LEADER`.
+   *
+   * Controls have reserved queue capacity, because one may end the overload. An input that needs the evaluator leaves
+   * the queue meanwhile, so later inputs may overtake it.
    */
   submit(prepare: (preparation: Preparation) => Prepared, isControl?: boolean): Promise<Recorded>
   /**
-   * As `submit` for facts that may share one record with others (reports, liveness, timers). One that may be outdated
-   * when it is folded, since an append before it was slow, is said anew then: `anew` makes it.
+   * Like `submit`, for facts that may share a record (reports, liveness, timers). A slow append can make a queued fact
+   * stale, so `rebuild` recreates it at fold time.
    */
-  submitFact(input: Input, anew?: () => Input): Promise<Recorded>
+  submitFact(input: Input, rebuild?: () => Input): Promise<Recorded>
   /** Called after each durable batch, in order. */
   onFolded(listener: (folded: Folded) => void): () => void
   getBlob(digest: Digest): Promise<Uint8Array | undefined>
-  /** The blob if it is in memory, as those of the last records are. */
-  blobAtHand?(digest: Digest): Uint8Array | undefined
+  /** Returns the blob if it is in memory, as the blobs of recent records are. */
+  cachedBlob?(digest: Digest): Uint8Array | undefined
 }
 
-/** A leader with what previews need, which write nothing. */
+/** A leader that also supports previews, which write nothing. */
 export interface SealingLeader extends Leader {
   readonly seals: Seals
   /** As in `LeaderOptions`. */
   readonly evaluator?: Evaluator | undefined
   /**
-   * Prepares and folds an input as `submit` does, and drops what came of it. Rejects with whatever would refuse the
-   * input now; resolves with what `prepare` made.
+   * Prepares and folds an input like `submit`, then discards the changes. Resolves with the result of `prepare`, or
+   * rejects as `submit` would.
    */
-  dryRun<Made extends Prepared>(prepare: (preparation: Preparation) => Made): Promise<Made>
+  dryRun<Result extends Prepared>(prepare: (preparation: Preparation) => Result): Promise<Result>
 }
 
-/** What reads answer from: a state, and where in the journal it stands. A leader's goes on, a replayed one does not. */
+/** The source for reads: a state and its journal position. A leader's state advances, and a replayed one does not. */
 export type PositionedState = Pick<Leader, 'registry' | 'view' | 'position'>
 
-/** Thrown inside `prepare` when blobs must be read first. */
+/** Thrown inside `prepare` when blobs must be loaded first. */
 export class BlobsNeeded extends Error {
   readonly digests: readonly Digest[]
 
@@ -106,11 +112,11 @@ export class BlobsNeeded extends Error {
   }
 }
 
-/** One append that became durable. */
+/** Statistics of one durable append. */
 export interface Appended {
   readonly durationMs: number
   readonly bytes: number
-  /** Inputs of each of its records. */
+  /** The number of inputs in each record. */
   readonly inputs: readonly number[]
 }
 
@@ -128,31 +134,31 @@ export interface LeaderOptions {
   readonly evaluator?: Evaluator | undefined
   readonly timeline: number
   readonly epoch: number
-  /** No journaled deadline fires before this much has passed: the world must first be able to answer. */
+  /** No journaled deadline fires during this initial grace period, so that agents can reconnect and respond first. */
   readonly holdDeadlinesMs: number
-  /** Told of each durable append, for metrics. */
+  /** Called after each durable append, for metrics. */
   onAppended?(appended: Appended): void
-  /** Told of each append that the journal refused, and may take later. */
+  /** Called when the journal rejects an append with a retryable error. */
   onRefused?(cause: KonorError): void
-  /** The leader cannot go on: the log has another writer, or failed for good. */
+  /** Called when the leader cannot continue, because the journal has another writer or has failed permanently. */
   onDeposed(cause: unknown): void
 }
 
 export interface RunningLeader extends SealingLeader {
-  /** Under which it appends from now on: a claim that is under way counts. */
+  /** The timeline and epoch of future appends, including a claim in progress. */
   readonly order: CommandOrder
   /**
-   * Raises the command order above what an agent has seen: a restored backup must outrank its own lost
-   * future.
+   * Raises the timeline and epoch above those that an agent has seen. A restored backup must outrank the history that
+   * it lost.
    */
   fence(above: CommandOrder): Promise<void>
   /**
-   * Another leads, or may: from here on nothing is answered, told or folded, also not what becomes durable yet. Ends in
-   * `onDeposed`.
+   * Steps down because another central may be the leader. Nothing more is folded, published or replied to, even for
+   * appends that still become durable. Calls `onDeposed`.
    */
   depose(cause: unknown): void
   /** Inputs waiting to be folded. */
   readonly waiting: number
-  /** Waits for what is under way and takes nothing more. */
+  /** Rejects new inputs and waits for those in progress. */
   stop(): Promise<void>
 }

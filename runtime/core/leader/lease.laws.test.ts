@@ -3,18 +3,18 @@ import fc from 'fast-check'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { LEASE_MS, SILENT_LEASES, Silence } from './lease.ts'
+import { LEASE_MS, ELECTION_TIMEOUT_LEASES, ElectionTimer } from './lease.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 20_000 : 1_000
 
-/** A leader is heard after some time, or the program stands still for longer than anybody tolerates. */
+/** Each step receives a heartbeat, lets time pass, or stalls the process beyond the tolerated lag. */
 const step = fc.record({
   do: fc.constantFrom('hear', 'hear', 'pass', 'stand'),
   leases: fc.double({ min: 0, max: 3, noNaN: true }),
 })
 
-/** The clock of a program that stands still until then: what is due meanwhile fires when it goes on. */
-class HaltingClock extends VirtualClock {
+/** The clock of a stalled process. Timers that are due during the stall fire when it ends. */
+class StallingClock extends VirtualClock {
   stillUntilMs = 0
 
   override startTimer(delayMs: number, fire: () => void): ReturnType<Clock['startTimer']> {
@@ -29,36 +29,41 @@ class HaltingClock extends VirtualClock {
   }
 }
 
-test('a follower claims when nobody has led for long, and not before, however long it stood still itself', t => {
+test('a follower claims after the election timeout and never earlier, regardless of its own stalls', t => {
   let claims = 0
   fc.assert(
     fc.property(fc.integer(), fc.array(step, { maxLength: 30 }), (seed, steps) => {
-      const clock = new HaltingClock()
+      const clock = new StallingClock()
       let silentSinceMs = 0
       let isOver = false
       const onSilent = (): void => {
         const leases = (clock.monotonicMs() - silentSinceMs) / LEASE_MS
-        if (leases < SILENT_LEASES) throw new Error(`it claims after ${leases} leases`)
+        if (leases < ELECTION_TIMEOUT_LEASES) throw new Error(`it claims after ${leases} leases`)
         isOver = true
         claims++
       }
-      const silence = new Silence({ clock, random: new SeededRandom(seed), leaseMs: LEASE_MS, onSilent })
+      const silence = new ElectionTimer({
+        clock,
+        random: new SeededRandom(seed),
+        leaseMs: LEASE_MS,
+        onSilent,
+      })
       for (const { do: what, leases } of steps) {
         if (isOver) return
         if (what === 'stand') {
           const stillMs = (1.1 + leases) * LEASE_MS
           clock.stillUntilMs = clock.monotonicMs() + stillMs
-          // What was due is late by then, and it has to listen anew.
+          // The timer fires late, so the timeout restarts.
           silentSinceMs = clock.stillUntilMs
           clock.advanceBy(stillMs)
           continue
         }
         clock.advanceBy(leases * LEASE_MS)
         if (isOver || what === 'pass') continue
-        silence.heard()
+        silence.reset()
         silentSinceMs = clock.monotonicMs()
       }
-      clock.advanceBy((SILENT_LEASES + 1) * LEASE_MS)
+      clock.advanceBy((ELECTION_TIMEOUT_LEASES + 1) * LEASE_MS)
       if (!isOver) throw new Error('nobody leads, and it does not claim')
     }),
     { numRuns: RUNS, seed: 1 },

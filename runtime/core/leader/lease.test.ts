@@ -7,7 +7,7 @@ import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { createLeader } from './create-leader.ts'
-import { holdLease, LEASE_MS, SILENT_LEASES } from './lease.ts'
+import { holdLease, LEASE_MS, ELECTION_TIMEOUT_LEASES } from './lease.ts'
 import type { RunningLeader } from './leader.ts'
 import { openKernel } from './open-kernel.ts'
 import { TestSharedLog } from './shared-log.test.kit.ts'
@@ -15,8 +15,8 @@ import { REGISTRY } from '../../modules.ts'
 
 const SYSTEM = { by: 'system', scopes: ['system'] }
 
-/** A leader that has claimed the next epoch on the log and holds its lease. */
-async function lead(log: TestSharedLog) {
+/** Starts a leader that claims the next epoch and holds the lease. */
+async function startLeader(log: TestSharedLog) {
   const journal = log.open()
   const { kernel } = await openKernel(REGISTRY, journal)
   const [clock, random] = [new VirtualClock(), new SeededRandom(`lease ${kernel.position.seq}`)]
@@ -43,9 +43,9 @@ function claim(leader: RunningLeader) {
   return leader.submit(() => ({ input: { route: 'claim', ...SYSTEM, body: {} } }))
 }
 
-test('a leader beats each lease, and its own words keep it', async t => {
+test('a leader sends a heartbeat per lease and stays leader while it receives them', async t => {
   const log = new TestSharedLog()
-  const { clock, causes, release } = await lead(log)
+  const { clock, causes, release } = await startLeader(log)
   clock.advanceBy(10 * LEASE_MS)
   t.is(log.beats.length, 11)
   t.deepEqual(causes, [])
@@ -55,57 +55,57 @@ test('a leader beats each lease, and its own words keep it', async t => {
   t.is(clock.pending, 0)
 })
 
-test('a leader that hears nothing of the log any more gives up before nobody serves its agents', async t => {
+test('a leader that is cut off from the journal steps down after the election timeout', async t => {
   const log = new TestSharedLog()
-  const { clock, journal, leader, causes } = await lead(log)
+  const { clock, journal, leader, causes } = await startLeader(log)
   journal.isCutOff = true
-  clock.advanceBy(SILENT_LEASES * LEASE_MS)
+  clock.advanceBy(ELECTION_TIMEOUT_LEASES * LEASE_MS)
   t.deepEqual(causes, [])
   clock.advanceBy(LEASE_MS)
   t.is(causes.length, 1)
   t.true(isKonorError(await t.throwsAsync(claim(leader)), 'KONOR_ENGINE_NO_LEADER'))
 })
 
-test('a leader that sees a later claim is deposed at once, and says nothing of what it still had under way', async t => {
+test('a later claim deposes a leader immediately, and its pending append is not published', async t => {
   const log = new TestSharedLog()
-  const { journal, leader, causes } = await lead(log)
+  const { journal, leader, causes } = await startLeader(log)
   let answer = (): void => {}
   journal.beforeAnswer = () => new Promise(resolve => (answer = resolve))
-  const told: number[] = []
-  leader.onFolded(({ seq }) => told.push(seq))
+  const published: number[] = []
+  leader.onFolded(({ seq }) => published.push(seq))
   const pending = claim(leader)
   while (log.disk.records.length < 2) await new Promise(resolve => setImmediate(resolve))
-  const { release } = await lead(log)
+  const { release } = await startLeader(log)
   t.is(causes.length, 1)
   answer()
   t.true(isKonorError(await t.throwsAsync(pending), 'KONOR_ENGINE_NO_LEADER'))
-  t.deepEqual(told, [])
+  t.deepEqual(published, [])
   release()
 })
 
-test('raising its own epoch deposes no leader', async t => {
-  const { leader, causes, release } = await lead(new TestSharedLog())
+test('a leader that raises its own epoch is not deposed', async t => {
+  const { leader, causes, release } = await startLeader(new TestSharedLog())
   await leader.fence({ timeline: 1, epoch: 7 })
   t.is(leader.position.epoch, 8)
   t.deepEqual(causes, [])
   release()
 })
 
-test('a leader that wants an epoch above a later claim deposes nobody with that, and sees that it is deposed', async t => {
+test("a stale leader's uncommitted epoch does not depose the current leader, and the stale one steps down", async t => {
   const log = new TestSharedLog()
-  const late = await lead(log)
+  const late = await startLeader(log)
   const append = late.journal.append.bind(late.journal)
   let send = (): void => {}
   const sent = new Promise<void>(resolve => (send = resolve))
   late.journal.append = request => sent.then(() => append(request))
   late.journal.isCutOff = true
-  const rightful = await lead(log)
+  const rightful = await startLeader(log)
   const raised = late.leader.fence({ timeline: 1, epoch: 2 })
   late.journal.isCutOff = false
   late.clock.advanceBy(LEASE_MS)
   t.deepEqual(log.beats, [1, 2, 1])
   t.deepEqual(rightful.causes, [])
-  log.tell()
+  log.deliver()
   t.is(late.causes.length, 1)
   send()
   await t.throwsAsync(raised)

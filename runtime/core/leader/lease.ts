@@ -15,32 +15,36 @@ export interface LeaseOptions {
 }
 
 /**
- * Beats once a lease. Deposes the leader when another has claimed, or when it has not heard its own beats for as long
- * as followers wait. Safety does not rest on this: the log refuses a lower epoch. Returns the function that stops it.
+ * Sends one heartbeat per lease. Deposes the leader when another central claims, or when its own heartbeats are not
+ * echoed within the election timeout. Safety does not depend on the lease, because the journal fences lower epochs.
+ * Returns a function that stops it.
  */
 export function holdLease({ leader, journal, clock, random, logger, leaseMs }: LeaseOptions): () => void {
   let cancelBeat: CancelTimer = () => {}
   let isOver = false
-  let toldEpoch = 0
-  /** Its newest epoch that the log is known to hold. One that it only wants outranks nobody, and is not told. */
-  const heldEpoch = (): number => Math.max(toldEpoch, leader.position.epoch)
-  const silence = new Silence({ clock, random, leaseMs, onSilent: () => lose(cutOff()) })
+  let confirmedEpoch = 0
+  /**
+   * The newest own epoch that the journal is known to contain. An uncommitted epoch must not be announced, because it
+   * outranks no other leader.
+   */
+  const heldEpoch = (): number => Math.max(confirmedEpoch, leader.position.epoch)
+  const electionTimer = new ElectionTimer({ clock, random, leaseMs, onSilent: () => lose(cutOff()) })
 
   const unfollow = journal.follow(leader.position.seq + 1, {
-    onRecord: ({ timeline, epoch }) => heard(timeline, epoch),
-    onBeat: epoch => heard(leader.order.timeline, epoch),
+    onRecord: ({ timeline, epoch }) => onEpochSeen(timeline, epoch),
+    onBeat: epoch => onEpochSeen(leader.order.timeline, epoch),
     onBroken: lose,
   })
 
-  function heard(timeline: number, epoch: number): void {
+  function onEpochSeen(timeline: number, epoch: number): void {
     if (isOver) return
     const { order } = leader
-    // Its own claim may come back before its append is answered.
+    // The leader may see its own claim before the append is acknowledged.
     const isOwn = epoch === order.epoch || epoch === heldEpoch()
     if (timeline > order.timeline || (!isOwn && epoch > heldEpoch())) return lose(outranked(epoch))
     if (!isOwn) return
-    toldEpoch = epoch
-    silence.heard()
+    confirmedEpoch = epoch
+    electionTimer.reset()
   }
 
   function lose(cause: unknown): void {
@@ -59,7 +63,7 @@ export function holdLease({ leader, journal, clock, random, logger, leaseMs }: L
   function stop(): void {
     isOver = true
     cancelBeat()
-    silence.stop()
+    electionTimer.stop()
     unfollow()
   }
 
@@ -79,92 +83,97 @@ function cutOff(): KonorError {
   )
 }
 
-/** A leader says so often, in milliseconds, that it lives; every record that it writes says so as well. */
+/** The leader's heartbeat interval in milliseconds. Every record also counts as a heartbeat. */
 export const LEASE_MS = 2_000
-/** After so many leases without a word, and up to one more of jitter, nobody is taken to lead. */
-export const SILENT_LEASES = 3
-/** This part of a silence comes after an answer of the log. It is longer than a lease: a leader beats in it. */
-const ANSWERED_SHARE = 0.4
-/** The longest wait for a claim after a leader let go, drawn anew each time: the others know of it as well. */
+/** The election timeout in leases. Up to one more lease of jitter is added. */
+export const ELECTION_TIMEOUT_LEASES = 3
+/**
+ * The share of the timeout that runs after a successful journal probe. It exceeds one lease, so a live leader sends a
+ * heartbeat within it.
+ */
+const SHARE_AFTER_PROBE = 0.4
+/** Maximum random delay before a claim after the leader resigned. The other followers know of the vacancy too. */
 const VACANT_LEASES_MAX = 0.125
-/** When a timer fires later than this part of a lease, this process stood still, and beats may wait to be read. */
+/** A timer that is later than this share of a lease indicates a process stall, so heartbeats may be waiting unread. */
 const TOLERATED_LAG_LEASES = 0.5
 
-export interface SilenceOptions {
-  /** Its monotonic time counts: what the wall says may jump. */
+export interface ElectionTimerOptions {
+  /** Only monotonic time is used, because the wall clock may jump. */
   readonly clock: Clock
   readonly random: Random
   readonly leaseMs: number
-  /** Resolves when the log takes writes from here: a central that is cut off hears nobody. Left out: not asked. */
+  /**
+   * Resolves if the journal accepts writes from this central. It distinguishes a partition from a missing leader. If
+   * absent, there is no probe.
+   */
   ask?(): Promise<unknown>
   onSilent(): void
 }
 
 /**
- * Notices that nobody leads: nothing was heard of a leader for three leases and a jitter, drawn anew each time so that
- * contenders do not claim as one. Time in which this program stood still counts for nothing, and the end of the silence
- * only once the log has answered. It decides nothing: an early claim is refused by the log, or deposes a
- * leader that could have stayed.
+ * The election timeout. It fires after three leases without a heartbeat, plus random jitter so that followers do not
+ * claim simultaneously. A process stall restarts it, and its last part runs only after a successful journal probe.
+ * Safety does not depend on it: an early claim is either rejected by the journal or deposes a healthy leader.
  */
-export class Silence {
-  readonly #options: SilenceOptions
+export class ElectionTimer {
+  readonly #options: ElectionTimerOptions
   #cancel: CancelTimer = () => {}
-  /** Rises with each word, so that an answer of the log to an earlier question counts for nothing. */
-  #words = 0
+  /** Incremented on every reset, so that the result of an earlier probe is ignored. */
+  #generation = 0
 
-  constructor(options: SilenceOptions) {
+  constructor(options: ElectionTimerOptions) {
     this.#options = options
-    this.#listen()
+    this.#restart()
   }
 
-  /** A leader lives. */
-  heard(): void {
-    this.#words++
-    this.#listen()
+  /** Restarts the timeout, because a leader is alive. */
+  reset(): void {
+    this.#generation++
+    this.#restart()
   }
 
-  /** The leader has let go: there is nothing to wait for but a faster claim of another central. */
+  /** Fires after a short jitter, because the leader has resigned. */
   vacant(): void {
     const { random, leaseMs, onSilent } = this.#options
-    this.#words++
+    this.#generation++
     this.#wait(random.fraction() * VACANT_LEASES_MAX * leaseMs, onSilent)
   }
 
   stop(): void {
-    this.#words++
+    this.#generation++
     this.#cancel()
   }
 
-  #listen(): void {
+  #restart(): void {
     const { random, leaseMs, ask, onSilent } = this.#options
-    const silentMs = (SILENT_LEASES + random.fraction()) * leaseMs
+    const silentMs = (ELECTION_TIMEOUT_LEASES + random.fraction()) * leaseMs
     if (ask === undefined) this.#wait(silentMs, onSilent)
     else
       this.#wait(
-        silentMs * (1 - ANSWERED_SHARE),
-        () => void this.#endOnceAnswered(ask, silentMs * ANSWERED_SHARE),
+        silentMs * (1 - SHARE_AFTER_PROBE),
+        () => void this.#probeThenWait(ask, silentMs * SHARE_AFTER_PROBE),
       )
   }
 
-  async #endOnceAnswered(ask: () => Promise<unknown>, leftMs: number): Promise<void> {
-    const words = this.#words
+  async #probeThenWait(ask: () => Promise<unknown>, leftMs: number): Promise<void> {
+    const generation = this.#generation
     const isAnswered = await ask().then(
       () => true,
       () => false,
     )
-    if (words !== this.#words) return
+    if (generation !== this.#generation) return
     if (isAnswered) this.#wait(leftMs, this.#options.onSilent)
-    else this.#listen()
+    else this.#restart()
   }
 
-  /** In short pieces: of a long wait nobody could say how much of it we stood still. */
+  /** Waits in short slices, because a stall could not be detected within one long wait. */
   #wait(leftMs: number, onOver: () => void): void {
     const { clock, leaseMs } = this.#options
     const pieceMs = Math.min(leftMs, TOLERATED_LAG_LEASES * leaseMs)
     const dueMs = clock.monotonicMs() + pieceMs
     this.#cancel()
     this.#cancel = clock.startTimer(pieceMs, () => {
-      if (clock.monotonicMs() - dueMs > TOLERATED_LAG_LEASES * leaseMs) this.#listen()
+      if (clock.monotonicMs() - dueMs > TOLERATED_LAG_LEASES * leaseMs) this.#restart()
       else if (leftMs > pieceMs) this.#wait(leftMs - pieceMs, onOver)
       else onOver()
     })

@@ -1,12 +1,12 @@
 // The interface through which a module extends the state machine. `runtime/platform` is one such module.
 import type { JobContext, KeyEdit } from '../../../actors/job/context.ts'
-import type { AnyChart } from '../../../actors/vocabulary/chart.ts'
+import type { AnyStatechart } from '../../../actors/vocabulary/statechart.ts'
 import type { InputRefusal, Instruction } from '../../../actors/vocabulary/instruction.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { DeploymentOutcome } from '../contract/deployment-views.ts'
 import type { StepView } from '../contract/views.ts'
 import type { Person } from '../governance/person.ts'
-import type { Input, Route } from '../kernel/input.ts'
+import type { Input, CommandHandler } from '../kernel/input.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Kind } from '../kinds/kind.ts'
 import type { ManifestDocument, ManifestSource } from '../manifest/manifest-document.ts'
@@ -18,12 +18,12 @@ import type { JobRequest } from './prepare-apply.ts'
 /** A journal replays only with every module that wrote to it, so a released module must stay registered. */
 export interface CoreModule {
   readonly kinds: readonly Kind[]
-  readonly statecharts?: readonly AnyChart[]
+  readonly statecharts?: readonly AnyStatechart[]
   /**
    * Returns commands by their name in the journal. A name must never change. A command can call `declare` to create a
    * job within its own record.
    */
-  commands?(declare: Route): Readonly<Record<string, Command>>
+  commands?(declare: CommandHandler): Readonly<Record<string, Command>>
   readonly fold?: FoldHooks
   readonly apply?: ApplyHooks
   /** Returns the steps of a job that the module runs, for the job's view. */

@@ -1,13 +1,13 @@
 import test from 'ava'
 import type { Journal } from '../../journal/journal.ts'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { REGISTRY } from '../../modules.ts'
 
-test('a journal that gives fewer records than its head says is damaged, and is not folded', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('one'))
-  const { journal } = engine
+test('a journal that returns fewer records than its head reports is rejected as corrupt', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('one'))
+  const { journal } = core
   const { seq } = await journal.head()
   t.is((await openKernel(REGISTRY, journal)).kernel.position.seq, seq)
   const cutShort: Journal = {
@@ -20,5 +20,5 @@ test('a journal that gives fewer records than its head says is damaged, and is n
     code: 'KONOR_JOURNAL_CORRUPT',
     message: /no record after/,
   })
-  await engine.stop()
+  await core.stop()
 })

@@ -8,16 +8,16 @@ import { Registry } from './registry.ts'
 
 export interface OpenedKernel {
   readonly kernel: Kernel
-  /** Sequence of the checkpoint that the fold began from; 0: from nothing. */
+  /** Sequence number of the starting checkpoint, or 0 if there was none. */
   readonly fromSeq: number
-  /** Records folded after it. */
+  /** Number of records replayed after it. */
   readonly replayed: number
 }
 
 /**
- * The state that a journal folds to: from its newest checkpoint and every record after it. A checkpoint is a cache: it
- * is believed only when its bytes have the hash that a record of the chain names; otherwise an older one is tried, and
- * at last none. Each record's outputs must come out as they were stored, and each record up to the head must be there.
+ * Rebuilds the state from the newest checkpoint and the records after it. A checkpoint is only a cache, and is trusted
+ * only if a record in the hash chain contains its hash. Otherwise this falls back to an older checkpoint, and finally
+ * to a full replay. Every record up to the head must exist and reproduce its stored outputs.
  */
 export async function openKernel(
   registry: Registry,
@@ -34,7 +34,7 @@ export async function openKernel(
   }
 }
 
-/** Folds from a checkpoint to the head; undefined when the chain does not vouch for the checkpoint. */
+/** Folds from a checkpoint to the head. Returns undefined if the hash chain does not confirm the checkpoint. */
 async function foldFrom(
   registry: Registry,
   journal: Journal,

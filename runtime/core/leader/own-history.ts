@@ -1,23 +1,23 @@
-import type { ClusterContext } from '../../../actors/cluster/chart.ts'
+import type { ClusterContext } from '../../../actors/cluster/statechart.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
-import type { Numbered } from '../../../actors/vocabulary/counts.ts'
+import type { RevisionRef } from '../../../actors/vocabulary/counts.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import {
   type Claim,
   type HistoryMark,
-  holdsMark,
-  type WhyLooking,
+  containsMark,
+  type RecoveryReason,
 } from '../../../actors/vocabulary/history.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import { groupNamed, groupsLayering } from './lookups.ts'
+import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { PositionedState } from './leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { AgentHello } from '../../network/links/protocol.ts'
 
-/** Each reason for looking, as the beginning of a sentence. */
-const WHY: Readonly<Record<WhyLooking, string>> = {
+/** The explanation for each recovery mode reason. */
+const RECOVERY_REASONS: Readonly<Record<RecoveryReason, string>> = {
   restored: 'its data was restored from a backup',
   copied: 'its journal is a copy',
   outrun: 'most nodes follow another central with a newer history',
@@ -27,33 +27,35 @@ export function claimsOf(view: StateView): readonly Claim[] {
   return clusterOf(view)?.claims ?? []
 }
 
-/** Why this central takes no node and no write, for people; undefined when it takes them. */
-export function whyLooking(view: StateView): string | undefined {
+/** Returns a message that explains recovery mode, or undefined if central is not in recovery mode. */
+export function recoveryModeMessage(view: StateView): string | undefined {
   const why = clusterOf(view)?.looking
-  return why && `central is in read-only recovery mode: ${WHY[why]}`
+  return why && `central is in read-only recovery mode: ${RECOVERY_REASONS[why]}`
 }
 
-/** Where this history stands, as a field of what agents are told. */
+/** Returns the current history position, as a field for messages to agents. */
 export function historyField({ view, position }: PositionedState): { readonly history?: HistoryMark } {
   const claim = claimsOf(view).at(-1)
   return claim === undefined ? {} : { history: { timeline: position.timeline, claim, seq: position.seq } }
 }
 
-/** Whether this journal holds all that an agent has heard. Of an older agent only its epoch is known. */
-export function holdsAllOf(
+/**
+ * Returns whether this journal contains everything that an agent has received. An older agent reports only its epoch.
+ */
+export function containsAgentHistory(
   { view, position }: Omit<PositionedState, 'registry'>,
   hello: AgentHello,
 ): boolean {
   if (compareOrder(hello, position) > 0) return false
   if (hello.borrowed?.some(one => lacksRevision(view, one.group, one)) === true) return false
-  return !hello.history || holdsMark(claimsOf(view), position.seq, hello.history)
+  return !hello.history || containsMark(claimsOf(view), position.seq, hello.history)
 }
 
 /**
- * Whether a revision that was committed somewhere is none that this journal has decided. Of forgotten ones it is not
- * known.
+ * Returns whether a revision that was committed elsewhere is missing from this journal. Returns false if it is older
+ * than the retained revisions.
  */
-export function lacksRevision(view: StateView, group: string, { revision, digest }: Numbered): boolean {
+export function lacksRevision(view: StateView, group: string, { revision, digest }: RevisionRef): boolean {
   const revisions = groupNamed(view, group)?.revisions ?? []
   if (revision < (revisions.at(-1)?.revision ?? Infinity)) return false
   return !revisions.some(
@@ -62,8 +64,8 @@ export function lacksRevision(view: StateView, group: string, { revision, digest
 }
 
 /**
- * The groups of these sets that run an adopted bundle. An edit of single keys is refused while one of them stays on it:
- * nobody knows which sets that bundle was made of, so the edit would take all other keys back to the restored data.
+ * Returns the groups of these ConfigSets that run an adopted bundle. Rejects a per-key edit while a group stays on
+ * such a bundle. Its source ConfigSets are unknown, so the edit would revert all other keys to the restored data.
  */
 export function adoptedGroups(
   view: StateView,

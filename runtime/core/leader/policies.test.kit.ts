@@ -1,26 +1,26 @@
-import { desireOf } from '../../server/central/link-host/desire-of.ts'
+import { desiredStateOf } from '../../server/central/link-host/desired-state.ts'
 import type { ApplyOptions } from '../contract/writes.ts'
-import { TestEngine } from './engine.test.kit.ts'
+import { TestCore } from './core.test.kit.ts'
 
 export const NODES = ['a', 'b', 'c', 'd', 'e', 'f']
 
-/** A group of six nodes, with a policy in words of a manifest. */
-export class PolicyStory {
-  readonly engine: TestEngine
+/** A group of six nodes, with a policy given as a manifest spec. */
+export class PolicyScenario {
+  readonly core: TestCore
   readonly #policy: string
 
-  private constructor(engine: TestEngine, policy: string) {
-    this.engine = engine
+  private constructor(core: TestCore, policy: string) {
+    this.core = core
     this.#policy = policy
   }
 
-  /** Every node runs revision 1. */
-  static async begin(policy: string): Promise<PolicyStory> {
-    const story = new PolicyStory(await TestEngine.start(), policy)
-    await story.publish('first')
-    await story.engine.join('web', ...NODES)
-    await story.engine.applied('web', 1, ...NODES)
-    return story
+  /** Starts with every node on revision 1. */
+  static async start(policy: string): Promise<PolicyScenario> {
+    const scenario = new PolicyScenario(await TestCore.start(), policy)
+    await scenario.publish('first')
+    await scenario.core.join('web', ...NODES)
+    await scenario.core.applied('web', 1, ...NODES)
+    return scenario
   }
 
   async publish(value: string, options: ApplyOptions = {}): Promise<string> {
@@ -40,31 +40,31 @@ kind: Group
 metadata: { name: web }
 spec: { sets: [/web], policy: mine }
 `
-    const job = await this.engine.apply(manifest, options)
-    await this.engine.quiet()
+    const job = await this.core.apply(manifest, options)
+    await this.core.quiet()
     return job
   }
 
-  /** The nodes that are to run the revision that is being rolled out. */
+  /** Returns the nodes that should activate the candidate. */
   offered(): string[] {
-    const { view, position } = this.engine.leader
-    return NODES.filter(node => desireOf(view, position, 'web', node).candidate?.activate === true)
+    const { view, position } = this.core.leader
+    return NODES.filter(node => desiredStateOf(view, position, 'web', node).candidate?.activate === true)
   }
 
-  /** They all apply it. */
+  /** Reports that all offered nodes have applied the revision. */
   async passWave(revision: number): Promise<string[]> {
     const nodes = this.offered()
-    await this.engine.applied('web', revision, ...nodes)
-    await this.engine.quiet()
+    await this.core.applied('web', revision, ...nodes)
+    await this.core.quiet()
     return nodes
   }
 
   async wait(ms: number): Promise<void> {
-    this.engine.clock.advanceBy(ms)
-    await this.engine.quiet()
+    this.core.clock.advanceBy(ms)
+    await this.core.quiet()
   }
 
   get committed(): number | undefined {
-    return this.engine.group('web').committed?.revision
+    return this.core.group('web').committed?.revision
   }
 }

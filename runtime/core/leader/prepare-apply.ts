@@ -6,8 +6,8 @@ import type { Caller } from '../contract/caller.ts'
 import type { ApplyOptions, EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
-import { refuseMisfits } from '../governance/schemas.ts'
-import { sameBehind, type SealEntries } from '../governance/seal-entries.ts'
+import { refuseSchemaViolations } from '../governance/schemas.ts'
+import { samePlaintext, type SealEntriesOptions } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
@@ -27,10 +27,10 @@ import {
   repeatedChangeOf,
   sealedDocuments,
 } from './documents-to-changes.ts'
-import { documentAt, editedSet, type PathWish, wishOf } from './edited-set.ts'
+import { documentAt, editedSet, type PathRequest, pathRequestOf } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import type { Preparation, Prepared } from './leader.ts'
-import { groupNamed } from './lookups.ts'
+import { groupNamed } from './state-queries.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
   type AddedReference,
@@ -42,28 +42,30 @@ import {
   type SetChange,
   WITHDRAW_ACTION,
 } from './commands/declare-body.ts'
-import { gate } from './commands/gate.ts'
+import { authorizeCommand } from './commands/authorize.ts'
 import { pathsToRedeclare } from './redeclare.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { PreparedOrder } from './module.ts'
 
-/** What becomes of sealed values, by the action of a job. */
-const MODES: Readonly<Record<string, SealEntries['sealed']>> = {
+/** How each job action treats sealed values. */
+const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
   [SEAL_ACTION]: 'renew',
   [ROLLBACK_ACTION]: 'keep',
 }
 
-/** What one job asks for, before the state is known: made anew at each fold until its record is durable. */
+/**
+ * The state-independent part of a job. The input is rebuilt from it at each fold attempt until its record is durable.
+ */
 export interface JobRequest {
   readonly id: string
   readonly caller: Caller
   readonly action: string
   readonly options: ApplyOptions
-  /** As in `JobWish`. */
+  /** As in `CompileRequest`. */
   readonly skipsPolicyIfSame?: true
 }
 
-/** An apply as one input, and what it was made of. `from` is left out when the caller may not see what it declares. */
+/** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
   readonly from?: {
     readonly declared: readonly ManifestDocument[]
@@ -73,31 +75,38 @@ export interface PreparedApply extends Prepared {
 }
 
 /**
- * Manifests as one input: their sets as new versions, groups and policies, the job, and its plan compiled
- * against the state that the input folds on. So a change whose locks are free needs one durable record before
- * agents hear of it.
+ * Turns manifests into one input: new ConfigSet versions, groups, policies, the job and its plan. The plan is compiled
+ * against the state that the input folds on, so a change whose locks are free reaches agents after one durable record.
  *
- * In order: rights, sealing, new versions, the plan. `wishes` are the keys or versions that the caller named, where the
- * manifests were made from an edit.
+ * The order is authorization, sealing, new versions, then the plan. `pathRequests` lists the keys or versions that the
+ * caller named, if the manifests came from an edit.
  */
 export function prepareApply(
   preparation: Preparation,
   request: JobRequest,
   given: readonly ManifestDocument[],
-  wishes: readonly PathWish[] = [],
+  pathRequests: readonly PathRequest[] = [],
 ): PreparedApply {
   const references = authorizedReferences(preparation, request, given)
   if ('input' in references) return references
   refuseFailedChecks(preparation.evaluate, given)
   const hooks = preparation.registry.applyHooks
-  const mutated = hooks.reduce((all, hook) => hook.mutate?.(preparation, request, all, wishes) ?? all, given)
+  const mutated = hooks.reduce(
+    (all, hook) => hook.mutate?.(preparation, request, all, pathRequests) ?? all,
+    given,
+  )
   const declared = sealedDocuments(preparation, mutated, MODES[request.action])
-  const edits = wishes.flatMap(({ edit }) => edit ?? [])
+  const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
   const orders = hooks.flatMap(hook => hook.validate?.(preparation, request, declared, edits) ?? [])
   const adopted = adoptedGroups(preparation.view, declared, edits.length > 0)
-  // Repeated manifests must not bring a rejected version back, but a person who names a key again wants it tried.
-  const retry = [...new Set(wishes.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
-  const redeclared = pathsToRedeclare(preparation.view, declared, wishes, request.options.supersede === true)
+  // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
+  const retry = [...new Set(pathRequests.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
+  const redeclared = pathsToRedeclare(
+    preparation.view,
+    declared,
+    pathRequests,
+    request.options.supersede === true,
+  )
   const { changes, blobs, unchanged, isRepeat } = newVersions(preparation, request, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
@@ -121,7 +130,7 @@ export function prepareApply(
       ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
       relayered: relayeredBy(preparation, documents),
       ...(planned.length === 0 ? {} : { documents: planned }),
-      ...namedIn(wishes),
+      ...namedIn(pathRequests),
     }),
     sets: changes,
     groups: declaredGroups(documents),
@@ -141,7 +150,7 @@ export function prepareApply(
   }
 }
 
-/** Returns the references that the documents add, or the input that records their refusal. */
+/** Returns the references that the documents add, or an input that records their denial. */
 function authorizedReferences(
   preparation: Preparation,
   request: JobRequest,
@@ -150,20 +159,20 @@ function authorizedReferences(
   const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
   if (hidden !== undefined)
     return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
-  // Before anything is evaluated: the error of a Rule or Schema would reveal its content.
+  // Authorize before any evaluation, because the error of a Rule or Schema would reveal its content.
   const references = addedReferences(preparation.view, given)
   const { caller, action } = request
   const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')
   if (action === DRAFT_ACTION || isReadOnlyPreview)
     refuseHidden(preparation.view, caller.principal, references)
-  else if (gate(preparation, prepareDenied(request, { references }).input))
+  else if (authorizeCommand(preparation, prepareDenied(request, { references }).input))
     return prepareDenied(request, { references })
   return references
 }
 
 /**
- * New versions of the ConfigSets that differ from their heads or are `redeclared`. `isRepeat`: none differs.
- * Throws for entries that do not fit their schema.
+ * Creates versions for the ConfigSets that differ from their heads or are `redeclared`. `isRepeat` means that none
+ * differs. Throws if entries violate their schema.
  */
 function newVersions(
   preparation: Preparation,
@@ -179,21 +188,21 @@ function newVersions(
     if (document.kind !== 'ConfigSet') continue
     const { path, entries, labels } = document
     const head = declaredSet(preparation, path)
-    const changed = changeOf(path, head, entries, labels, sameBehind(preparation.seals, path))
+    const changed = changeOf(path, head, entries, labels, samePlaintext(preparation.seals, path))
     if (changed === undefined) {
       if (redeclared.includes(path)) changes.push(repeatedChangeOf(path, head))
       else unchanged.add(document)
       continue
     }
     isRepeat = false
-    // What is sealed anew is as valid as it was.
+    // Resealing does not change a value's validity.
     if (request.action !== SEAL_ACTION && request.action !== WITHDRAW_ACTION) {
       const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
       const before = {
         head: head.deleted ? null : opened(head.entries),
         live: () => liveVersions(preparation, path).map(opened),
       }
-      refuseMisfits(preparation, { path, entries: opened(entries) }, before, declared)
+      refuseSchemaViolations(preparation, { path, entries: opened(entries) }, before, declared)
     }
     changes.push(changed.change)
     blobs.push(...changed.blobs)
@@ -201,17 +210,17 @@ function newVersions(
   return { changes, blobs, unchanged, isRepeat }
 }
 
-/** What a job remembers of the keys and versions that the caller named. */
-function namedIn(wishes: readonly PathWish[]): Pick<JobInput, 'edits' | 'broughtBack'> {
-  const edits = wishes.flatMap(({ edit }) => edit ?? [])
-  const broughtBack = wishes.flatMap(one => one.broughtBack ?? [])
+/** Returns the job fields that record the keys and versions that the caller named. */
+function namedIn(pathRequests: readonly PathRequest[]): Pick<JobInput, 'edits' | 'broughtBack'> {
+  const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
+  const broughtBack = pathRequests.flatMap(one => one.broughtBack ?? [])
   return {
     ...(edits.length === 0 ? {} : { edits }),
     ...(broughtBack.length === 0 ? {} : { broughtBack }),
   }
 }
 
-/** A change that the fold refuses, and notes in the audit. It reads no state, so it gives none away. */
+/** Builds a change that the fold denies and audits. It reads no state, so it cannot leak any. */
 function prepareDenied(
   request: JobRequest,
   denied: Partial<Pick<DeclareBody, 'sets' | 'references'>>,
@@ -229,7 +238,7 @@ function prepareDenied(
   return { input: inputOf(request.caller, 'declare', body) }
 }
 
-/** Keys of one path changed, and nothing else that runs, under the version that the caller saw. */
+/** Prepares a per-key edit that changes no other running value. `ifMatch` makes it a compare-and-swap. */
 export function prepareEntries(
   preparation: Preparation,
   request: JobRequest,
@@ -237,24 +246,27 @@ export function prepareEntries(
 ): PreparedApply {
   const { path, from, isRollback } = change
   const named = documentAt(path, {}, change.set)
-  // Rights come first: even the error that a version has moved would give a hidden path away.
+  // Authorize first, because even a version conflict would reveal a hidden path.
   if (hiddenFrom(preparation.view, request.caller.principal, [named]) !== undefined)
     return prepareApply(preparation, request, [named])
   refuseMovedVersion(change, declaredSet(preparation, path))
-  // Throws if the groups would be left with different baselines: better now than after their rollouts are undone.
+  // Throws if the groups would end up with different baselines, before their rollouts are rolled back.
   if (request.options.supersede === true && from === undefined)
     baselineOf(preparation, path, undefined, 'open')
-  // A rollback that names a version wants all of that version.
+  // A rollback to a named version restores that whole version.
   const whole = isRollback === true && from !== undefined ? { broughtBack: { path, version: from } } : {}
   return prepareApply(
     preparation,
     request,
     [editedSet(preparation, change)],
-    [{ ...wishOf(change), ...whole }],
+    [{ ...pathRequestOf(change), ...whole }],
   )
 }
 
-/** Deletes a path: a tombstone. With `force` also a path that groups layer; it reaches their nodes then. */
+/**
+ * Deletes a path by writing a tombstone. With `force`, it also deletes a path that groups use, and the deletion rolls
+ * out to their nodes.
+ */
 export function prepareDeleteSet(
   preparation: Preparation,
   request: JobRequest,
@@ -284,7 +296,7 @@ export function prepareDeleteSet(
   return { input: inputOf(request.caller, 'declare', body), blobs: compiled.blobs }
 }
 
-/** Deletes a plain document. Its versions go on from there, should it be declared again. */
+/** Deletes a plain document. If it is redeclared, its version numbers continue. */
 export function prepareDeleteDocument(
   { view }: Preparation,
   request: JobRequest,
@@ -310,7 +322,7 @@ export function prepareDeleteDocument(
   return { input: inputOf(request.caller, 'declare', body) }
 }
 
-/** The id and the fixed part of a job that compiles nothing. */
+/** Returns the input of a job that needs no plan. */
 export function plainJob(
   request: JobRequest,
   kind: JobKind,

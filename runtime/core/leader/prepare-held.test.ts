@@ -2,54 +2,54 @@ import test from 'ava'
 import { createReads } from '../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../server/central/writes/writes.test.kit.ts'
 import { governed, manifests } from '../governance/central.test.kit.ts'
-import { ADMIN, declare, TestEngine } from './engine.test.kit.ts'
-import { NODES, PolicyStory } from './policies.test.kit.ts'
+import { ADMIN, declare, TestCore } from './core.test.kit.ts'
+import { NODES, PolicyScenario } from './policies.test.kit.ts'
 
 const NOT_POSSIBLE = 'KONOR_ENGINE_NOT_POSSIBLE'
 
 test('keeping the running version releases the held path without waves or bakes', async t => {
-  const story = await PolicyStory.begin(
+  const scenario = await PolicyScenario.start(
     '{ uses: gradual, with: { waves: [1, 100%], bake: 1h, promote: manual } }',
   )
-  const { engine } = story
-  const [reads, writes] = [createReads(readsOf(engine)), writesOf(engine)]
+  const { core } = scenario
+  const [reads, writes] = [createReads(readsOf(core)), writesOf(core)]
   await t.throwsAsync(writes.keepRunning('web', ADMIN), { code: NOT_POSSIBLE, message: /no path is held/ })
-  await story.publish('bad')
+  await scenario.publish('bad')
   await t.throwsAsync(writes.keepRunning('web', ADMIN), { code: NOT_POSSIBLE, message: /still rolling out/ })
-  await engine.rejected('web', 2, story.offered()[0] ?? '')
-  await engine.applied('web', 3, ...NODES)
+  await core.rejected('web', 2, scenario.offered()[0] ?? '')
+  await core.applied('web', 3, ...NODES)
   const before = reads.group('web')
   t.is(before.held.length, 1)
   await t.throwsAsync(writes.keepRunning('web', ADMIN, 2), { code: 'KONOR_ENGINE_VERSION_MOVED' })
   const { id } = await writes.keepRunning('web', ADMIN, 3)
-  await engine.applied('web', 4, ...NODES)
-  await engine.quiet()
+  await core.applied('web', 4, ...NODES)
+  await core.quiet()
   t.is(reads.job(id).state, 'succeeded')
   const after = reads.group('web')
   t.deepEqual([after.held, after.wentBack, after.policy], [[], undefined, 'mine'])
   t.is(after.committed?.digest, before.committed?.digest)
-  await engine.stop()
+  await core.stop()
 })
 
-test('keeping the running version is refused when it would change the values of another group', async t => {
-  const engine = await TestEngine.start()
-  const writes = writesOf(engine)
-  await engine.apply(declare('one'))
-  await engine.apply(declare('one', 'eventual', '/a', 'api'))
-  await engine.join('web', 'n1')
-  await engine.applied('web', 1, 'n1')
+test("keeping the running version is rejected if it would change another group's values", async t => {
+  const core = await TestCore.start()
+  const writes = writesOf(core)
+  await core.apply(declare('one'))
+  await core.apply(declare('one', 'eventual', '/a', 'api'))
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
   await writes.changeEntries({ path: '/a', set: { a: 2 }, remove: [] }, ADMIN)
-  await engine.rejected('web', 2, 'n1')
-  await engine.applied('web', 3, 'n1')
-  await engine.quiet()
+  await core.rejected('web', 2, 'n1')
+  await core.applied('web', 3, 'n1')
+  await core.quiet()
   await t.throwsAsync(writes.keepRunning('web', ADMIN), {
     code: NOT_POSSIBLE,
     message: /group api runs other values of \/a.*konor config undo \/a --to 1/,
   })
-  await engine.stop()
+  await core.stop()
 })
 
-test('keeping the running version needs the right to control the group', async t => {
+test('keeping the running version requires permission to control the group', async t => {
   const { first, person } = await governed(t)
   const [editor, publisher] = [await person('ana', 'devs'), await person('bo', 'leads')]
   const declared = manifests(

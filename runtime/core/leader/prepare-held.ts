@@ -2,23 +2,22 @@ import type { JobInput } from '../../../actors/job/context.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { entriesAt, jobBringingHead, pathsHeld } from './baseline.ts'
+import { entriesAt, jobDeliveringHead, pathsHeld } from './baseline.ts'
 import { type CompiledJob, compileJob } from './compile-job.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
-import { hindranceAt } from './hindrances.ts'
+import { blockerAt } from './blockers.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import type { Preparation, Prepared } from './leader.ts'
-import { groupNamed, groupsLayering } from './lookups.ts'
+import { groupNamed, groupsLayering } from './state-queries.ts'
 import { jobOf, type JobRequest, prepareApply } from './prepare-apply.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 
 /* The two ways to resolve a held path: roll the head out again, or declare the running version as the head. */
 
 /**
- * Brings a group's held pins to their heads and lets agents forget their quarantines. While what is held is
- * being rolled out there, only the agents forget: another rollout would wait for this one, and repeat it once it went
- * back.
+ * Advances a group's held pins to their heads and clears agents' quarantines. If the held content is already rolling
+ * out, it only clears quarantines. A second rollout would wait for the first and then repeat it after a rollback.
  */
 export function prepareRetry(preparation: Preparation, request: JobRequest, group: string): Prepared {
   const found = existingGroup(preparation.view, group)
@@ -26,7 +25,7 @@ export function prepareRetry(preparation: Preparation, request: JobRequest, grou
   const isUnderWay = found.holder !== null && held.length === 0
   const compiled = isUnderWay ? undefined : compiledRetry(preparation, group)
   const job: JobInput = {
-    // Only the held paths while a rollout is under way: its candidate may yet be rejected, and is not retried.
+    // During a rollout, retry only the held paths. The candidate may still be rejected and must not be retried.
     ...jobOf(request, 'retry', compiled, {
       touched: found.holder === null ? found.sets : held,
       relayered: [],
@@ -50,15 +49,15 @@ function compiledRetry(preparation: Preparation, group: string): CompiledJob | u
   try {
     return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [], retry: group })
   } catch (thrown) {
-    // Nothing is held back: what is left of a retry is that agents forget their quarantines.
+    // No path is held, so the retry only clears quarantines.
     if (isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) return undefined
     throw thrown
   }
 }
 
 /**
- * Declares the versions that a group runs as the new heads of its held paths. No group receives other values. With
- * `seen`, the group must still be at that revision.
+ * Declares the versions that a group runs as the new heads of its held paths. No group's values change. With `seen`,
+ * the group must still be at that revision.
  */
 export function prepareKeep(
   preparation: Preparation,
@@ -68,8 +67,8 @@ export function prepareKeep(
 ): Prepared {
   const { view } = preparation
   const group = existingGroup(view, name)
-  // Checked first, because the refusals below describe the group's paths. The fold checks the rights at each path.
-  const denied = hindranceAt(preparation, request.caller.principal, `group/${name}`)
+  // Authorize first, because the errors below describe the group's paths. The fold checks permissions per path.
+  const denied = blockerAt(preparation, request.caller.principal, `group/${name}`)
   if (denied !== undefined) throw new KonorError('KONOR_ENGINE_DENIED', denied, { details: { group: name } })
   const found = group.candidate?.revision ?? group.committed?.revision ?? 0
   if (seen !== undefined && seen !== found)
@@ -84,8 +83,8 @@ export function prepareKeep(
   const documents = kept.map(({ path, version }) =>
     documentAt(path, declaredSet(preparation, path).labels, entriesAt(preparation, path, version)),
   )
-  const wishes = kept.map(broughtBack => ({ path: broughtBack.path, broughtBack }))
-  return prepareApply(preparation, { ...request, skipsPolicyIfSame: true }, documents, wishes)
+  const pathRequests = kept.map(broughtBack => ({ path: broughtBack.path, broughtBack }))
+  return prepareApply(preparation, { ...request, skipsPolicyIfSame: true }, documents, pathRequests)
 }
 
 function versionsToKeep(view: StateView, group: GroupContext) {
@@ -103,7 +102,7 @@ function versionsToKeep(view: StateView, group: GroupContext) {
   for (const { path, version } of kept) {
     const digest = group.committed?.pins[path]?.digest
     for (const other of groupsLayering(view, path)) {
-      const job = jobBringingHead(view, path, other.name)
+      const job = jobDeliveringHead(view, path, other.name)
       if (job !== undefined) throw refuse(`job ${job} is still delivering ${path} to ${other.name}`)
       if (other.committed?.pins[path]?.digest !== digest)
         throw refuse(

@@ -8,27 +8,27 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import type { Chosen } from '../../../actors/vocabulary/cohort.ts'
+import type { CohortSelection } from '../../../actors/vocabulary/cohort.ts'
 import {
   type Counts,
   NO_COUNTS,
   phaseFor,
   recount,
-  recountPrograms,
+  recountProcesses,
   type CountedNode,
 } from '../../../actors/vocabulary/counts.ts'
 import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
-import { groupNamed } from './lookups.ts'
+import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
-import { compileJob, type CompiledJob, sharedOutcomes, type JobWish } from './compile-job.ts'
+import { compileJob, type CompiledJob, sharedOutcomes, type CompileRequest } from './compile-job.ts'
 import { changeOf, declaredSet } from './documents-to-changes.ts'
 import type { Preparation } from './leader.ts'
 import { packPlan } from './commands/declare-body.ts'
 import { baselineOf } from './baseline.ts'
 
 /**
- * Looks at the calendar of a policy. Rules of time zones differ from machine to machine and from year to year: they
- * must not be part of the fold, their answer is.
+ * Evaluates a policy's calendar. Time zone rules vary between machines and over time, so they stay outside the fold,
+ * and the journal records only the result.
  */
 const calendarStep: StepExecutor = {
   class: 'pure',
@@ -42,13 +42,13 @@ const calendarStep: StepExecutor = {
       const lastMs = lastRollout(view, group, revision)
       return { event: { type: 'CALENDAR', ...calendarAt(options, wallMs, lastMs) } }
     }),
-  // It is closed, and asked again: a calendar that cannot be read lets nothing begin.
+  // Fail closed and retry later. An unreadable calendar must not let a rollout start.
   failed: (_, cause) => ({ type: 'CALENDAR', open: false, waitMs: 60_000, reason: String(cause) }),
 }
 
 /**
- * Going back is no rollout: it is never held up, and holds up nothing. Nor is a change that nobody was offered: where
- * changes supersede one another in time, none would ever have its turn.
+ * Returns the start time of the previous rollout. Rollbacks do not count. Neither do changes that reached no node, or
+ * a stream of superseding changes would starve.
  */
 function lastRollout(view: StateView, group: string, revision: number): number | null {
   const before = groupNamed(view, group)?.revisions.find(
@@ -62,15 +62,15 @@ function lastRollout(view: StateView, group: string, revision: number): number |
   return (rollout && contextOf(rollout).offeredAtMs) ?? before.atMs
 }
 
-/** Of many rollouts the oldest are forgotten: those may have begun. */
+/** An evicted rollout is assumed to have started. */
 function wasOffered(view: StateView, group: string, { revision }: GroupRevision): boolean {
   const rollout = view.get(rolloutAddress(group, revision))
   return rollout === undefined || contextOf(rollout).stage
 }
 
 /**
- * Compiles a job that had to wait for its locks, from the state as it is when the result is folded: the heads
- * may have moved on meanwhile, and then it takes them along.
+ * Compiles a job that had to wait for its locks. It uses the state at fold time, so it includes heads that advanced
+ * meanwhile.
  */
 const compileStep: StepExecutor = {
   class: 'pure',
@@ -87,9 +87,9 @@ const compileStep: StepExecutor = {
           },
         }
       const job = contextOf(record)
-      const again = setsMadeAnew(preparation, job)
-      const wish = {
-        documents: again.map(({ document }) => document),
+      const rebased = rebaseEdits(preparation, job)
+      const request = {
+        documents: rebased.map(({ document }) => document),
         touched: job.touched,
         removed: [],
         relayered: job.relayered,
@@ -99,17 +99,19 @@ const compileStep: StepExecutor = {
       const [group] = job.groups
       const { plan, blobs } =
         job.kind === 'retry' && group !== undefined
-          ? retried(preparation, wish, group)
-          : compileJob(preparation, wish)
+          ? compileRetry(preparation, request, group)
+          : compileJob(preparation, request)
       const shared = sharedOutcomes(preparation.view, plan, job)
       return {
         event: {
           type: 'COMPILED',
           plan: packPlan(plan) as unknown as CborValue,
           shared: shared as unknown as CborValue,
-          ...(again.length === 0 ? {} : { redeclared: again.map(({ redeclared }) => redeclared) as never }),
+          ...(rebased.length === 0
+            ? {}
+            : { redeclared: rebased.map(({ redeclared }) => redeclared) as never }),
         },
-        blobs: [...blobs, ...again.flatMap(one => one.blobs)],
+        blobs: [...blobs, ...rebased.flatMap(one => one.blobs)],
       }
     }),
   failed: (_, cause) => ({
@@ -119,21 +121,18 @@ const compileStep: StepExecutor = {
   }),
 }
 
-/** What a retry waited for may have brought all that was held: then nothing is left to do. */
-function retried(preparation: Preparation, wish: JobWish, group: string): CompiledJob {
+/** The job that a retry waited for may have released all held paths. The plan is then empty. */
+function compileRetry(preparation: Preparation, request: CompileRequest, group: string): CompiledJob {
   try {
-    return compileJob(preparation, { ...wish, retry: group })
+    return compileJob(preparation, { ...request, retry: group })
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) throw thrown
     return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [] })
   }
 }
 
-/**
- * Edits that waited behind a change which was taken back since: they were declared on top of it, and are made anew from
- * what the groups run now.
- */
-function setsMadeAnew(preparation: Preparation, { edits = [], groups }: JobContext) {
+/** Rebases queued edits on the current baseline, if the change that they were declared on has been rolled back. */
+function rebaseEdits(preparation: Preparation, { edits = [], groups }: JobContext) {
   return edits.flatMap(({ path }) => {
     const entries = baselineOf(preparation, path, groups)
     const head = declaredSet(preparation, path)
@@ -147,22 +146,22 @@ function setsMadeAnew(preparation: Preparation, { edits = [], groups }: JobConte
 }
 
 /**
- * Chooses the nodes that a rollout goes to next, from the state as it is when the answer is folded. It walks the
- * group's nodes once for each wave, so that the rollout need not for each fact.
+ * Selects a rollout's next nodes from the state at fold time. It scans the group once per wave, so that the rollout
+ * need not scan for every fact.
  */
 const cohortStep: StepExecutor = {
   class: 'pure',
   perform: effect =>
     Promise.resolve(({ view }) => {
       const { group, revision } = effect.data as { readonly group: string; readonly revision: number }
-      return { event: { type: 'CHOSEN', ...(chosenFor(view, group, revision) as unknown as CborRecord) } }
+      return { event: { type: 'CHOSEN', ...(selectCohort(view, group, revision) as unknown as CborRecord) } }
     }),
   failed: () => ({ type: 'NOT_CHOSEN' }),
 }
 
 type CborRecord = Readonly<Record<string, CborValue>>
 
-function chosenFor(view: StateView, group: string, revision: number): Chosen | undefined {
+function selectCohort(view: StateView, group: string, revision: number): CohortSelection | undefined {
   const record = view.get(rolloutAddress(group, revision))
   if (record === undefined || isDone(record)) return undefined
   const nodes = view
@@ -176,33 +175,33 @@ function chosenFor(view: StateView, group: string, revision: number): Chosen | u
 }
 
 /**
- * @param nodes those that the group counts, with the standing that it was told last: the rollout hears of every change
- *   from there.
+ * @param nodes The nodes that the group counts, each with the status last sent to the group. The rollout receives all
+ * later changes.
  */
 export function chooseFor(
   rollout: RolloutContext,
   nodes: readonly { readonly node: string; readonly told: CountedNode }[],
   labelsOf: (node: string) => Readonly<Record<string, string>>,
-): Chosen | undefined {
+): CohortSelection | undefined {
   if (rollout.cohort === undefined) return undefined
-  const candidates = nodes.map(({ node, told }) => ({
+  const candidates = nodes.map(({ node, told: status }) => ({
     name: node,
-    offline: told.offline,
-    // One that has told nothing yet may have some.
-    programs: told.programs ?? 'running',
-    counts: !told.offline || phaseFor(told, rollout) !== 'pending',
+    offline: status.offline,
+    // A node that has not reported yet may have processes.
+    programs: status.programs ?? 'running',
+    counts: !status.offline || phaseFor(status, rollout) !== 'pending',
     labels: () => labelsOf(node),
   }))
   const chosen = chooseNodes(candidates, rollout.cohort)
-  const programsOf = (programs: Counts | undefined): Pick<Chosen, 'programs'> =>
+  const programsOf = (programs: Counts | undefined): Pick<CohortSelection, 'programs'> =>
     programs === undefined || rollout.programs === undefined ? {} : { programs }
   if (chosen.members === null) return { ...chosen, counts: rollout.counts, ...programsOf(rollout.programs) }
   const members = new Set(chosen.members)
   const offered = nodes.filter(({ node }) => members.has(node))
   const add = (count: typeof recount): Counts =>
-    offered.reduce((sum, { told }) => count(sum, rollout, null, told), NO_COUNTS)
-  return { ...chosen, counts: add(recount), ...programsOf(add(recountPrograms)) }
+    offered.reduce((sum, { told: status }) => count(sum, rollout, null, status), NO_COUNTS)
+  return { ...chosen, counts: add(recount), ...programsOf(add(recountProcesses)) }
 }
 
-/** Steps that read the state and the clock, and reach nothing outside. */
+/** Steps that read only the state and the clock. */
 export const pureSteps = { compile: compileStep, cohort: cohortStep, calendar: calendarStep } as const

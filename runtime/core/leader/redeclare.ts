@@ -2,26 +2,26 @@ import { groupAddress, lockAddress } from '../../../actors/vocabulary/addresses.
 import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import { groupsBehindHead, jobBringingHead } from './baseline.ts'
+import { groupsBehindHead, jobDeliveringHead } from './baseline.ts'
 import { headOf } from './compile-job.ts'
-import type { PathWish } from './edited-set.ts'
-import { groupsLayering } from './lookups.ts'
+import type { PathRequest } from './edited-set.ts'
+import { groupsLayering } from './state-queries.ts'
 
 /**
- * The declared paths that get a new version even if their content equals the head. Such a job needs a version of its
- * own in two cases:
+ * Returns the declared paths that get a new version even if their content equals the head. A job needs its own version
+ * in two cases:
  *
- * - It supersedes other jobs, and one of them is still delivering the head. That job may end without delivering it.
- * - It repeats an edit that was rolled back, and has to queue. A queued edit is rebuilt from the versions of the open
- *   jobs (`baselineOf`), so an edit without a version would be lost.
+ * - It supersedes a job that is still delivering the head. That job may end without delivering it.
+ * - It repeats a rolled-back edit and has to queue. A queued edit is rebuilt from the versions of the open jobs
+ *   (`baselineOf`), so an edit without a version would be lost.
  */
 export function pathsToRedeclare(
   view: StateView,
   declared: readonly ManifestDocument[],
-  wishes: readonly PathWish[],
+  pathRequests: readonly PathRequest[],
   isSuperseding: boolean,
 ): readonly string[] {
-  const edited = new Set(wishes.flatMap(({ edit }) => edit?.path ?? []))
+  const edited = new Set(pathRequests.flatMap(({ edit }) => edit?.path ?? []))
   return declared
     .flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
     .filter(
@@ -36,7 +36,7 @@ function isHeadPending(view: StateView, path: string): boolean {
   return groupsLayering(view, path).some(
     ({ name, candidate, committed }) =>
       committed?.pins[path]?.version !== head.version &&
-      (candidate?.pins[path]?.version === head.version || jobBringingHead(view, path, name) !== undefined),
+      (candidate?.pins[path]?.version === head.version || jobDeliveringHead(view, path, name) !== undefined),
   )
 }
 

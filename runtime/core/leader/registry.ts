@@ -1,26 +1,26 @@
-import type { AnyChart } from '../../../actors/vocabulary/chart.ts'
-import { ownChartNamed } from '../../../policies/kit/policy-chart.ts'
-import type { Route } from '../kernel/input.ts'
+import type { AnyStatechart } from '../../../actors/vocabulary/statechart.ts'
+import { customStatechartNamed } from '../../../policies/kit/policy-statechart.ts'
+import type { CommandHandler } from '../kernel/input.ts'
 import { Kernel, type Trail } from '../kernel/kernel.ts'
-import { type ChartRegistry, createChartRegistry } from '../kernel/machine.ts'
+import { type StatechartRegistry, createStatechartRegistry } from '../kernel/machine.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { CORE_KINDS } from '../kinds/kinds.ts'
-import { CORE_STATECHARTS } from './charts.ts'
+import { CORE_STATECHARTS } from './statecharts.ts'
 import { type Command, coreCommands } from './commands/commands.ts'
-import { authorizedHandlers } from './commands/routes.ts'
+import { authorizedHandlers } from './commands/command-table.ts'
 import type { ApplyHooks, CoreModule, FoldHooks } from './module.ts'
 
 /** The kinds, statecharts, commands and hooks of the core and its modules. Hooks run in module order. */
 export class Registry<Module extends CoreModule = CoreModule> {
   readonly modules: readonly Module[]
   readonly kinds: readonly Kind[]
-  readonly statecharts: readonly AnyChart[]
+  readonly statecharts: readonly AnyStatechart[]
   readonly foldHooks: readonly FoldHooks[]
   readonly applyHooks: readonly ApplyHooks[]
   readonly commands: ReadonlyMap<string, Command>
   /** The commands as the kernel runs them: each is authorized before it is applied. */
-  readonly handlers: Readonly<Record<string, Route>>
-  #machines: ChartRegistry | undefined
+  readonly handlers: Readonly<Record<string, CommandHandler>>
+  #machines: StatechartRegistry | undefined
 
   constructor(modules: readonly Module[]) {
     this.modules = modules
@@ -49,7 +49,7 @@ export class Registry<Module extends CoreModule = CoreModule> {
 
   /** Creates a kernel with an empty state. Machines are stateless and slow to compile, so all kernels share them. */
   createKernel(trail?: Trail): Kernel {
-    this.#machines ??= createChartRegistry(this.statecharts, { chartNamed: ownChartNamed })
+    this.#machines ??= createStatechartRegistry(this.statecharts, { chartNamed: customStatechartNamed })
     return new Kernel(this.#machines, this.handlers, trail)
   }
 }

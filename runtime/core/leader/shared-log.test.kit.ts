@@ -3,11 +3,13 @@ import type { AppendRequest, JournalHead } from '../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../journal/memory-journal.ts'
 import type { JournalFollower, SharedJournal } from '../../journal/shared-journal.ts'
 
-/** A log in memory that several centrals share: what is appended is told at once, unless somebody is cut off. */
+/**
+ * An in-memory journal that several centrals share. Appends reach followers immediately, unless they are partitioned.
+ */
 export class TestSharedLog {
   readonly disk = new MemoryDisk()
   readonly #followers = new Set<{ seq: number; readonly follower: JournalFollower; readonly of: object }>()
-  /** Beats that reached the log. */
+  /** The epochs of the heartbeats received. */
   beats: number[] = []
 
   open(): TestSharedJournal {
@@ -17,11 +19,11 @@ export class TestSharedLog {
   follow(of: TestSharedJournal, fromSeq: number, follower: JournalFollower): () => void {
     const one = { seq: fromSeq - 1, follower, of }
     this.#followers.add(one)
-    this.tell()
+    this.deliver()
     return () => this.#followers.delete(one)
   }
 
-  tell(): void {
+  deliver(): void {
     for (const one of this.#followers) {
       if ((one.of as TestSharedJournal).isCutOff) continue
       for (const record of this.disk.records.slice(one.seq)) {
@@ -31,7 +33,7 @@ export class TestSharedLog {
     }
   }
 
-  /** Tells the followers of one central that the log cannot be followed any more. */
+  /** Reports a fatal journal error to the followers of one central. */
   break(of: TestSharedJournal, error: KonorError): void {
     for (const one of this.#followers) if (one.of === of) one.follower.onBroken(error)
   }
@@ -43,11 +45,11 @@ export class TestSharedLog {
   }
 }
 
-/** The log as one central sees it. */
+/** One central's connection to the shared journal. */
 export class TestSharedJournal extends MemoryJournal implements SharedJournal {
   readonly #log: TestSharedLog
   #cut: { readonly isOver: Promise<void>; end(): void } | undefined
-  /** Awaited before an append is answered. */
+  /** Awaited before an append is acknowledged. */
   beforeAnswer: () => Promise<void> = async () => {}
 
   constructor(log: TestSharedLog) {
@@ -55,7 +57,7 @@ export class TestSharedJournal extends MemoryJournal implements SharedJournal {
     this.#log = log
   }
 
-  /** Nothing of the log comes here, beats do not get there, and a read that asks for certainty waits. */
+  /** While partitioned, no records or heartbeats pass, and linearizable reads block. */
   get isCutOff(): boolean {
     return this.#cut !== undefined
   }
@@ -76,7 +78,7 @@ export class TestSharedJournal extends MemoryJournal implements SharedJournal {
 
   override async append(request: AppendRequest): Promise<JournalHead> {
     const head = await super.append(request)
-    this.#log.tell()
+    this.#log.deliver()
     await this.beforeAnswer()
     return head
   }

@@ -1,30 +1,30 @@
 import test from 'ava'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 
-test('queued jobs that would try the same content share its outcome', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('one'))
-  await engine.join('web', 'n1')
-  await engine.applied('web', 1, 'n1')
-  await engine.apply(declare('two'))
-  const third = await engine.apply(declare('three'))
-  const fourth = await engine.apply(declare('four'))
-  await engine.applied('web', 2, 'n1')
-  await engine.quiet()
-  await engine.rejected('web', 3, 'n1')
-  await engine.applied('web', 4, 'n1')
-  await engine.quiet()
-  t.is(engine.job(third).state, 'failed')
-  t.like(engine.job(fourth), {
+test('queued jobs with the same content share one outcome', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('one'))
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
+  await core.apply(declare('two'))
+  const third = await core.apply(declare('three'))
+  const fourth = await core.apply(declare('four'))
+  await core.applied('web', 2, 'n1')
+  await core.quiet()
+  await core.rejected('web', 3, 'n1')
+  await core.applied('web', 4, 'n1')
+  await core.quiet()
+  t.is(core.job(third).state, 'failed')
+  t.like(core.job(fourth), {
     state: 'failed',
     supersededBy: third,
     outcomes: [{ outcome: 'rolled-back', reason: `shared with ${third}` }],
   })
-  t.is(engine.group('web').lastRevision, 4, 'the poison was tried once')
+  t.is(core.group('web').lastRevision, 4, 'the poison was tried once')
 })
 
-test('a queued job does not share a success that was taken back since', async t => {
-  const engine = await TestEngine.start()
+test('a queued job does not share a success that was rolled back since', async t => {
+  const core = await TestCore.start()
   const api = `
 apiVersion: konorkestra/v1
 kind: Group
@@ -32,39 +32,39 @@ metadata: { name: api }
 spec: { sets: [/a], policy: eventual }
 `
   const both = (value: string) => `${declare(value)}---${api}`
-  await engine.apply(both('one'))
-  await engine.join('web', 'n1')
-  await engine.join('api', 'n2')
-  await engine.applied('web', 1, 'n1')
-  await engine.applied('api', 1, 'n2')
-  const first = await engine.apply(both('two'))
-  const whole = await engine.apply(both('three'), { onFailure: 'rollback-all' })
-  const last = await engine.apply(both('four'))
+  await core.apply(both('one'))
+  await core.join('web', 'n1')
+  await core.join('api', 'n2')
+  await core.applied('web', 1, 'n1')
+  await core.applied('api', 1, 'n2')
+  const first = await core.apply(both('two'))
+  const whole = await core.apply(both('three'), { onFailure: 'rollback-all' })
+  const last = await core.apply(both('four'))
   for (const [group, node] of [
     ['web', 'n1'],
     ['api', 'n2'],
   ] as const)
-    await engine.applied(group, 2, node)
-  await engine.quiet()
-  t.is(engine.job(first).state, 'succeeded')
-  // What waited is tried at once, with what the last job asked for: one group takes it, and must give it up again.
-  await engine.applied('web', 3, 'n1')
-  t.is(engine.group('web').committed?.revision, 3)
-  await engine.rejected('api', 3, 'n2')
-  await engine.applied('api', 4, 'n2')
-  await engine.applied('web', 4, 'n1')
-  await engine.quiet()
-  t.is(engine.job(whole).state, 'failed')
-  t.like(engine.group('web').committed, { revision: 4, restores: 2 })
-  t.is(engine.job(last).state, 'failed')
+    await core.applied(group, 2, node)
+  await core.quiet()
+  t.is(core.job(first).state, 'succeeded')
+  // The queued changes roll out together with the last job's content. One group commits and must then roll back.
+  await core.applied('web', 3, 'n1')
+  t.is(core.group('web').committed?.revision, 3)
+  await core.rejected('api', 3, 'n2')
+  await core.applied('api', 4, 'n2')
+  await core.applied('web', 4, 'n1')
+  await core.quiet()
+  t.is(core.job(whole).state, 'failed')
+  t.like(core.group('web').committed, { revision: 4, restores: 2 })
+  t.is(core.job(last).state, 'failed')
   t.deepEqual(
-    engine.job(last).outcomes.map(({ outcome }) => outcome),
+    core.job(last).outcomes.map(({ outcome }) => outcome),
     ['rolled-back', 'rolled-back'],
   )
 })
 
-test('a job that fails as a whole leaves alone what another committed', async t => {
-  const engine = await TestEngine.start()
+test("a failing rollback-all job does not roll back another job's commit", async t => {
+  const core = await TestCore.start()
   const set = (path: string, value: string) => `
 apiVersion: konorkestra/v1
 kind: ConfigSet
@@ -77,28 +77,28 @@ kind: Group
 metadata: { name: ${name} }
 spec: { sets: [${sets}], policy: eventual }
 ---`
-  await engine.apply(
+  await core.apply(
     `${set('/a', 'one')}${set('/b', 'one')}${set('/c', 'one')}${group('web', '/a')}${group('api', '/b, /c')}`,
   )
-  await engine.join('web', 'n1')
-  await engine.join('api', 'n2')
-  await engine.applied('web', 1, 'n1')
-  await engine.applied('api', 1, 'n2')
-  await engine.apply(set('/c', 'two'))
-  const other = await engine.apply(set('/c', 'three'))
-  // What it wants of /b is hidden below /c: to the nodes of api it is what the other job brings.
-  const whole = await engine.apply(`${set('/a', 'two')}${set('/b', 'two')}`, { onFailure: 'rollback-all' })
-  await engine.applied('api', 2, 'n2')
-  await engine.quiet()
-  await engine.applied('api', 3, 'n2')
-  await engine.quiet()
-  t.is(engine.job(other).state, 'succeeded')
-  await engine.rejected('web', 2, 'n1')
-  await engine.applied('web', 3, 'n1')
-  await engine.quiet()
-  t.like(engine.job(whole), {
+  await core.join('web', 'n1')
+  await core.join('api', 'n2')
+  await core.applied('web', 1, 'n1')
+  await core.applied('api', 1, 'n2')
+  await core.apply(set('/c', 'two'))
+  const other = await core.apply(set('/c', 'three'))
+  // /c overrides this change to /b, so group api gets the same bundle as from the other job.
+  const whole = await core.apply(`${set('/a', 'two')}${set('/b', 'two')}`, { onFailure: 'rollback-all' })
+  await core.applied('api', 2, 'n2')
+  await core.quiet()
+  await core.applied('api', 3, 'n2')
+  await core.quiet()
+  t.is(core.job(other).state, 'succeeded')
+  await core.rejected('web', 2, 'n1')
+  await core.applied('web', 3, 'n1')
+  await core.quiet()
+  t.like(core.job(whole), {
     state: 'failed',
     outcomes: [{ group: 'api', outcome: 'unchanged', reason: `shared with ${other}` }, { group: 'web' }],
   })
-  t.is(engine.group('api').committed?.revision, 3)
+  t.is(core.group('api').committed?.revision, 3)
 })

@@ -10,17 +10,17 @@ import type { Folded, Leader, Preparation, Prepared, Recorded } from './leader.t
 import { startStepRunner, type StepExecutor, type StepRunner } from './step-runner.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 60
-/** Impatient, so that giving up is as common as a full journal. */
+/** A small retry budget, so that permanent failures are as common as a full journal. */
 const RETRY = { attemptsMax: 3, minMs: 50, maxMs: 800 }
 const TICK_MS = 100
 const CALM_TICKS = 100
 
-/** One leader after the other works off an outbox, while the journal and the world outside fail. */
+/** Successive leaders process an outbox while the journal and the external system fail. */
 class Outbox {
   readonly #clock = new VirtualClock()
   readonly #random: SeededRandom
   readonly #owed = new Map<string, Effect>()
-  /** What happened outside, however its doer was told. */
+  /** The effects that really happened, regardless of the response. */
   readonly #happened = new Set<string>()
   #listeners = new Set<(folded: Folded) => void>()
   #runner: StepRunner | undefined
@@ -47,7 +47,7 @@ class Outbox {
     this.#fold()
   }
 
-  /** Another leads, wherever the one before stood: that one is not heard of any more. */
+  /** Fails over to a new leader. The previous one stops wherever it was. */
   lead(): void {
     this.#runner?.stop()
     const life = ++this.#life
@@ -122,7 +122,7 @@ class Outbox {
     if (!this.isWell && this.#random.integer(3) === 0) throw new Error('nobody answers')
   }
 
-  /** A pause that never ends once the life that began it is over. */
+  /** Returns a delay that never resolves once its leader has been replaced. */
   #pause(life: number): Promise<void> {
     return new Promise(
       resolve =>
@@ -138,7 +138,7 @@ const step = fc.record({
   ticks: fc.nat(8),
 })
 
-test('what the state owes the world is done once and told once, or given up and told', async t => {
+test('each effect runs and is reported once, or is reported as failed', async t => {
   let done = 0
   await fc.assert(
     fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 40 }), async (seed, steps) => {

@@ -8,13 +8,13 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { declare, TestEngine } from './engine.test.kit.ts'
+import { declare, TestCore } from './core.test.kit.ts'
 import type { Leader } from './leader.ts'
 import { startStepRunner, type StepExecutor } from './step-runner.ts'
 
 type Trouble = 'KONOR_JOURNAL_AMBIGUOUS' | 'KONOR_JOURNAL_FULL'
 
-/** A journal that refuses the results of effects so many times. */
+/** A journal that rejects effect results a given number of times. */
 class TroubledJournal extends MemoryJournal {
   readonly #trouble: Trouble
   left: number
@@ -35,42 +35,42 @@ class TroubledJournal extends MemoryJournal {
   }
 }
 
-/** Two jobs of one group: the second waits for the first and is compiled by an effect. */
+/** Starts two jobs on one group. The second waits for the first and is compiled by an effect. */
 async function secondJob(
   journal: TroubledJournal,
-): Promise<{ engine: TestEngine; passes: () => Promise<boolean> }> {
-  const engine = await TestEngine.start(journal)
-  await engine.apply(declare('one', 'eventual'))
-  await engine.join('web', 'n1')
-  await engine.applied('web', 1, 'n1')
-  await engine.apply(declare('two', 'eventual'))
-  await engine.apply(declare('three', 'eventual'))
-  await engine.applied('web', 2, 'n1')
+): Promise<{ core: TestCore; passes: () => Promise<boolean> }> {
+  const core = await TestCore.start(journal)
+  await core.apply(declare('one', 'eventual'))
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
+  await core.apply(declare('two', 'eventual'))
+  await core.apply(declare('three', 'eventual'))
+  await core.applied('web', 2, 'n1')
   const passes = async (): Promise<boolean> => {
     for (let turn = 0; turn < 400; turn++) {
-      engine.clock.advanceBy(1_000)
+      core.clock.advanceBy(1_000)
       await new Promise(resolve => setImmediate(resolve))
-      if (engine.leader.view.effects().size === 0 && journal.left === 0) return true
+      if (core.leader.view.effects().size === 0 && journal.left === 0) return true
     }
     return false
   }
-  return { engine, passes }
+  return { core, passes }
 }
 
 /** Found by `konor simulate --seed 16`. */
-test('an effect whose result was not recorded, as an unclear append turned out, is tried again', async t => {
-  const { engine, passes } = await secondJob(new TroubledJournal('KONOR_JOURNAL_AMBIGUOUS', 1))
+test('retries an effect whose result was lost in an ambiguous append', async t => {
+  const { core, passes } = await secondJob(new TroubledJournal('KONOR_JOURNAL_AMBIGUOUS', 1))
   t.true(await passes())
-  await engine.stop()
+  await core.stop()
 })
 
-test('a journal that stays full for longer than the attempts last does not make an effect forgotten', async t => {
-  const { engine, passes } = await secondJob(new TroubledJournal('KONOR_JOURNAL_FULL', 40))
+test('an effect survives a journal that stays full beyond the retry limit', async t => {
+  const { core, passes } = await secondJob(new TroubledJournal('KONOR_JOURNAL_FULL', 40))
   t.true(await passes())
-  await engine.stop()
+  await core.stop()
 })
 
-test('what an earlier leader may have done is looked at before it is done again', async t => {
+test("observes an earlier leader's effect before repeating it", async t => {
   const effect = { key: 'k', kind: 'outside', data: null, from: 'job/1', sinceSeq: 1 } as unknown as Effect
   const did: string[] = []
   const outside: StepExecutor = {
@@ -98,7 +98,7 @@ test('what an earlier leader may have done is looked at before it is done again'
   t.deepEqual(did, ['observe'])
 })
 
-test('what cannot be observed is never guessed: the effect is given up, not done again', async t => {
+test('an effect whose outcome cannot be observed fails instead of being repeated', async t => {
   const clock = new VirtualClock()
   const effect = { key: 'k', kind: 'outside', data: null, from: 'job/1', sinceSeq: 1 } as unknown as Effect
   const did: string[] = []
@@ -126,7 +126,7 @@ test('what cannot be observed is never guessed: the effect is given up, not done
   t.is(did[0], 'told')
 })
 
-test('a key is free again as soon as its effect is over, also when that took several attempts', async t => {
+test('an effect key can be reused once its effect has finished, even after retries', async t => {
   const clock = new VirtualClock()
   const effects = new Map<string, Effect>()
   const owe = () =>
@@ -172,7 +172,7 @@ test('a key is free again as soon as its effect is over, also when that took sev
       isDown = false
       clock.advanceBy(1_000)
     }
-    // What deletes the effect goes on for a few promises more.
+    // The code that deletes the effect needs a few more microtasks.
     await new Promise(resolve => setImmediate(resolve))
     return effects.size === 0
   }

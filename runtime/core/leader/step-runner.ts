@@ -11,33 +11,34 @@ import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import type { Leader, Preparation } from './leader.ts'
 
-/** Attempts at one effect before it is given up with its reason. */
+/** Maximum number of attempts before an effect fails permanently. */
 export const ATTEMPTS_MAX = 12
 /**
- * Results that wait at the leader at one time. A wide change owes an effect for each of its groups: all at once would
- * fill the leader's queue, and every other write would wait behind them or be refused.
+ * Maximum number of results queued at the leader at once. A wide change has one effect per group. Submitting all of
+ * them would fill the leader's queue and delay or reject other writes.
  */
 export const RESULTS_WAITING_MAX = 64
 const BACKOFF: Backoff = { minMs: 50, maxMs: 10_000 }
 
-/** What an executor found or did: the event for the actor that asked, and blobs that the event names. */
+/** An executor's result: the event for the requesting actor, and the blobs that the event references. */
 export interface StepResult {
   readonly event: ActorEvent
   readonly blobs?: readonly Blob[]
 }
 
 /**
- * Runs effects of one kind. `perform` answers with a function of the state at the fold, so that a pure step (a
- * compilation) is made from the very state it is folded on. A step that reaches outside takes its effect key along and
- * implements `observe`: recovery asks it first, and repeats the step only when it says that nothing happened.
+ * Runs effects of one kind. `perform` returns a function of the state at fold time, so a pure step such as compilation
+ * sees exactly the state that it is folded on. A step with external side effects uses its effect key as an idempotency
+ * key and implements `observe`. Recovery calls `observe` first, and repeats the step only if the effect did not
+ * happen.
  */
 export interface StepExecutor {
   readonly class: StepClass
-  /** How long it is tried, where that differs from `ATTEMPTS_MAX` and `BACKOFF`. */
+  /** Overrides `ATTEMPTS_MAX` and `BACKOFF`. */
   readonly retry?: Backoff & { readonly attemptsMax: number }
   observe?(effect: Effect): Promise<'absent' | 'unknown' | ((preparation: Preparation) => StepResult)>
   perform(effect: Effect): Promise<(preparation: Preparation) => StepResult>
-  /** The event that tells the actor that the step failed for good. */
+  /** Returns the event that reports a permanent failure to the actor. */
   failed(effect: Effect, cause: unknown): ActorEvent
 }
 
@@ -55,8 +56,8 @@ export interface StepRunner {
 }
 
 /**
- * Works off the outbox: every effect that the state owes the world, until its result is folded. On start it resumes
- * what an earlier leader left, by observing first; between two attempts it backs off.
+ * Runs every effect in the outbox until its result is folded, with backoff between attempts. On start, it resumes an
+ * earlier leader's effects and observes them before it repeats them.
  */
 export function startStepRunner(options: StepRunnerOptions): StepRunner {
   const runner = new OutboxRunner(options)
@@ -66,22 +67,22 @@ export function startStepRunner(options: StepRunnerOptions): StepRunner {
 
 class OutboxRunner implements StepRunner {
   readonly #options: StepRunnerOptions
-  readonly #underWay = new Set<string>()
+  readonly #inFlight = new Set<string>()
   readonly #cancels = new Set<() => void>()
   readonly #unsubscribe: () => void
-  /** Results that wait for one of the places at the leader, oldest first. */
-  readonly #turns = new Set<() => void>()
+  /** Results that wait for a submission slot, oldest first. */
+  readonly #slotWaiters = new Set<() => void>()
   #submitted = 0
-  #lookedAtSeq = -1
+  #scannedSeq = -1
   #stopped = false
 
   constructor(options: StepRunnerOptions) {
     this.#options = options
-    this.#unsubscribe = options.leader.onFolded(() => this.#takeUp(false))
+    this.#unsubscribe = options.leader.onFolded(() => this.#scanOutbox(false))
   }
 
   resume(): void {
-    this.#takeUp(true)
+    this.#scanOutbox(true)
   }
 
   stop(): void {
@@ -90,14 +91,14 @@ class OutboxRunner implements StepRunner {
     for (const cancel of this.#cancels) cancel()
   }
 
-  #takeUp(recovering: boolean): void {
+  #scanOutbox(recovering: boolean): void {
     const { view, position } = this.#options.leader
-    // All records of one append are told after its commit, so one look serves them all.
-    if (position.seq === this.#lookedAtSeq) return
-    this.#lookedAtSeq = position.seq
+    // All records of an append are published after its commit, so one scan covers them all.
+    if (position.seq === this.#scannedSeq) return
+    this.#scannedSeq = position.seq
     for (const effect of view.effects().values()) {
-      if (this.#underWay.has(effect.key)) continue
-      this.#underWay.add(effect.key)
+      if (this.#inFlight.has(effect.key)) continue
+      this.#inFlight.add(effect.key)
       void this.#run(effect, 1, recovering).catch((cause: unknown) => {
         this.#options.logger.error({ err: cause, effect: effect.key }, 'cannot complete an effect')
       })
@@ -113,12 +114,12 @@ class OutboxRunner implements StepRunner {
       const attemptsMax = this.#executorOf(effect).retry?.attemptsMax ?? ATTEMPTS_MAX
       const final = attempt >= attemptsMax || (isKonorError(cause) && !cause.spec.retryable)
       if (!final || !(await this.#giveUp(effect, cause)))
-        return this.#retry(effect, attempt, waitAskedMs(cause))
+        return this.#retry(effect, attempt, retryAfterMsOf(cause))
     }
-    this.#underWay.delete(effect.key)
+    this.#inFlight.delete(effect.key)
   }
 
-  /** False when the journal does not take that either: what the state owes is not forgotten because a disk is full. */
+  /** Returns false if the journal rejects the failure too. A full disk must not lose an effect. */
   async #giveUp(effect: Effect, cause: unknown): Promise<boolean> {
     try {
       await this.#settle(effect, () => ({ event: this.#executorOf(effect).failed(effect, cause) }))
@@ -145,19 +146,19 @@ class OutboxRunner implements StepRunner {
 
   async #settle(effect: Effect, result: (preparation: Preparation) => StepResult): Promise<void> {
     if (this.#submitted < RESULTS_WAITING_MAX) this.#submitted++
-    else await new Promise<void>(resolve => this.#turns.add(resolve))
+    else await new Promise<void>(resolve => this.#slotWaiters.add(resolve))
     try {
       if (!this.#stopped) await this.#submit(effect, result)
     } finally {
-      this.#passTurn()
+      this.#releaseSlot()
     }
   }
 
-  #passTurn(): void {
-    const [next] = this.#turns
+  #releaseSlot(): void {
+    const [next] = this.#slotWaiters
     if (next === undefined) this.#submitted--
     else {
-      this.#turns.delete(next)
+      this.#slotWaiters.delete(next)
       next()
     }
   }
@@ -189,8 +190,8 @@ class OutboxRunner implements StepRunner {
   }
 }
 
-/** How long the other side asked to be left alone. */
-function waitAskedMs(cause: unknown): number {
+/** Returns the retry delay that the remote side requested. */
+function retryAfterMsOf(cause: unknown): number {
   const asked = isKonorError(cause) ? cause.details['retryAfterMs'] : undefined
   return typeof asked === 'number' ? asked : 0
 }

@@ -5,7 +5,7 @@ import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
 import type { Caller } from '../contract/caller.ts'
 import { governed, manifests } from '../governance/central.test.kit.ts'
 import { contextAt } from '../kernel/actor-record.ts'
-import { FIRST, NODE, TestEngine } from './engine.test.kit.ts'
+import { ROOT, NODE, TestCore } from './core.test.kit.ts'
 import { PROPOSALS_PER_PERSON_MAX } from './commands/request-limits.ts'
 import { whyTokenInvalid } from './commands/token-validity.ts'
 import { TOKENS_PER_PERSON_MAX } from './commands/tokens.ts'
@@ -20,100 +20,100 @@ const NAMESPACE = 'Namespace /bank { approvals: 0, roles: { admin: [bank] } }'
 const TEAM = 'Team bank { members: [ana, ana-ci, bo] }'
 
 async function cluster(t: ExecutionContext, documents = [...GROUP, NAMESPACE, TEAM]) {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  const apply = (...lines: readonly string[]) => engine.apply(manifests(...lines), {}, FIRST)
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const apply = (...lines: readonly string[]) => core.apply(manifests(...lines), {}, ROOT)
   await apply(...documents)
   let count = 0
   const key = async (name: string, more: object = {}): Promise<Caller> => {
     const made = { name, serial: `s${++count}`, digest: name, teams: [], readOnly: false, expiresAtMs: null }
-    await engine.submit(FIRST, 'create-key', { ...made, idempotency: null, ...more })
+    await core.submit(ROOT, 'create-key', { ...made, idempotency: null, ...more })
     return { principal: `key/${name}`, scopes: ['admin'] }
   }
   const token = async (by: Caller, more: object = {}): Promise<string> => {
     const id = `t${++count}`
-    const expiresAtMs = engine.clock.wallMs() + 365 * DAY_MS
+    const expiresAtMs = core.clock.wallMs() + 365 * DAY_MS
     const made = { id, group: 'bank', uses: 9, expiresAtMs, secretDigest: id, idempotency: null }
-    await engine.submit(by, 'create-token', { ...made, ...more })
+    await core.submit(by, 'create-token', { ...made, ...more })
     return id
   }
   const redeem = (id: string, name = `n${++count}`) =>
-    engine.submit(NODE, 'redeem', { token: id, secretDigest: id, key: digestOf(name), name })
+    core.submit(NODE, 'redeem', { token: id, secretDigest: id, key: digestOf(name), name })
   const refused = (id: string, message: RegExp, name?: string) =>
     t.throwsAsync(redeem(id, name), { code: 'KONOR_ENGINE_TOKEN_REFUSED', message })
-  return { engine, apply, key, token, redeem, refused }
+  return { core, apply, key, token, redeem, refused }
 }
 
-test('a token does not join a later group with its name, and that group has another peer key', async t => {
-  const { engine, apply, token, redeem, refused } = await cluster(t)
-  const old = await token(FIRST)
-  const keyBefore = rekeyedOf(engine.leader.view, 'bank')
-  await engine.deleteGroup('bank')
+test('a token cannot join a recreated group, and that group has a new peer key', async t => {
+  const { core, apply, token, redeem, refused } = await cluster(t)
+  const old = await token(ROOT)
+  const keyBefore = rekeyedOf(core.leader.view, 'bank')
+  await core.deleteGroup('bank')
   await apply(...GROUP)
   await refused(old, /its group bank was deleted/)
-  await t.notThrowsAsync(redeem(await token(FIRST)))
-  t.true(rekeyedOf(engine.leader.view, 'bank') > keyBefore)
+  await t.notThrowsAsync(redeem(await token(ROOT)))
+  t.true(rekeyedOf(core.leader.view, 'bank') > keyBefore)
 })
 
-test("a token ends with its creator's key, and a new key with that name does not revive it", async t => {
-  const { engine, key, token, redeem, refused } = await cluster(t)
+test('revoking a key invalidates its tokens, even if a new key reuses the name', async t => {
+  const { core, key, token, redeem, refused } = await cluster(t)
   const id = await token(await key('ana'), { ephemeral: true })
   await redeem(id, 'pod')
-  await engine.submit(FIRST, 'revoke-key', { name: 'ana' })
+  await core.submit(ROOT, 'revoke-key', { name: 'ana' })
   await refused(id, /key\/ana was revoked/)
   await refused(id, /key\/ana was revoked/, 'pod')
-  t.regex(expiringTokens(engine.clock).look(engine.leader.view)?.[0]?.summary ?? '', /because its creator/)
+  t.regex(expiringTokens(core.clock).evaluate(core.leader.view)?.[0]?.summary ?? '', /because its creator/)
   await key('ana')
   await refused(id, /key\/ana was revoked/)
 })
 
-test("a token ends when its creator's key expires, or its creator is locked out or loses the role", async t => {
-  const { engine, apply, key, token, refused } = await cluster(t)
-  const expiring = await token(await key('ana', { expiresAtMs: engine.clock.wallMs() + 1_000 }))
+test("a token becomes invalid when its creator's key expires, or the creator is locked out or demoted", async t => {
+  const { core, apply, key, token, refused } = await cluster(t)
+  const expiring = await token(await key('ana', { expiresAtMs: core.clock.wallMs() + 1_000 }))
   const locked = await token(await key('ana-ci', { person: 'ana@example.com' }))
   const ofBo = await key('bo')
   const demoted = [
     await token(ofBo),
     await token(ofBo, { binds: { labels: { a: 'b' }, namespace: '/bank' } }),
   ]
-  engine.clock.advanceBy(1_000)
+  core.clock.advanceBy(1_000)
   await refused(expiring, /has expired/)
-  await engine.submit(FIRST, 'revoke-person', { name: 'ana@example.com' })
+  await core.submit(ROOT, 'revoke-person', { name: 'ana@example.com' })
   await refused(locked, /was locked out/)
   await apply('Team bank { members: [ana] }')
   for (const id of demoted) await refused(id, /no longer has the required role/)
 })
 
-test('a token of the root key outlives a rotation of that key', async t => {
-  const { engine, token, redeem } = await cluster(t)
-  const id = await token(FIRST)
-  await engine.submit(FIRST, 'rotate-first-key', { serial: 'next', digest: 'next', idempotency: null })
+test('a token created by the root key survives root key rotation', async t => {
+  const { core, token, redeem } = await cluster(t)
+  const id = await token(ROOT)
+  await core.submit(ROOT, 'rotate-first-key', { serial: 'next', digest: 'next', idempotency: null })
   await t.notThrowsAsync(redeem(id))
 })
 
-test('a token of an earlier release does not pass to a newer key or a newer group', async t => {
-  const { engine, key, token } = await cluster(t)
-  const { view } = engine.leader
+test('a token from an earlier release is invalid for a recreated key or group', async t => {
+  const { core, key, token } = await cluster(t)
+  const { view } = core.leader
   const stored = contextAt(view, tokenAddress(await token(await key('ana'))))
   if (stored === undefined) return t.fail('the token is stored')
   const { keySerial: _, createdSeq: __, ...earlier } = stored
   const { group: ___, ...withoutGroup } = { ...earlier, binds: { labels: { a: 'b' }, namespace: '/bank' } }
-  const nowMs = engine.clock.wallMs()
+  const nowMs = core.clock.wallMs()
   t.regex(whyTokenInvalid(view, earlier, nowMs) ?? '', /group bank was deleted/)
   t.is(whyTokenInvalid(view, withoutGroup, nowMs), undefined)
   t.regex(whyTokenInvalid(view, { ...withoutGroup, createdAtMs: nowMs - DAY_MS }, nowMs) ?? '', /was revoked/)
 })
 
 test('without Namespaces a token outlives its key and its group', async t => {
-  const { engine, apply, key, token, redeem } = await cluster(t, GROUP)
+  const { core, apply, key, token, redeem } = await cluster(t, GROUP)
   const id = await token(await key('ana'))
-  await engine.submit(FIRST, 'revoke-key', { name: 'ana' })
-  await engine.deleteGroup('bank')
+  await core.submit(ROOT, 'revoke-key', { name: 'ana' })
+  await core.deleteGroup('bank')
   await apply(...GROUP)
   await t.notThrowsAsync(redeem(id))
 })
 
-test('the token limit counts all keys of a person, and leaves room for others', async t => {
+test("the token limit applies per user, across all of the user's keys", async t => {
   const { key, token } = await cluster(t)
   const ana = await key('ana')
   await Promise.all(Array.from({ length: TOKENS_PER_PERSON_MAX }, () => token(ana)))
@@ -121,7 +121,7 @@ test('the token limit counts all keys of a person, and leaves room for others', 
   await t.notThrowsAsync(token(await key('bo')))
 })
 
-test('the request limit counts all keys of a person, and leaves room for others', async t => {
+test("the change request limit applies per user, across all of the user's keys", async t => {
   const { first, person, withNewKey } = await governed(t)
   await first('POST', 'apply', manifests(...GROUP, NAMESPACE, TEAM))
   const [ana, bo, ci] = [
@@ -138,7 +138,7 @@ test('the request limit counts all keys of a person, and leaves room for others'
   t.is((await ci('POST', 'requests', draft)).status, 201)
 })
 
-test('the list of tokens shows that a token is invalid, and why', async t => {
+test('the token list shows that a token is invalid, and why', async t => {
   const { first, person } = await governed(t)
   await first('POST', 'apply', manifests(...GROUP, NAMESPACE, TEAM))
   await (

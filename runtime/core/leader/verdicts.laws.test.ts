@@ -2,14 +2,14 @@ import test from 'ava'
 import fc from 'fast-check'
 import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextOf } from '../kernel/actor-record.ts'
-import { checkRecord, memoryOf } from './check-record.ts'
-import { ADMIN } from './engine.test.kit.ts'
-import { NODES, PolicyStory } from './policies.test.kit.ts'
+import { checkRecord, invariantHistoryOf } from './check-invariants.ts'
+import { ADMIN } from './core.test.kit.ts'
+import { NODES, PolicyScenario } from './policies.test.kit.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 2_000 : 20
 
-/** What becomes of a node while a revision goes out, and after that: it may think better of it. */
-const deed = fc.record({
+/** An event on one node during or after a rollout. A node may change its verdict. */
+const operation = fc.record({
   node: fc.constantFrom(...NODES),
   does: fc.constantFrom(
     'applied',
@@ -23,46 +23,46 @@ const deed = fc.record({
     'undrain',
   ),
 })
-type Deed = typeof deed extends fc.Arbitrary<infer One> ? One : never
+type Operation = typeof operation extends fc.Arbitrary<infer One> ? One : never
 
-async function carryOut({ engine }: PolicyStory, { node, does }: Deed): Promise<void> {
-  const { candidate, committed } = engine.group('web')
+async function perform({ core }: PolicyScenario, { node, does }: Operation): Promise<void> {
+  const { candidate, committed } = core.group('web')
   const revision = (candidate ?? committed)?.revision ?? 0
-  if (does === 'staged' || does === 'applied' || does === 'rejected')
-    await engine[does]('web', revision, node)
-  else if (does === 'offline' || does === 'alive') await engine.liveness(does, node)
-  // A node that is drained already is not drained again.
-  else await engine.submit(ADMIN, `${does}-node`, { node }).catch(() => undefined)
-  await engine.quiet()
+  if (does === 'staged' || does === 'applied' || does === 'rejected') await core[does]('web', revision, node)
+  else if (does === 'offline' || does === 'alive') await core.liveness(does, node)
+  // Draining a node that is already drained fails.
+  else await core.submit(ADMIN, `${does}-node`, { node }).catch(() => undefined)
+  await core.quiet()
 }
 
-test('one node that says no is heard: before the commit by its policy, after it by whoever looks at the group', async t => {
+test('a single rejection reaches the policy before the commit and degrades the group after it', async t => {
   const seen = { steady: 0, degraded: 0 }
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom('eventual', 'strong'),
       fc.boolean(),
-      fc.array(deed, { minLength: 10, maxLength: 40 }),
-      async (policy, isRolling, deeds) => {
-        const story = await PolicyStory.begin(`{ uses: ${policy} }`)
+      fc.array(operation, { minLength: 10, maxLength: 40 }),
+      async (policy, isRolling, operations) => {
+        const scenario = await PolicyScenario.start(`{ uses: ${policy} }`)
         if (isRolling) {
-          await story.publish('two')
-          // Half of a group and one against it: the next node decides for `eventual`, and none has to for `strong`.
-          await story.engine.applied('web', 2, ...NODES.slice(0, NODES.length / 2))
-          await story.engine.rejected('web', 2, ...NODES.slice(-1))
+          await scenario.publish('two')
+          // Half of the nodes apply and one rejects. The next node decides the outcome for `eventual`. For `strong` it
+          // is already decided.
+          await scenario.core.applied('web', 2, ...NODES.slice(0, NODES.length / 2))
+          await scenario.core.rejected('web', 2, ...NODES.slice(-1))
         }
-        for (const one of deeds) {
-          await carryOut(story, one)
-          const { state } = story.engine.kernel
-          checkRecord(state, [], [], { ...memoryOf(state), unheard: new Set() })
-          const now = story.engine.stateOf(groupAddress('web'))
+        for (const one of operations) {
+          await perform(scenario, one)
+          const { state } = scenario.core.kernel
+          checkRecord(state, [], [], { ...invariantHistoryOf(state), legacySteady: new Set() })
+          const now = scenario.core.stateOf(groupAddress('web'))
           if (now === 'steady' || now === 'degraded') seen[now]++
-          const { candidate } = story.engine.group('web')
+          const { candidate } = scenario.core.group('web')
           if (candidate === null || policy === 'eventual') continue
-          const rollout = story.engine.record(rolloutAddress('web', candidate.revision))
+          const rollout = scenario.core.record(rolloutAddress('web', candidate.revision))
           t.is(contextOf(rollout).counts.rejected, 0, 'a node said no, and strong goes on')
         }
-        await story.engine.stop()
+        await scenario.core.stop()
       },
     ),
     { numRuns: RUNS, seed: 1, includeErrorInReport: true },

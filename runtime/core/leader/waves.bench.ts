@@ -1,33 +1,34 @@
-import { TestEngine } from './engine.test.kit.ts'
+import { TestCore } from './core.test.kit.ts'
 
 /**
- * What a rollout in waves costs for each node, from the change to the commit: reports, choices of nodes, decisions.
- * `node build/runtime/core/leader/waves.bench.js` prints processor time; deciding stays linear when the figures stay alike.
+ * Measures the per-node CPU time of a rollout in waves, from the change to the commit. This includes reports, node
+ * selection and policy decisions. Run `node build/runtime/engine/waves.bench.js`. Similar figures at each size mean
+ * that the cost is linear.
  */
 const SIZES = [100, 1_000, 10_000]
 
 for (const size of SIZES) process.stdout.write(`${JSON.stringify(await measure(size))}\n`)
 
 async function measure(size: number): Promise<object> {
-  const engine = await TestEngine.start()
-  await engine.apply(manifest('one'))
+  const core = await TestCore.start()
+  await core.apply(manifest('one'))
   const nodes = Array.from({ length: size }, (_, index) => `n${index}`)
-  await engine.join('web', ...nodes)
-  await engine.applied('web', 1, ...nodes)
-  const began = process.cpuUsage()
-  await engine.apply(manifest('two'))
-  await engine.quiet()
-  const told = new Set<string>()
-  for (let wave = 1; (engine.group('web').committed?.revision ?? 0) < 2; wave++) {
-    const cohort = engine.cohort('web', 2)
-    const next = nodes.filter(node => !told.has(node) && (cohort === null || cohort.has(node)))
-    for (const node of next) told.add(node)
-    await engine.applied('web', 2, ...next)
-    engine.clock.advanceBy(61_000)
-    await engine.quiet()
+  await core.join('web', ...nodes)
+  await core.applied('web', 1, ...nodes)
+  const cpuAtStart = process.cpuUsage()
+  await core.apply(manifest('two'))
+  await core.quiet()
+  const reached = new Set<string>()
+  for (let wave = 1; (core.group('web').committed?.revision ?? 0) < 2; wave++) {
+    const cohort = core.cohort('web', 2)
+    const next = nodes.filter(node => !reached.has(node) && (cohort === null || cohort.has(node)))
+    for (const node of next) reached.add(node)
+    await core.applied('web', 2, ...next)
+    core.clock.advanceBy(61_000)
+    await core.quiet()
   }
-  const { user, system } = process.cpuUsage(began)
-  await engine.stop()
+  const { user, system } = process.cpuUsage(cpuAtStart)
+  await core.stop()
   return {
     nodes: size,
     cpuMs: Math.round((user + system) / 1_000),

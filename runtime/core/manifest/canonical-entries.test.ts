@@ -3,7 +3,7 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { canonicalForm, DECODED_BYTES_MAX, mapInBlob } from './canonical-entries.ts'
 
-test('the form is made once for an object, and is that of its value', t => {
+test('the canonical form matches the value and is computed once per object', t => {
   const entries = { 'rate-limit': 100, b: ['x'], a: true }
   const form = canonicalForm(entries)
   t.deepEqual(form, { digest: digestOf(entries), bytes: encodeCanonical(entries) })
@@ -11,7 +11,7 @@ test('the form is made once for an object, and is that of its value', t => {
   t.deepEqual(canonicalForm({ ...entries, a: false }).digest, digestOf({ ...entries, a: false }))
 })
 
-test('a blob is decoded once, and its map has the bytes that it came from', t => {
+test('a blob is decoded once, and its map reuses the original bytes', t => {
   const bytes = encodeCanonical({ a: 1, b: { c: null } })
   const map = mapInBlob(bytes)
   t.deepEqual(map, { a: 1, b: { c: null } })
@@ -21,7 +21,7 @@ test('a blob is decoded once, and its map has the bytes that it came from', t =>
   t.not(mapInBlob(Uint8Array.from(bytes)), map, 'what another blob holds is looked at, whatever its name')
 })
 
-test('decoded blobs are forgotten past the bound, the ones used longest ago first', t => {
+test('evicts the least recently used blobs past the size limit', t => {
   const blob = (key: string) => encodeCanonical({ [key]: 'x'.repeat(DECODED_BYTES_MAX / 4) })
   const first = blob('first')
   const second = blob('second')

@@ -4,10 +4,10 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { inWrittenOrder, withWrittenOrder } from '../../../actors/vocabulary/canonical/written-order.ts'
 
-/** Encoded bytes of the decoded blobs that are kept; decoded ones take a small multiple of that. */
+/** Cache limit, in encoded bytes. The decoded maps use a small multiple of this. */
 export const DECODED_BYTES_MAX = 8 * 1024 * 1024
 
-/** Key → value, or key → version: never changed once it is made. */
+/** An immutable map from key to value, or from key to version. */
 export type CanonicalMap = Readonly<Record<string, CborValue>>
 
 /** The canonical bytes of a map, and their digest. */
@@ -17,15 +17,15 @@ export interface CanonicalForm {
 }
 
 const forms = new WeakMap<CanonicalMap, CanonicalForm>()
-/** What a map was decoded from: being canonical, it is what the map would be encoded to. */
+/** The bytes that each map was decoded from. They are canonical, so encoding the map would reproduce them. */
 const sources = new WeakMap<CanonicalMap, Uint8Array>()
-/** By the very bytes: what a damaged disk gives for a digest is never taken for what another one gave. */
+/** Keyed by buffer identity instead of digest, so a read from a corrupt disk is never confused with another read. */
 const decoded = new Map<Uint8Array, CanonicalMap>()
 let decodedBytes = 0
 
 /**
- * The canonical form of entries. From a manifest to its bundle they are checked, compared, declared, planned and
- * layered, and each of these needs it: it is made once for each object.
+ * Returns the canonical form of entries, memoized per object. Validation, comparison, declaration, planning and
+ * layering all need it.
  */
 export function canonicalForm(map: CanonicalMap): CanonicalForm {
   const known = forms.get(map)
@@ -36,17 +36,17 @@ export function canonicalForm(map: CanonicalMap): CanonicalForm {
   return form
 }
 
-/** Keeps the form of a map that was encoded elsewhere, so that it is not encoded again. */
+/** Caches the form of a map that was encoded elsewhere. */
 export function rememberForm(map: CanonicalMap, form: CanonicalForm): void {
   forms.set(map, form)
 }
 
-/** The map that canonical bytes hold, its values as they were written. */
+/** Decodes canonical bytes and restores the written order of values. */
 export function decodeEntries(bytes: Uint8Array): CanonicalMap {
   return inWrittenOrder(decodeCanonical(bytes) as CanonicalMap)
 }
 
-/** The map that a blob holds. The ones used longest ago are forgotten. */
+/** Decodes the map in a blob, with an LRU cache. */
 export function mapInBlob(bytes: Uint8Array): CanonicalMap {
   const known = decoded.get(bytes)
   if (known !== undefined) {
@@ -67,18 +67,18 @@ export function mapInBlob(bytes: Uint8Array): CanonicalMap {
 }
 
 /**
- * A lower bound of a value's canonical size, found without encoding it: refuses what is far too large before
- * memory is taken for it. At most nine times less than the true size.
+ * Returns a lower bound on a value's canonical size without encoding it, so that oversized values are rejected before
+ * memory is allocated. The true size is at most nine times larger.
  */
-export function atLeastBytes(value: CborValue): number {
+export function minEncodedBytes(value: CborValue): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return 1 + value.length
   if (typeof value !== 'object' || value === null) return 1
   let sizeBytes = 1
   if (Array.isArray(value)) {
-    for (const item of value as readonly CborValue[]) sizeBytes += atLeastBytes(item)
+    for (const item of value as readonly CborValue[]) sizeBytes += minEncodedBytes(item)
     return sizeBytes
   }
   const map = value as Readonly<Record<string, CborValue>>
-  for (const key of Object.keys(map)) sizeBytes += 1 + key.length + atLeastBytes(map[key] ?? null)
+  for (const key of Object.keys(map)) sizeBytes += 1 + key.length + minEncodedBytes(map[key] ?? null)
   return sizeBytes
 }

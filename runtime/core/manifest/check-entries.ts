@@ -1,6 +1,6 @@
 import { isSealed, SEALED_KEY } from '../../lib/sealing/sealed-value.ts'
 import { ORDER_KEY } from '../../../actors/vocabulary/canonical/written-order.ts'
-import { atLeastBytes, canonicalForm } from './canonical-entries.ts'
+import { minEncodedBytes, canonicalForm } from './canonical-entries.ts'
 import { type Step, pointerOf } from './json-pointer.ts'
 import {
   BUNDLE_BYTES_MAX,
@@ -13,9 +13,8 @@ import type { Problem } from './problems.ts'
 import { SECRET_KEY } from './secret-reference.ts'
 
 /**
- * What is wrong with the entries of one ConfigSet, wherever they came from (a manifest, a `PUT` of one key):
- * names of keys, depth of values, form of secret references, that everything has a canonical form, count and
- * size. Pointers begin at `at`. Empty when all is well.
+ * Validates the entries of one ConfigSet from any source, such as a manifest or a `PUT`. Checks key names, nesting
+ * depth, secret references, canonical encodability, count and size. Pointers start at `at`.
  */
 export function checkEntries(
   entries: Readonly<Record<string, unknown>>,
@@ -32,13 +31,13 @@ export function checkEntries(
     const steps = [...at, key]
     const message = faultOfKey(key)
     if (message !== undefined) problems.push({ pointer: pointerOf(steps), message })
-    // Central gave it in place of a value, and opens it to see whether it stands where it belongs.
+    // Central issued this ciphertext, and later decrypts it to verify that it belongs at this key.
     if (!isSealed(entries[key])) checkValue(entries[key], steps, 0, problems)
   }
   return problems.length > 0 ? problems : checkSize(entries as Entries, at)
 }
 
-/** What is wrong with one JSON value: depth, form of references, canonical form. Pointers begin at `at`. */
+/** Validates the depth, references and canonical encodability of one JSON value. Pointers start at `at`. */
 export function checkJson(value: unknown, at: readonly Step[]): Problem[] {
   const problems: Problem[] = []
   checkValue(value, [...at], 0, problems)
@@ -61,7 +60,7 @@ function checkValue(value: unknown, steps: Step[], depth: number, problems: Prob
   if (Object.hasOwn(value, SECRET_KEY) || Object.hasOwn(value, SEALED_KEY))
     return checkReference(value, steps, problems)
   for (const [key, item] of Object.entries(value)) {
-    // Entries of this name are refused as well: a program in JavaScript would lose it, or worse.
+    // Entries with this name are rejected too. A JavaScript process would lose the key or suffer prototype pollution.
     if (key === '__proto__')
       problems.push({ pointer: pointerOf([...steps, key]), message: 'the key __proto__ is not allowed' })
     else within(key, item)
@@ -97,9 +96,7 @@ function scalarFault(value: unknown): string | undefined {
   }
 }
 
-/**
- * A reference that is nearly right must not pass as a plain value: it would be shown and handed out as one.
- */
+/** A malformed reference must not pass as a plain value, or it would be displayed and served as one. */
 function checkReference(value: object, steps: readonly Step[], problems: Problem[]): void {
   if (Object.hasOwn(value, SEALED_KEY)) {
     problems.push({
@@ -125,7 +122,7 @@ function checkReference(value: object, steps: readonly Step[], problems: Problem
 
 function checkSize(entries: Entries, at: readonly Step[]): Problem[] {
   const tooLarge =
-    atLeastBytes(entries) > BUNDLE_BYTES_MAX || canonicalForm(entries).bytes.length > BUNDLE_BYTES_MAX
+    minEncodedBytes(entries) > BUNDLE_BYTES_MAX || canonicalForm(entries).bytes.length > BUNDLE_BYTES_MAX
   if (!tooLarge) return []
   return [
     {
@@ -135,17 +132,15 @@ function checkSize(entries: Entries, at: readonly Step[]): Problem[] {
   ]
 }
 
-/** Longest key of an entry. */
 const ENTRY_KEY_LENGTH_MAX = 256
 
-/** What a key of an entry may be, in words. */
 const ENTRY_KEY_RULE = `a key of 1 to ${ENTRY_KEY_LENGTH_MAX} characters on one line, without leading or trailing spaces`
 
 const RESERVED: readonly string[] = [SECRET_KEY, SEALED_KEY, ORDER_KEY, '__proto__']
 
 /**
- * What is wrong with the key of an entry, undefined when nothing is. Existing files bring `DB_HOST`, `nameOverride` and
- * `Logging:LogLevel:Default`: a key that had to be renamed would be another key for the program that reads it.
+ * Returns why an entry key is invalid, or undefined. The rules are permissive because existing files use keys such as
+ * `DB_HOST`, `nameOverride` and `Logging:LogLevel:Default`, and renaming a key would break the process that reads it.
  */
 function faultOfKey(key: string): string | undefined {
   if (key === '.' || key === '..') return `the key ${key} is not allowed, because it cannot be used in a URL`

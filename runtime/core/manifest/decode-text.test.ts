@@ -3,7 +3,7 @@ import { decodeText, EncodingFault } from './decode-text.ts'
 
 const TEXT = 'city: Zürich\nnote: 水\n'
 
-test('what editors save as Unicode is one text', t => {
+test('decodes UTF-8 and UTF-16, with or without a byte order mark', t => {
   const utf16 = Buffer.from(TEXT, 'utf16le')
   const marked = Buffer.from(`\uFEFF${TEXT}`, 'utf16le')
   const swapped = Buffer.from(marked).swap16()
@@ -12,7 +12,7 @@ test('what editors save as Unicode is one text', t => {
   t.is(decodeText(new Uint8Array()), '')
 })
 
-test('another encoding is named with its line and byte, and no letter is guessed', t => {
+test('rejects other encodings and reports the line and byte', t => {
   const error = t.throws(() => decodeText(Buffer.from('a: é\nb: ü!\n', 'latin1')), {
     instanceOf: EncodingFault,
   })

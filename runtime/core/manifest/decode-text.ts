@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 
-/** How a text was saved that is not what it should be; the message goes on from the name of the file. */
+/** A file has an unsupported encoding. The message reads as a suffix to the file name. */
 export class EncodingFault extends Error {}
 
 /** The first bytes of each format, in hex. */
@@ -22,14 +22,14 @@ const MARKS: readonly (readonly [mark: readonly number[], encoding: string])[] =
 ]
 
 /**
- * The text that bytes are: UTF-8, or UTF-16 as Windows programs save it, without the mark in front. What an older
- * program saved in the code page of its country is refused (`EncodingFault`): which letters its bytes are is a guess.
+ * Decodes UTF-8, or UTF-16 as saved by Windows programs, and strips the byte order mark. Throws `EncodingFault` for a
+ * legacy code page, because decoding it would be a guess.
  */
 export function decodeText(bytes: Uint8Array): string {
   const compressed = compressionOf(bytes)
   if (compressed !== undefined) throw new EncodingFault(`is ${compressed}: unpack it first`)
   const encoding =
-    MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1] ?? unmarked(bytes)
+    MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1] ?? guessEncoding(bytes)
   if (encoding === 'utf-8' && !isUtf8(bytes)) throw new EncodingFault(faultOf(bytes))
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
@@ -38,14 +38,17 @@ export function decodeText(bytes: Uint8Array): string {
   }
 }
 
-/** For example `compressed with gzip`. Undefined for bytes that are neither compressed nor an archive. */
+/**
+ * Returns a description such as `compressed with gzip`, or undefined if the bytes are neither compressed nor an
+ * archive.
+ */
 export function compressionOf(bytes: Uint8Array): string | undefined {
   const head = Buffer.from(bytes.subarray(0, SIGNATURE_BYTES)).toString('hex')
   return COMPRESSED.find(([signature]) => signature.test(head))?.[1]
 }
 
-/** No text has NULs: where every other byte is one, it is UTF-16 whose mark is missing. */
-function unmarked(bytes: Uint8Array): string {
+/** Detects UTF-16 without a byte order mark. Text has no NULs, so a NUL in every other byte indicates UTF-16. */
+function guessEncoding(bytes: Uint8Array): string {
   const [first, second] = bytes
   if (bytes.length < 4 || bytes.length % 2 !== 0 || (first === 0) === (second === 0)) return 'utf-8'
   const zeroAt = first === 0 ? 0 : 1
@@ -54,7 +57,10 @@ function unmarked(bytes: Uint8Array): string {
   return zeros * 4 > head.length ? (zeroAt === 0 ? 'utf-16be' : 'utf-16le') : 'utf-8'
 }
 
-/** What Windows-1252 has from 0x80 to 0x9F; above it is Latin-1. Some versions of Node decode it as that throughout. */
+/**
+ * The Windows-1252 characters from 0x80 to 0x9F. Higher bytes match Latin-1. Some Node versions decode the whole range
+ * as Latin-1.
+ */
 const WINDOWS_1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ'
 
 function faultOf(bytes: Uint8Array): string {
@@ -65,12 +71,12 @@ function faultOf(bytes: Uint8Array): string {
   const letter = WINDOWS_1252[byte - 0x80] ?? String.fromCharCode(byte)
   const shown = `0x${byte.toString(16).toUpperCase()}`
   const guess = `which is "${letter}" in Windows-1252 (Latin-1)`
-  const way =
+  const advice =
     'Save it as UTF-8. If that character is correct, convert it with: iconv -f WINDOWS-1252 -t UTF-8'
-  return `is not UTF-8: line ${line} has the byte ${shown}, ${guess}. ${way}`
+  return `is not UTF-8: line ${line} has the byte ${shown}, ${guess}. ${advice}`
 }
 
-/** The first byte that begins no letter of UTF-8. */
+/** Returns the offset of the first invalid UTF-8 byte. */
 function firstFault(bytes: Uint8Array): number {
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
   return Buffer.byteLength(text.slice(0, text.indexOf('\uFFFD')))

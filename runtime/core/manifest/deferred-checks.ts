@@ -11,7 +11,7 @@ import type { ReadDocument } from './read-document.ts'
 /** Finding a line is slow. A problem in a later field gets the line of the schema. */
 const FIELD_LINES_MAX = 200
 
-/** Checks that report no problem, and add their work to `deferred`. */
+/** Returns checks that report no problems and append their work to `deferred`. */
 export function deferringChecks(
   read: ReadDocument,
   deferred: DeferredCheck[],
@@ -49,7 +49,9 @@ export function refuseFailedChecks(evaluate: Evaluate, documents: readonly Manif
   if (problems.count > 0) throw refusalOf(problems)
 }
 
-/** As `refuseFailedChecks`. Returns the documents without their deferred checks, so that these do not run again. */
+/**
+ * Like `refuseFailedChecks`, but returns the documents without their deferred checks, so that these do not run again.
+ */
 export function checkedDocuments(
   evaluate: Evaluate,
   documents: readonly ManifestDocument[],

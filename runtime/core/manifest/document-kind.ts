@@ -5,24 +5,24 @@ import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
 
-/** What the reader of manifests has to know of a kind. */
+/** Describes a kind to the manifest parser. */
 export interface DocumentKind {
-  /** As manifests write it: `ConfigSet`. */
+  /** The name in manifests, such as `ConfigSet`. */
   readonly kind: string
-  /** The field of `metadata` that tells one from another. */
+  /** The `metadata` field that identifies a document. */
   readonly namedBy: 'name' | 'path'
-  /** Its documents take `metadata.namespace`. */
+  /** Whether documents accept `metadata.namespace`. */
   readonly isOwnable?: boolean
   /** JSON Schema (2020-12) of `spec`. */
   readonly spec: Schema
   read(text: DocumentText): ManifestDocument
-  /** What is wrong with a document that its schema cannot say; `text` is what it was read from. */
+  /** Checks what the schema cannot express. `text` is the document's source. */
   check?(document: ManifestDocument, checks: Checks, text: DocumentText): readonly Problem[]
 }
 
-/** A document as it was written. Its schema has proved the shape of `spec`, so a kind may say its type. */
+/** A document as written. `spec` has passed schema validation, so a kind may assert its type. */
 export interface DocumentText<Spec = Readonly<Record<string, CborValue>>> {
-  /** Its name, or its path. */
+  /** The name or path. */
   readonly name: string
   readonly labels: Labels
   readonly spec: Spec
@@ -30,25 +30,25 @@ export interface DocumentText<Spec = Readonly<Record<string, CborValue>>> {
 }
 
 /**
- * What a kind may ask about values. The reader of manifests brings them, so that a kind, which every start of `konor`
- * loads, does not load what only a central needs.
+ * Validators that the manifest parser injects. Every `konor` command loads the kinds, so they must not import code
+ * that only central needs.
  */
 export interface Checks {
-  /** What of a value does not fit a schema; pointers begin at `at`. */
+  /** Validates a value against a schema. Pointers start at `at`. */
   fits(schema: Schema, value: unknown, at: string): readonly Problem[]
-  /** Why a schema that somebody wrote is none for entries. */
+  /** Validates a user's schema for entries. */
   schema(schema: Schema, at: readonly Step[]): readonly Problem[]
-  /** As `checkEntries`. */
+  /** See `checkEntries`. */
   entries(entries: Readonly<Record<string, unknown>>, at: readonly Step[]): readonly Problem[]
-  /** As `checkRule`. */
+  /** See `checkRule`. */
   rule(spec: RuleSpec): readonly Problem[]
-  /** As `checkJson`. */
+  /** See `checkJson`. */
   json(value: unknown, at: readonly Step[]): readonly Problem[]
 }
 
 /** The `spec` of a Rule. */
 export interface RuleSpec {
-  /** In CEL; true allows. */
+  /** A CEL expression. True means allowed. */
   readonly expression: string
   readonly message: string
   readonly examples?: readonly RuleExample[]

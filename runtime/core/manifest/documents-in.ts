@@ -3,10 +3,7 @@ import type { ReadDocument } from './read-document.ts'
 import type { ReadValue } from './to-json.ts'
 import { API_VERSION } from './schemas.ts'
 
-/**
- * The documents that one document holds: itself, or those of a list, written as an array or as `kubectl` does, as
- * `{ kind: List, items: […] }`.
- */
+/** Flattens a document that may be a list, written as an array or as `{ kind: List, items: […] }` like `kubectl`. */
 export function documentsIn(read: ReadDocument): readonly ReadDocument[] {
   const { value } = read
   if (Array.isArray(value)) return itemsOf(read, value, []).flatMap(viewAsDocument)
@@ -14,7 +11,7 @@ export function documentsIn(read: ReadDocument): readonly ReadDocument[] {
   return itemsOf(read, value.items, ['items']).flatMap(viewAsDocument)
 }
 
-/** `konor get` writes lists as REST does, without a kind: `{ items, next }`. */
+/** `konor get` prints lists in the REST format, without a kind: `{ items, next }`. */
 function isList(value: ReadValue): value is { items: ReadValue[] } {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const isOurs = Object.keys(value).every(key => key === 'items' || key === 'next') && value['next'] === null
@@ -32,8 +29,8 @@ function itemsOf(read: ReadDocument, items: readonly ReadValue[], at: readonly S
 type Fields = { [key: string]: ReadValue }
 
 /**
- * What `konor get … -o yaml` and REST show of a thing, as the document that declares it: so configuration is taken from
- * one cluster to another. Nothing for a built-in policy, which is everywhere; the document itself for all else.
+ * Converts the output of `konor get … -o yaml` or the REST API into the document that declares it, so that users can
+ * copy configuration between clusters. Drops built-in policies. Returns any other document unchanged.
  */
 function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
   const { value } = read
@@ -51,7 +48,7 @@ function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
 
 const isText = (value: unknown): value is string => typeof value === 'string'
 
-/** All entries of a path: of a page, which names the next one, the keys that are not on it would be lost. */
+/** Returns true if the view has all entries of a path. Applying one page would delete the keys on the other pages. */
 function isWhole({ items, next = null }: Fields): boolean {
   return Array.isArray(items) && next === null && items.every(isEntry)
 }
@@ -86,7 +83,7 @@ function configSet(read: ReadDocument, view: Fields, items: readonly Fields[]): 
   }
 }
 
-/** A kind without behaviour shows the fields of its `spec` beside what central says of it. */
+/** The view of a plain kind has its `spec` fields at the top level, next to the fields that central adds. */
 function plain(read: ReadDocument, view: Fields): ReadDocument {
   const { kind, name, path, labels = {}, version: _, updatedAt: __, by: ___, ...rest } = view
   const { source: _source, status: _status, namespace: _owner, ...spec } = rest
@@ -107,15 +104,15 @@ function deployment(read: ReadDocument, view: Fields): ReadDocument {
 
 type OrderField = 'path' | 'labels' | 'uses' | 'version' | 'with' | 'for' | 'share' | 'prefix' | 'upgrade'
 
-/** The document of a Deployment from the fields of its view, without those that are empty. */
+/** Builds a Deployment document from its view, omitting empty fields. */
 export function deploymentDocument(view: Readonly<Partial<Record<OrderField, unknown>>>): object {
-  const said = (...fields: readonly OrderField[]): object =>
+  const nonEmpty = (...fields: readonly OrderField[]): object =>
     Object.fromEntries(fields.flatMap(field => (isEmpty(view[field]) ? [] : [[field, view[field]]])))
   return {
     apiVersion: API_VERSION,
     kind: 'Deployment',
-    metadata: said('path', 'labels'),
-    spec: said('uses', 'version', 'with', 'for', 'share', 'prefix', 'upgrade'),
+    metadata: nonEmpty('path', 'labels'),
+    spec: nonEmpty('uses', 'version', 'with', 'for', 'share', 'prefix', 'upgrade'),
   }
 }
 

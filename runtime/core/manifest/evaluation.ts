@@ -4,13 +4,13 @@
 import type { RuleSpec } from './document-kind.ts'
 import { pointerOf, type Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
-import { judgeOrder, type OrderQuestion } from './judge-order.ts'
+import { evaluateOrderRules, type OrderRulesInput } from './evaluate-order.ts'
 import type { Entries } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
 import { checkRule } from './rule-examples.ts'
-import type { RuleAnswer } from './rule-expression.ts'
+import type { RuleResult } from './rule-expression.ts'
 import type { EntryNotes } from './schema-notes.ts'
-import { checkValueSchema, misfitsOf, notesWithinTime, uncheckedProblem } from './value-schema.ts'
+import { checkValueSchema, schemaViolationsOf, notesWithinTime, uncheckedProblem } from './value-schema.ts'
 
 /** The evaluation was stopped. The text describes the exceeded limit. */
 export interface Exceeded {
@@ -23,7 +23,7 @@ interface Signatures {
   schema: { input: { schema: Schema; at: readonly Step[] }; output: readonly Problem[] }
   misfits: { input: { schema: Schema; entries: Entries; before: Entries }; output: readonly Problem[] }
   notes: { input: { schema: Schema; keys: readonly string[] }; output: readonly EntryNotes[] | Exceeded }
-  order: { input: OrderQuestion; output: readonly RuleAnswer[] | Exceeded }
+  order: { input: OrderRulesInput; output: readonly RuleResult[] | Exceeded }
 }
 
 export type TaskKind = keyof Signatures
@@ -33,24 +33,29 @@ export type TaskOutput<Kind extends TaskKind> = Signatures[Kind]['output']
 export interface Task<Kind extends TaskKind = TaskKind> {
   readonly kind: Kind
   readonly input: TaskInput<Kind>
-  /** The ConfigSet whose entries are in the input. Writes with the same subject take turns. */
+  /** The ConfigSet whose entries are in the input. Writes with the same subject are serialized. */
   readonly subject?: string
 }
 
-/** Returns the output of a task without waiting. */
+/** Returns the output of a task synchronously. */
 export type Evaluate = <Kind extends TaskKind>(task: Task<Kind>) => TaskOutput<Kind>
 
 /** Runs the tasks of one request. They share its time budget. */
 export type EvaluateAsync = <Kind extends TaskKind>(task: Task<Kind>) => Promise<TaskOutput<Kind>>
 
 export interface Evaluator {
-  /** Starts a request. `owner` is who asks: owners get turns, so that one cannot keep the others waiting. */
+  /**
+   * Starts a request. `owner` identifies the caller for fair scheduling, so that one caller cannot starve the others.
+   */
   forRequest(owner: string): EvaluateAsync
 }
 
 interface Definition<Kind extends TaskKind> {
   run(input: TaskInput<Kind>): TaskOutput<Kind>
-  /** A placeholder that lets a caller go on and find its other tasks. It accepts everything and seals everything. */
+  /**
+   * A placeholder that lets a caller continue and discover its other tasks. It accepts everything and seals
+   * everything.
+   */
   assumed(input: TaskInput<Kind>): TaskOutput<Kind>
   /** The output of a task that was stopped. It never accepts anything. */
   stopped(input: TaskInput<Kind>, why: string): TaskOutput<Kind>
@@ -68,7 +73,7 @@ const DEFINITIONS: { readonly [Kind in TaskKind]: Definition<Kind> } = {
     stopped: ({ at }, why) => [{ pointer: pointerOf(at), message: `the schema cannot be compiled: ${why}` }],
   },
   misfits: {
-    run: ({ schema, entries, before }) => misfitsOf(schema, entries, before),
+    run: ({ schema, entries, before }) => schemaViolationsOf(schema, entries, before),
     assumed: () => [],
     stopped: (_, why) => [uncheckedProblem(why)],
   },
@@ -79,7 +84,7 @@ const DEFINITIONS: { readonly [Kind in TaskKind]: Definition<Kind> } = {
     stopped: (_, exceeded) => ({ exceeded }),
   },
   order: {
-    run: judgeOrder,
+    run: evaluateOrderRules,
     assumed: ({ expressions }) => expressions.map(() => true),
     stopped: (_, exceeded) => ({ exceeded }),
   },

@@ -14,7 +14,7 @@ export interface UnknownField {
 
 const OPEN: Schema = { additionalProperties: true }
 
-/** The given schemas, and every schema that they apply to the same value through references and branches. */
+/** Returns the given schemas and every schema that they apply to the same value through references and branches. */
 export function applicableSchemas(form: Schema, schemas: readonly unknown[]): readonly Schema[] {
   const found = new Set<Schema>()
   const visit = (schema: unknown): void => {
@@ -35,7 +35,7 @@ export function listedFields(schemas: readonly Schema[]): readonly string[] {
   return [...new Set(schemas.flatMap(schema => Object.keys(mapAt(schema, 'properties'))))]
 }
 
-/** The schemas for the field `name` of an object. This runs the patterns of the form's author. */
+/** Returns the schemas for the field `name` of an object. Runs regular expressions from the form's author. */
 export function fieldSchemas(form: Schema, schemas: readonly Schema[], name: string): readonly Schema[] {
   const direct = schemas.flatMap(schema => {
     const own = ownSchemas(schema, name)
@@ -61,7 +61,7 @@ export function unknownNestedFields(form: Schema, values: unknown): readonly Unk
       return value.flatMap((item, index) => visit(itemSchemas(form, schemas, index), item, [...at, index]))
     if (!isSchema(value)) return []
     const known = listedFields(schemas)
-    const isClosed = at.length > 0 && known.length > 0 && !schemas.some(rulesOnOtherFields)
+    const isClosed = at.length > 0 && known.length > 0 && !schemas.some(constrainsOtherFields)
     return Object.entries(value).flatMap(([name, inner]) =>
       isClosed && !schemas.some(schema => mentions(schema, name))
         ? [{ at: [...at, name], value: inner, known }]
@@ -71,11 +71,11 @@ export function unknownNestedFields(form: Schema, values: unknown): readonly Unk
   return visit(applicableSchemas(form, [form]), values, [])
 }
 
-export function rulesOnOtherFields(schema: Schema): boolean {
+export function constrainsOtherFields(schema: Schema): boolean {
   return 'additionalProperties' in schema || 'unevaluatedProperties' in schema
 }
 
-/** A form that requires a field, or has it in a default, would otherwise refuse its own demand. */
+/** Otherwise a form that requires a field, or has it in a default, would reject that same field. */
 function mentions(schema: Schema, name: string): boolean {
   return (
     ownSchemas(schema, name).length > 0 ||

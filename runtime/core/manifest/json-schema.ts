@@ -1,12 +1,10 @@
-/** A JSON Schema 2020-12 document, as data. */
 export type Schema = Readonly<Record<string, unknown>>
 
-/** A reference to a component by its name. */
 export function ref(name: string): Schema {
   return { $ref: `${name}#` }
 }
 
-/** An object whose `required` members must be there; `optional` ones may; nothing else is promised. */
+/** An object schema with `required` and `optional` members. Other members are allowed. */
 export function object(
   required: Readonly<Record<string, Schema>>,
   optional: Readonly<Record<string, Schema>> = {},
@@ -14,7 +12,7 @@ export function object(
   return { type: 'object', required: Object.keys(required), properties: { ...required, ...optional } }
 }
 
-/** An object that a caller sends: unknown members are refused, so that a misspelt one is never ignored. */
+/** An object schema for requests. It rejects unknown members, so that a misspelled one is never ignored. */
 export function closed(
   required: Readonly<Record<string, Schema>>,
   optional: Readonly<Record<string, Schema>> = {},
@@ -25,12 +23,12 @@ export function closed(
 /** A symbol, so that validators and the OpenAPI document never see it. */
 const RENAMED_TO = Symbol('renamed to')
 
-/** The new name of a field whose schema came from `renamed`. */
+/** Returns the new name of a field whose schema came from `renamed`. */
 export function aliasOf(schema: Schema): string | undefined {
   return (schema as { readonly [RENAMED_TO]?: string })[RENAMED_TO]
 }
 
-/** The members for a field that was renamed. The API returns the value under both names. */
+/** Returns the members for a renamed field. The API returns the value under both names. */
 export function renamed<Old extends string, New extends string>(
   oldName: Old,
   newName: New,
@@ -71,6 +69,5 @@ export const integer: Schema = { type: 'integer', minimum: 0 }
 export const boolean: Schema = { type: 'boolean' }
 export const time: Schema = { type: 'string', format: 'date-time', description: 'ISO 8601, UTC' }
 export const digest: Schema = { type: 'string', pattern: '^[0-9a-f]{64}$', description: 'SHA-256' }
-/** Any JSON value. */
 export const anyValue: Schema = { description: 'any JSON value' }
 export const liveness = oneOf('alive', 'suspect', 'offline', 'left')

@@ -5,12 +5,12 @@ import type { ReadDocument } from './read-document.ts'
 import { API_VERSION } from './schemas.ts'
 import type { ReadValue } from './to-json.ts'
 
-/** A comment, a text in quotes, a number, a name, or any other character. What is not closed ends where it must. */
+/** Matches a comment, string literal, number, identifier or any other character. Tolerates unterminated tokens. */
 const TOKEN =
   /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|`(?:[^`\\]|\\[^])*`?|-?\d[\w.]*|[\w$]+|\n|\S/g
 const ESCAPE = /\\(?:u([0-9a-fA-F]{4})|([^]))/g
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r' }
-/** XState's functions that combine guards, and the parameter that their argument becomes. */
+/** XState's guard combinators, and the parameter that each one's argument becomes. */
 const OPERANDS = new Map([
   ['and', 'guards'],
   ['or', 'guards'],
@@ -22,13 +22,16 @@ interface Token {
   readonly line: number
 }
 
-/** Why code holds no machine that can be read. */
+/** Why no statechart could be read from the code. */
 export interface CodeProblem {
   readonly line: number
   readonly message: string
 }
 
-/** Whether a text is JavaScript or TypeScript with a machine, as Stately's editor exports and imports it. */
+/**
+ * Returns true for JavaScript or TypeScript with a statechart, in the format that Stately's editor exports and
+ * imports.
+ */
 export function isCode(text: string): boolean {
   return (
     /^\s*(\/\/|\/\*|(import|export|const)\s+[\w{*]|(createMachine|setup)\()/.test(text) &&
@@ -37,8 +40,8 @@ export function isCode(text: string): boolean {
 }
 
 /**
- * The argument of `createMachine` as JSON, with everything on the line where it stood. Nothing is run: the argument has
- * to be plain data, but for calls of `and`, `or` and `not`. What stands around it is not read.
+ * Extracts the argument of `createMachine` as JSON, preserving line numbers. Runs no code, so the argument must be
+ * plain data except for calls to `and`, `or` and `not`. Ignores the surrounding code.
  */
 export function machineInCode(code: string): string | CodeProblem {
   if (code.length > CODE_LENGTH_MAX)
@@ -78,7 +81,7 @@ function tokensOf(code: string): readonly Token[] {
   return tokens
 }
 
-/** What a token is in JSON, by its neighbours; undefined for one that is code. */
+/** Translates a token to JSON, using its neighbors. Returns undefined for a token that is not data. */
 function jsonOf(text: string, before: string, next: string): string | undefined {
   if (/^["'`]/.test(text)) return quoted(text)
   if (next === ':' && /^[\w$]+$/.test(text))
@@ -112,8 +115,8 @@ const MACHINE = '/spec/machine'
 const OPTIONS = '/spec/with'
 
 /**
- * A machine alone, as editors of statecharts export it, as the policy that declares it. Its name is its `id`, or else
- * that of its file; its options stand in `meta.with`. Every other document comes back as it is.
+ * Wraps a bare statechart, as exported by an editor, in a Policy document. The name comes from its `id` or else the
+ * file name, and the options from `meta.with`. Returns any other document unchanged.
  */
 export function machineAsDocument(read: ReadDocument, file: string): ReadDocument {
   const { value } = read

@@ -1,43 +1,44 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** Bytes of all manifests of one job, as UTF-8. */
+/** Maximum total size of one job's manifests, in UTF-8 bytes. */
 export const MANIFEST_BYTES_MAX = 20 * 1024 * 1024
-/** Documents of one job, over all its files. */
+/** Maximum number of documents in one job, across all files. */
 export const DOCUMENTS_MAX = 1_000
-/** Keys of one ConfigSet. */
+/** Maximum number of keys in one ConfigSet. */
 export const ENTRIES_MAX = 10_000
-/** Keys of one resolved bundle. */
+/** Maximum number of keys in one resolved bundle. */
 export const BUNDLE_KEYS_MAX = 10_000
-/** Bytes of one resolved bundle, or of one ConfigSet's entries, in canonical form. */
+/** Maximum canonical size of one resolved bundle, or of one ConfigSet's entries. */
 export const BUNDLE_BYTES_MAX = 16 * 1024 * 1024
-/** Bytes of the `spec` of one plain document, about: all of them are in the state. */
+/** Approximate maximum size of a plain document's `spec`. The state holds all of them. */
 export const DOCUMENT_BYTES_MAX = 256 * 1024
-/** Arrays and objects inside each other within one value. */
+/** Maximum nesting of arrays and objects in one value. */
 export const VALUE_DEPTH_MAX = 32
-/** ConfigSets that one group may layer. */
+/** Maximum number of ConfigSets that one group may layer. */
 export const GROUP_SETS_MAX = 100
-/** Programs that a group may expect of its nodes, and the longest name of one. */
+/** Maximum number of processes that a group may expect on its nodes, and the maximum name length. */
 export const GROUP_PROCESSES_MAX = 32
 export const PROCESS_NAME_LENGTH_MAX = 128
-/** Labels of one document, and the longest value of one. */
+/** Maximum number of labels on one document, and the maximum value length. */
 export const LABELS_MAX = 64
 export const LABEL_LENGTH_MAX = 256
-/** Longest text of a secret reference. */
 export const SECRET_REFERENCE_LENGTH_MAX = 2_048
-/** Characters of a file of JavaScript or TypeScript that holds a machine. */
+/** Maximum length of a JavaScript or TypeScript file with a statechart, in characters. */
 export const CODE_LENGTH_MAX = 256 * 1024
-/** Problems that are reported at once; more are only counted. */
+/** Maximum number of problems reported at once. The rest are only counted. */
 export const MANIFEST_ERRORS_MAX = 100
-/** Values of one document that are told because other readers of YAML take them for something else. */
-export const ASIDES_MAX = 10
-/** Lexical tokens of one file: what bounds memory, because a syntax tree costs far more than its text. */
+/** Maximum number of warnings per document about values that other YAML parsers read differently. */
+export const YAML_WARNINGS_MAX = 10
+/**
+ * Maximum number of lexical tokens in one file. This bounds memory, because a syntax tree is far larger than its text.
+ */
 export const LEXEMES_MAX = 1_000_000
-/** Open constructions of one file; the reader recurses over them. Far above what VALUE_DEPTH_MAX needs. */
+/** Maximum syntactic nesting in one file, because the parser recurses. Far above what `VALUE_DEPTH_MAX` needs. */
 export const SYNTAX_DEPTH_MAX = 256
-/** What aliases (`*name`) of one file may add, as characters plus nodes: the bound on "billion laughs". */
+/** Maximum expansion of one file's aliases (`*name`), in characters plus nodes. Prevents a "billion laughs" attack. */
 export const ALIAS_WEIGHT_MAX = 1024 * 1024
 
-/** Refuses (`KONOR_MANIFEST_TOO_LARGE`) more than one job may bring. */
+/** Throws `KONOR_MANIFEST_TOO_LARGE` if the sources exceed the size limit of one job. */
 export function refuseTooManyBytes(sources: readonly { readonly text: string }[]): void {
   let sizeBytes = 0
   for (const { text } of sources) sizeBytes += Buffer.byteLength(text)

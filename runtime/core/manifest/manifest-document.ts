@@ -1,94 +1,90 @@
 import { type Address, addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
-import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
 import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { Aside } from './read-document.ts'
+import type { YamlWarning } from './read-document.ts'
 import type { ReferenceRule } from './references.ts'
 
-/**
- * Key → value of one ConfigSet. Values are JSON; `{ $secret: "…" }` anywhere in one is an opaque reference.
- */
+/** The entries of one ConfigSet. Values are JSON, and `{ $secret: "…" }` anywhere in a value is an opaque reference. */
 export type Entries = Readonly<Record<string, CborValue>>
 
 export type Labels = Readonly<Record<string, string>>
 
-/** Where a document begins, for messages about it. Not part of what it declares. */
+/** Where a document starts, for error messages. Not part of the declaration. */
 export interface DocumentOrigin {
   readonly file: string
   readonly line: number
-  /** Values that other readers of YAML take for something else; the first ones. */
-  readonly asides?: readonly Aside[]
+  /** The first few values that other YAML parsers read differently. */
+  readonly asides?: readonly YamlWarning[]
 }
 
-/** Declares the entries of one path, wholly: keys that it does not name are removed from the head. */
+/** Declares all entries of one path. Keys that it omits are removed from the head. */
 export interface ConfigSetDocument {
   readonly kind: 'ConfigSet'
   readonly path: string
   readonly labels: Labels
   readonly entries: Entries
-  /** Keys that somebody wants in plain from now on, though their values were sealed; no manifest can say it. */
+  /** Sealed keys to store in plaintext from now on. A manifest cannot set this. */
   readonly unseal?: readonly string[]
   readonly origin: DocumentOrigin
 }
 
-/**
- * Declares a group: its ConfigSets, of which a later one overrides an earlier, and the name of its policy.
- */
+/** Declares a group with its ConfigSets and policy name. Later sets override earlier ones. */
 export interface GroupDocument {
   readonly kind: 'Group'
   readonly name: string
-  /** `metadata.namespace`: the Namespace that owns it. */
+  /** The owning Namespace, from `metadata.namespace`. */
   readonly namespace?: string
   readonly labels: Labels
   readonly sets: readonly string[]
   readonly policy: string
-  /** How long a node may be offline before the group does without it: a duration. */
+  /** How long a node may be offline before it counts as absent. */
   readonly absentAfter?: string
-  /** Programs that each node should run, by the names that they register with. */
+  /** The processes that each node should run, by registered name. */
   readonly processes?: readonly string[]
-  /** Takes the nodes to which tokens bound all these labels. */
+  /** Selects the nodes that have all of these token labels. */
   readonly nodes?: Labels
-  /** The namespace whose machines those are; left out: the cluster's own. */
+  /** The Namespace whose nodes are selected. Defaults to the cluster's own nodes. */
   readonly nodesOf?: string
   readonly origin: DocumentOrigin
 }
 
-/** Declares a named policy: a built-in one with its parameters, or a machine of the author's own. */
+/** Declares a named policy, which is either a built-in with parameters or a custom statechart. */
 export interface PolicyDocument {
   readonly kind: 'Policy'
   readonly name: string
-  /** `metadata.namespace`: the Namespace that owns it. */
+  /** The owning Namespace, from `metadata.namespace`. */
   readonly namespace?: string
   readonly labels: Labels
-  /** `machine` where it brings its own. */
+  /** A built-in policy's name, or `machine` for a custom statechart. */
   readonly uses: string
   readonly with: Readonly<Record<string, CborValue>>
   readonly machine?: StateConfig
-  /** Why it is to be used although it is refuted. */
+  /** The reason to use the policy although the model checker found a counterexample. */
   readonly unverified?: string
-  /** Of its verification, and in no manifest: what was not looked at, and what is likely not meant. */
+  /** Model checker results, never in a manifest: what it did not explore, and likely mistakes. */
   readonly bounded?: string
   readonly remarks?: readonly string[]
-  /** What its author expects of it. Central keeps none of them. */
+  /** The author's test scenarios. Central does not store them. */
   readonly scenarios?: readonly Scenario[]
   readonly origin: DocumentOrigin
 }
 
-/** Declares a thing that has no behaviour of its own: central keeps it, versions it and answers it. */
+/** Declares a resource with no behavior of its own. Central stores, versions and serves it. */
 export interface PlainDocument {
   readonly kind: 'Plain'
-  /** Its own kind, as addresses have it: `team`. */
+  /** The kind as it appears in addresses, such as `team`. */
   readonly of: string
-  /** Its name, or its path. */
+  /** The name or path. */
   readonly name: string
-  /** `metadata.namespace`: the Namespace that owns it. */
+  /** The owning Namespace, from `metadata.namespace`. */
   readonly namespace?: string
   readonly labels: Labels
   readonly spec: Readonly<Record<string, CborValue>>
-  /** Of an offer: its modules. They are part of its version, and kept as a blob. */
+  /** An offer's module files. They are part of its version and are stored as a blob. */
   readonly files?: Readonly<Record<string, Uint8Array>>
-  /** Where its kind names other things. Those have to be declared as long as this is. */
+  /** Where this kind references other resources, which must exist as long as this document does. */
   readonly references: readonly ReferenceRule[]
   readonly origin: DocumentOrigin
   /** Checks that have not run yet. `refuseFailedChecks` runs them. */
@@ -104,17 +100,16 @@ export interface DeferredCheck {
 
 export type ManifestDocument = ConfigSetDocument | GroupDocument | PolicyDocument | PlainDocument
 
-/** One text that holds manifests: its name (a file, or `request`) is what errors point at. */
+/** A text that contains manifests. Errors refer to `file`, which is a file name or `request`. */
 export interface ManifestSource {
   readonly file: string
   readonly text: string
-  /** By the name of each offer in it: the files of its modules, from their paths beside the manifest to base64. */
+  /** The module files of each offer, by offer name. Maps paths relative to the manifest to base64 content. */
   readonly offers?: Readonly<Record<string, Readonly<Record<string, string>>>>
-  /** In the same way: the octal mode of each file that does not have the default mode. */
+  /** The octal mode of each file with a non-default mode, keyed like `offers`. */
   readonly modes?: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 
-/** The address of what a document declares. */
 export function addressOfDocument(document: ManifestDocument): Address {
   switch (document.kind) {
     case 'ConfigSet':

@@ -4,7 +4,7 @@ import type { DocumentKind } from './document-kind.ts'
 import type { Schema } from './json-schema.ts'
 import { documentSchema } from './schemas.ts'
 
-/** JSON Schema (2020-12) of every document of a manifest: what editors complete and check it by. */
+/** Returns the JSON Schema (2020-12) that editors use to complete and validate manifests. */
 export function manifestSchema(kinds: readonly DocumentKind[]): Schema {
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
@@ -20,7 +20,7 @@ export function manifestSchema(kinds: readonly DocumentKind[]): Schema {
   }
 }
 
-/** The options of each built-in policy, and the machine of an own one. */
+/** Adds the options of each built-in policy, and the statechart schema for custom ones. */
 function policySpec(spec: Schema): Schema {
   const properties = spec['properties'] as Readonly<Record<string, Schema>>
   return {

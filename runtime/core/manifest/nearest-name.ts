@@ -1,9 +1,7 @@
-/** Longest text that is compared: a longer one is no slip of the fingers. */
+/** Longer text is not checked for typos. */
 const LENGTH_MAX = 64
 
-/**
- * The candidate that `text` most likely meant, if one is near: the hint "did you mean …". First wins a tie.
- */
+/** Returns the closest candidate for a "did you mean" hint, if one is close enough. The first wins a tie. */
 export function nearestName(text: string, candidates: Iterable<string>): string | undefined {
   if (text.length > LENGTH_MAX) return undefined
   let nearest: string | undefined
@@ -19,15 +17,15 @@ export function nearestName(text: string, candidates: Iterable<string>): string 
   return nearest
 }
 
-/** ` (did you mean "…"?)`, or nothing. */
+/** Returns ` (did you mean "…"?)`, or an empty string. */
 export function hintFor(text: string, candidates: Iterable<string>): string {
   const nearest = nearestName(text, candidates)
   return nearest === undefined ? '' : ` (did you mean "${nearest}"?)`
 }
 
 /**
- * Edit distance with insertions, deletions, substitutions and swaps of neighbours (optimal string alignment). Letters
- * count the same in either case.
+ * Case-insensitive edit distance with insertions, deletions, substitutions and adjacent transpositions (optimal string
+ * alignment).
  */
 export function editDistance(one: string, other: string): number {
   const [a, b] = [one.toLowerCase(), other.toLowerCase()]

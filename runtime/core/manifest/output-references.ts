@@ -1,12 +1,12 @@
-import type { Need } from '../../../actors/stack/context.ts'
+import type { OutputReference } from '../../../actors/stack/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import { pointerOf, type Step } from './json-pointer.ts'
 import type { Problem } from './problems.ts'
 
-/** The one key of a reference: `{ $output: "/platform/network#id" }`. */
+/** The only key of a reference: `{ $output: "/platform/network#id" }`. */
 export const OUTPUT_KEY = '$output'
-/** References in one order. */
+/** Maximum number of references in one operation. */
 export const NEEDS_MAX = 64
 
 type Values = Readonly<Record<string, CborValue>>
@@ -15,13 +15,16 @@ export function isReference(value: unknown): value is Values {
   return typeof value === 'object' && value !== null && Object.hasOwn(value, OUTPUT_KEY)
 }
 
-export function referenceTo({ path, output }: Pick<Need, 'path' | 'output'>): string {
+export function referenceTo({ path, output }: Pick<OutputReference, 'path' | 'output'>): string {
   return `${path}#${output}`
 }
 
-/** The references among the values of an order, and what is wrong with them. */
-export function referencesIn(values: Values): { readonly needs: Need[]; readonly problems: Problem[] } {
-  const needs: Need[] = []
+/** Finds and validates the output references in an operation's values. */
+export function referencesIn(values: Values): {
+  readonly needs: OutputReference[]
+  readonly problems: Problem[]
+} {
+  const needs: OutputReference[] = []
   const problems: Problem[] = []
   const refuse = (at: readonly Step[], message: string) =>
     problems.push({ pointer: pointerOf(['spec', 'with', ...at]), message })
@@ -44,11 +47,11 @@ export function referencesIn(values: Values): { readonly needs: Need[]; readonly
   return { needs, problems }
 }
 
-/** The values with what `valueOf` gives in the place of each reference. */
+/** Replaces each reference with the result of `valueOf`. */
 export function withNeeds(
   values: Values,
-  needs: readonly Need[],
-  valueOf: (need: Need) => CborValue,
+  needs: readonly OutputReference[],
+  valueOf: (need: OutputReference) => CborValue,
 ): Values {
   return needs.reduce((all, need) => replaced(all, need.at, valueOf(need)) as Values, values)
 }

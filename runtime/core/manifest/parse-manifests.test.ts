@@ -9,7 +9,7 @@ import { policyKind } from '../kinds/policy/policy.ts'
 import { parseManifests } from './parse-manifests.ts'
 import { nameSchema, pathSchema } from './schemas.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
+/** A normal run uses a tenth of the inputs of a full run. */
 const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const policies = new Map([
@@ -79,7 +79,7 @@ const NO_IS_TEXT = {
   message: 'a string here, but a boolean in YAML 1.1: write true or false, or put it in quotes',
 }
 
-test('documents keep their order, their values and the line they begin at', t => {
+test('preserves the order, values and starting line of documents', t => {
   t.deepEqual(parse(VALID), [
     {
       kind: 'ConfigSet',
@@ -112,7 +112,7 @@ test('documents keep their order, their values and the line they begin at', t =>
   ])
 })
 
-test('JSON means the same, also with escaped surrogate pairs', t => {
+test('parses JSON equivalently, including escaped surrogate pairs', t => {
   const entries = { a: 1, b: [true, null, 1.5, '\u{1f600}/"\\\n'], c: {} }
   const document = {
     apiVersion: 'konorkestra/v1',
@@ -136,7 +136,7 @@ test('JSON values survive the reader unchanged', t => {
         metadata: { path: '/a' },
         spec: { entries },
       }
-      // The comment makes it YAML: both readers must agree.
+      // The comment forces the YAML parser. Both parsers must agree.
       for (const text of [JSON.stringify(document), `# YAML\n${JSON.stringify(document)}`]) {
         const [parsed] = parse(text)
         t.like(parsed, { kind: 'ConfigSet' })
@@ -147,7 +147,7 @@ test('JSON values survive the reader unchanged', t => {
   )
 })
 
-test('JSON with a trap is refused at its line, also where JSON.parse would not mind', t => {
+test('rejects lossy JSON at its line, even if JSON.parse accepts it', t => {
   const withEntry = (entry: string) =>
     `\n{ "apiVersion": "konorkestra/v1", "kind": "ConfigSet",\n  "metadata": { "path": "/a" },\n  "spec": { "entries": {\n    ${entry}\n} } }`
   const cases: readonly (readonly [string, string])[] = [
@@ -183,7 +183,7 @@ function holdsReserved(value: unknown): boolean {
   )
 }
 
-test('every problem of every file is told at once, each at its place', t => {
+test('reports all problems of all files at once, each with its location', t => {
   const error = refusalOf(() =>
     parseManifests(
       [
@@ -204,7 +204,7 @@ test('every problem of every file is told at once, each at its place', t => {
   t.regex(error.errors[2]?.message ?? '', /did you mean "Group"/)
 })
 
-test('unknown and missing fields are named, with a hint', t => {
+test('reports unknown and missing fields with a hint', t => {
   t.deepEqual(
     problemsOf(
       'apiVersion: konorkestra/v1\nkind: Group\nmetadata: { name: a }\nspec:\n  sets: [/a]\n  polcy: strong',
@@ -225,7 +225,7 @@ test('unknown and missing fields are named, with a hint', t => {
   t.regex(problemsOf(VALID.replace('name: careful', 'name: strong'))[0] ?? '', /^14 \/metadata\/name/)
 })
 
-test('values that YAML reads by surprise are refused where they stand', t => {
+test('rejects surprising YAML values at their location', t => {
   const cases: readonly (readonly [string, string])[] = [
     ['    a: 1\n    a: 2', '7 /spec/entries/a'],
     ['    a: -0', '6 /spec/entries/a'],
@@ -261,7 +261,7 @@ test('values that YAML reads by surprise are refused where they stand', t => {
   }
 })
 
-test('what YAML 1.1 would have read otherwise stays what it looks like', t => {
+test('values that YAML 1.1 reads differently follow YAML 1.2', t => {
   const [document] = parse(
     withEntries(
       '    a: 2024-01-01\n    b: no\n    c: 1_000\n    d: 12:30:45\n    e: 0x10\n    f: &x [1]\n    g: *x',
@@ -274,7 +274,7 @@ test('what YAML 1.1 would have read otherwise stays what it looks like', t => {
   t.regex(problemsOf(`%YAML 1.1\n---\n${withEntries('    a: yes')}`)[0] ?? '', /%YAML 1\.2/)
 })
 
-test('bombs are refused within their bounds', t => {
+test('rejects alias bombs and other oversized input', t => {
   const laughs = Array.from({ length: 30 }, (_, n) => `    k${n + 1}: &k${n + 1} [*k${n}, *k${n}]`)
   const bomb = withEntries(`    k0: &k0 "ha"\n${laughs.join('\n')}`)
   t.regex(problemsOf(bomb)[0] ?? '', /aliases expand to more than/)
@@ -289,7 +289,7 @@ test('bombs are refused within their bounds', t => {
   t.is(problemsOf(withEntries(wide)).length, 101)
 })
 
-test('lists, fences and old line ends are read as they were meant', t => {
+test('accepts lists, Markdown fences and legacy line endings', t => {
   const [one, two] = [withEntries('    a: 1'), withEntries('    a: 1').replace('path: /a', 'path: /b')]
   const [first, second] = parse(`${one}---\n${two}`)
   const json = [one, two].map(text => toData(text))
@@ -312,13 +312,13 @@ test('lists, fences and old line ends are read as they were meant', t => {
   t.regex(problemsOf(spaces)[0] ?? '', /no-break space, U\+00A0/)
 })
 
-test('kinds that come later are told apart from mistakes', t => {
+test('distinguishes kinds that are not supported yet from mistakes', t => {
   const source = 'apiVersion: konorkestra/v1\nkind: Source\nmetadata: { name: a }\nspec: {}\n'
   t.is(refusalOf(() => parse(`${VALID}---\n${source}`)).code, 'KONOR_MANIFEST_KIND_UNAVAILABLE')
   t.is(refusalOf(() => parse(`${source}---\nkind: 1\n`)).code, 'KONOR_MANIFEST_INVALID')
 })
 
-test('one thing is declared once in a job, and nothing is not a job', t => {
+test('rejects duplicate resources and empty manifests', t => {
   t.deepEqual(problemsOf(`${withEntries('    a: 1')}---\n${withEntries('    a: 1')}`), [
     '8 /metadata/path duplicate ConfigSet /a: it is also declared at m.yaml:1',
   ])
@@ -326,7 +326,7 @@ test('one thing is declared once in a job, and nothing is not a job', t => {
   t.is(refusalOf(() => parseManifests([], kinds)).code, 'KONOR_MANIFEST_INVALID')
 })
 
-test('the schemas accept exactly the names and paths of the vocabulary', t => {
+test('the name and path schemas agree with isName and isPath', t => {
   const accepts = (schema: { minLength: number; maxLength: number; pattern: string }, text: string) =>
     text.length >= schema.minLength &&
     text.length <= schema.maxLength &&
@@ -344,7 +344,7 @@ test('the schemas accept exactly the names and paths of the vocabulary', t => {
   )
 })
 
-test('a mutated manifest is accepted whole or refused with places, and never crashes', t => {
+test('a mutated manifest is accepted or rejected with locations, and never crashes the parser', t => {
   const mutation = fc.record({
     at: fc.nat(VALID.length),
     cut: fc.nat(20),

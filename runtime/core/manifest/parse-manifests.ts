@@ -1,6 +1,6 @@
-import { hintAtSpaces } from './as-typed.ts'
+import { whitespaceHint } from './normalize-source.ts'
 import { deferringChecks } from './deferred-checks.ts'
-import { ASIDES_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
+import { YAML_WARNINGS_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
 import type { DeferredCheck, ManifestDocument, ManifestSource } from './manifest-document.ts'
 import { Problems, refusalOf } from './problems.ts'
 import type { ReadDocument } from './read-document.ts'
@@ -9,11 +9,14 @@ import type { DocumentKind } from './document-kind.ts'
 import { type Validated, validateDocument } from './validate-document.ts'
 
 /**
- * All documents of all files, in order, each wholly valid, or one error and nothing: `KONOR_MANIFEST_INVALID`
- * with every problem (file, line from 1, JSON pointer within the document, what was expected), at most 100
- * and a count of the rest. `KONOR_MANIFEST_KIND_UNAVAILABLE` when the only problem are kinds that come later;
- * `KONOR_MANIFEST_TOO_LARGE` past 20 MiB or 1,000 documents. `kinds` are those that are served.
- * With `deferChecks`, no CEL runs and no schema is compiled: the documents carry those checks as `deferred`.
+ * Parses and validates all documents of all files, in order. Returns all of them, or throws one error:
+ * - `KONOR_MANIFEST_INVALID`, with up to 100 problems and a count of the rest. Each has a file, a 1-based line, a JSON
+ *   pointer and what was expected.
+ * - `KONOR_MANIFEST_KIND_UNAVAILABLE`, if the only problems are kinds that are not supported yet.
+ * - `KONOR_MANIFEST_TOO_LARGE`, past 20 MiB or 1,000 documents.
+ *
+ * `kinds` are the supported kinds. With `deferChecks`, runs no CEL and compiles no schema. The documents carry those
+ * checks in `deferred`.
  */
 export function parseManifests(
   sources: readonly ManifestSource[],
@@ -25,7 +28,7 @@ export function parseManifests(
   const declared: Declared[] = []
   let seen = 0
   for (const source of sources) {
-    problems.hint = () => hintAtSpaces(source.text)
+    problems.hint = () => whitespaceHint(source.text)
     const found = readDocuments(source, (line, problem) => problems.add(source.file, () => line, problem))
     seen += found.length
     if (seen > DOCUMENTS_MAX) throw tooLarge(`more than ${DOCUMENTS_MAX} documents`, DOCUMENTS_MAX, seen)
@@ -50,10 +53,10 @@ function validate(
   problems: Problems,
 ): void {
   const { asides = [] } = read
-  const told = asides.length === 0 ? {} : { asides: asides.slice(0, ASIDES_MAX) }
+  const warnings = asides.length === 0 ? {} : { asides: asides.slice(0, YAML_WARNINGS_MAX) }
   const deferred: DeferredCheck[] = []
   const checks = deferChecks ? deferringChecks(read, deferred) : {}
-  const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...told }, kinds, checks)
+  const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...warnings }, kinds, checks)
   if ('document' in validated) {
     const { document } = validated
     if (deferred.length === 0) declared.push(validated)
@@ -68,9 +71,7 @@ function validate(
   }
 }
 
-/**
- * Two documents of one thing in one job contradict each other, even when equal: which of them is edited next?
- */
+/** Rejects two documents for one resource, even if they are equal, because it is unclear which one to edit next. */
 function refuseDuplicates(declared: readonly Declared[], problems: Problems): void {
   const first = new Map<string, ManifestDocument>()
   for (const { document, kind, name } of declared) {
@@ -87,5 +88,5 @@ function refuseDuplicates(declared: readonly Declared[], problems: Problems): vo
   }
 }
 
-/** As `parseManifests` with `deferChecks`. Other callers do not wait for a large manifest. */
+/** Like `parseManifests` with `deferChecks`, but a large manifest does not block other callers. */
 export type ReadManifests = (sources: readonly ManifestSource[]) => Promise<readonly ManifestDocument[]>

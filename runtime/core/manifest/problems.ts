@@ -1,30 +1,30 @@
 import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { MANIFEST_ERRORS_MAX } from './manifest-bounds.ts'
 
-/** One problem of one document, before its place is known as a line. */
+/** A problem in a document, before its pointer is resolved to a line. */
 export interface Problem {
   readonly pointer: string
   readonly message: string
 }
 
-/** Everything wrong that was found so far: the first ones kept, the rest only counted. */
+/** Collects problems. Stores the first ones and only counts the rest. */
 export class Problems {
   readonly #details: ErrorDetail[] = []
   #count = 0
   #unavailable = 0
-  /** What explains all problems of the text that is read now. */
+  /** A hint appended to every problem in the current source text. */
   hint: () => string = () => ''
 
   get count(): number {
     return this.#count
   }
 
-  /** Whether every problem is a kind that is not served yet. */
+  /** Whether every problem is a kind that is not supported yet. */
   get onlyUnavailable(): boolean {
     return this.#count > 0 && this.#unavailable === this.#count
   }
 
-  /** The kept ones, and one that tells how many were not kept. */
+  /** The stored problems, plus one that counts the omitted ones. */
   get details(): readonly ErrorDetail[] {
     const first = this.#details[0]
     if (first === undefined || this.#count <= this.#details.length) return this.#details
@@ -34,7 +34,7 @@ export class Problems {
     ]
   }
 
-  /** `lineOf` is only asked when the problem is kept: finding a line costs. */
+  /** Calls `lineOf` only if the problem is stored, because finding a line is slow. */
   add(file: string, lineOf: () => number, problem: Problem): void {
     this.#count++
     if (this.#details.length >= MANIFEST_ERRORS_MAX) return

@@ -1,17 +1,17 @@
 import type { Problem } from './problems.ts'
 import type { ReadValue } from './to-json.ts'
 
-/** A value that readers of another version of YAML take for something else. */
-export interface Aside extends Problem {
+/** A value that parsers of another YAML version read differently. */
+export interface YamlWarning extends Problem {
   readonly line: number
 }
 
-/** One document of a file: plain JSON with a way back to its lines. */
+/** One document of a file, as plain JSON with a mapping to source lines. */
 export interface ReadDocument {
   readonly value: ReadValue
-  readonly asides?: readonly Aside[]
-  /** Line (from 1) where a pointer's key, element or nearest existing ancestor stands. */
+  readonly asides?: readonly YamlWarning[]
+  /** Returns the 1-based line of a pointer's key, element or nearest existing ancestor. */
   lineOf(pointer: string): number
-  /** The pointer into what its author wrote, where that has another shape than `value`. */
+  /** Maps a pointer to the source as written, if that differs in shape from `value`. */
   written?(pointer: string): string
 }

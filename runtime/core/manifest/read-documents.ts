@@ -15,37 +15,35 @@ import {
 import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
 import { type Problem } from './problems.ts'
 import type { ManifestSource } from './manifest-document.ts'
-import { asTyped, fenceProblem } from './as-typed.ts'
+import { normalizeSource, fenceProblem } from './normalize-source.ts'
 import { documentsIn } from './documents-in.ts'
 import { isCode, machineAsDocument, machineInCode } from './machine-in-code.ts'
-import type { Aside, ReadDocument } from './read-document.ts'
+import type { YamlWarning, ReadDocument } from './read-document.ts'
 import { readJson } from './read-json.ts'
 import { type Findings, type ReadValue, toJson } from './to-json.ts'
 import { stepsOf } from './json-pointer.ts'
 
-/** Receives what is wrong, with its line. */
 export type OnProblem = (line: number, problem: Problem) => void
 
 const OPTIONS = {
   version: '1.2',
   strict: true,
-  // Tags of YAML 1.1 (!!binary, !!set, !!timestamp) are as unknown as any other: their values are not JSON.
+  // Treat YAML 1.1 tags (!!binary, !!set, !!timestamp) as unknown, because their values are not JSON.
   resolveKnownTags: false,
-  // Own checks, because the library's compares every pair of keys of a map and costs its square.
+  // Duplicate keys are checked separately, because the library's check is quadratic.
   uniqueKeys: false,
-  // Integers come exactly, so that one beyond 2^53 is refused instead of rounded.
+  // Parse integers exactly, so that one beyond 2^53 is rejected instead of rounded.
   intAsBigInt: true,
   prettyErrors: false,
   logLevel: 'silent',
 } as const
 
 /**
- * Reads the YAML 1.2 (so also JSON) documents of one file, in order; empty ones are left out. A document with
- * a problem is reported and not returned; after a problem with the syntax the rest of the file is not read.
- * Bounded in tokens and depth before any tree is built.
+ * Reads the non-empty YAML 1.2 or JSON documents of one file, in order. Reports and omits a document with a problem,
+ * and stops at a syntax error. Enforces token and depth limits before it builds a tree.
  */
 export function readDocuments(source: ManifestSource, onProblem: OnProblem): ReadDocument[] {
-  const typed = asTyped(source)
+  const typed = normalizeSource(source)
   const text = isCode(typed.text) ? machineInCode(typed.text) : typed.text
   if (typeof text !== 'string') {
     onProblem(text.line, { pointer: '', message: text.message })
@@ -57,12 +55,12 @@ export function readDocuments(source: ManifestSource, onProblem: OnProblem): Rea
   return found.flatMap(documentsIn).map(one => machineAsDocument(one, source.file))
 }
 
-/** The documents of a YAML file that another program has, too: what there is in it is taken as far as JSON goes. */
+/** Reads a YAML file that belongs to another program. Accepts anything that JSON can represent. */
 export function readForeignYaml(source: ManifestSource, onProblem: OnProblem): ReadDocument[] {
   return readYaml(source, onProblem, true)
 }
 
-/** Lines are only asked for when something is wrong: the slower reader finds them then. */
+/** Lines are needed only for errors, so the slower YAML parser computes them on demand. */
 function jsonDocument(source: ManifestSource, value: ReadValue): ReadDocument {
   let slow: ReadDocument | undefined
   const lineOf = (pointer: string): number => {
@@ -83,7 +81,7 @@ function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = fals
   )
   if (tokens === undefined) return []
   const documents: ReadDocument[] = []
-  // A file for others may say that it is YAML 1.1, and is read so.
+  // Another program's file may declare YAML 1.1, and is then parsed as such.
   for (const document of new Composer({ ...OPTIONS, ...(!isForeign && { schema: 'core' }) }).compose(
     tokens,
   )) {
@@ -93,10 +91,10 @@ function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = fals
       break
     }
     if (reportSyntax(document, lineAt, onProblem, isForeign)) break
-    const asides: Aside[] = []
+    const asides: YamlWarning[] = []
     const findings: Findings = {
       onProblem: (offset, problem) => onProblem(lineAt(offset), problem),
-      onAside: (offset, { pointer, message }) => asides.push({ line: lineAt(offset), pointer, message }),
+      onWarning: (offset, { pointer, message }) => asides.push({ line: lineAt(offset), pointer, message }),
     }
     const isVersioned = document.directives.yaml.explicit === true
     const value = toJson(document.contents, findings, { isForeign, isVersioned })
@@ -106,7 +104,7 @@ function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = fals
   return documents
 }
 
-/** The concrete syntax, or undefined after a bound was passed. */
+/** Returns the concrete syntax tree, or undefined if a limit was exceeded. */
 function parseTokens(
   text: string,
   lines: LineCounter,
@@ -137,7 +135,7 @@ function reportSyntax(
   onProblem: OnProblem,
   isForeign: boolean,
 ): boolean {
-  // Warnings are unknown tags and directives: what they would mean is lost, so they are errors here.
+  // Warnings are unknown tags and directives. Treat them as errors, because their meaning would be lost.
   const faults = [...document.errors, ...document.warnings]
   for (const fault of faults) {
     onProblem(lineAt(fault.pos[0]), { pointer: '', message: `expected YAML 1.2 or JSON: ${fault.message}` })
@@ -151,9 +149,8 @@ function reportSyntax(
 }
 
 /**
- * The offset where a pointer's target stands in its document: a member's key, an element's beginning, or that
- * of the nearest ancestor that exists. Follows aliases: the line is then where the anchored value was
- * written.
+ * Returns the offset of a pointer's target: a member's key, an element's start, or the nearest existing ancestor.
+ * Follows aliases to the anchored value.
  */
 function lineInDocument(document: Document.Parsed, pointer: string): number {
   let node: unknown = document.contents

@@ -2,9 +2,9 @@ import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
 import type { ReadValue } from './to-json.ts'
 
 /**
- * The value of a text that is one JSON object or array without any of the traps that `toJson` refuses; undefined for
- * everything else, which the YAML reader then reads or refuses with its place. JSON is YAML, but reading a
- * large bundle this way takes a tenth of the time.
+ * A fast path, about ten times faster than the YAML parser on a large bundle. Parses a JSON object or array that has
+ * none of the values that `toJson` rejects. Returns undefined otherwise, and the YAML parser then accepts the text or
+ * reports the location.
  */
 export function readJson(text: string): ReadValue | undefined {
   if (!/^\s*[{[]/.test(text)) return undefined
@@ -16,7 +16,7 @@ export function readJson(text: string): ReadValue | undefined {
   }
   const walk = { nodes: 0, members: 0 }
   if (!isPlain(value, 0, walk)) return undefined
-  // JSON.parse silently keeps the last of equal keys: then the text holds more members than the value.
+  // `JSON.parse` silently keeps the last duplicate key. The text then has more members than the value.
   return countMembers(text) === walk.members ? value : undefined
 }
 
@@ -44,7 +44,7 @@ const CLOSE_ARRAY = 0x5d
 const OPEN_OBJECT = 0x7b
 const CLOSE_OBJECT = 0x7d
 
-/** Whether `value`, read from this JSON text, lost nothing: of equal keys JSON.parse silently keeps the last. */
+/** Returns false if the JSON text for `value` has duplicate keys, which `JSON.parse` silently drops. */
 export function hasEachKeyOnce(text: string, value: unknown): boolean {
   return countMembers(text) === membersOf(value)
 }
@@ -56,7 +56,7 @@ function membersOf(value: unknown): number {
   return members
 }
 
-/** The colons outside strings of a valid JSON text. */
+/** Counts the colons outside strings in valid JSON text. */
 export function countMembers(text: string): number {
   let members = 0
   for (let at = 0; at < text.length; at++) {
@@ -68,8 +68,8 @@ export function countMembers(text: string): number {
 }
 
 /**
- * Whether a JSON text opens more arrays and objects inside each other than anything here reads. All that walks over a
- * value recurses, so this is asked of the text, before there is a value.
+ * Returns true if JSON text nests too deeply. Checks the text before parsing, because every traversal of the value
+ * recurses.
  */
 export function isTooDeep(text: string, depthMax: number = SYNTAX_DEPTH_MAX): boolean {
   let depth = 0
@@ -83,7 +83,7 @@ export function isTooDeep(text: string, depthMax: number = SYNTAX_DEPTH_MAX): bo
   return false
 }
 
-/** Where the string that begins at `start` ends: at the first quote behind an even number of backslashes. */
+/** Returns the index of the closing quote, which is the first quote after an even number of backslashes. */
 function endOfString(text: string, start: number): number {
   let at = start
   for (;;) {

@@ -1,14 +1,14 @@
 import { type Address, addressNamed } from '../../../actors/vocabulary/address.ts'
 
-/** A place where the documents of a kind name another declared thing. Plain data, so it can cross threads. */
+/** A location where documents of a kind reference another resource. Plain data, so it can cross threads. */
 export interface ReferenceRule {
-  /** The way from `spec` to a name. `*` stands for every item or member: `engines.*.runners`. */
+  /** The path from `spec` to a name. `*` matches every item or member: `engines.*.runners`. */
   readonly at: string
-  /** The kind that is named, as addresses have it. */
+  /** The referenced kind, as it appears in addresses. */
   readonly kind: string
   /**
-   * What the author needs at the named thing to add the reference. `control` is the publisher role, and is for
-   * operators where no Namespace governs the thing. `order` leaves the decision to the checks of a deployment's order.
+   * The access that an author needs on the target to add the reference. `control` means the publisher role, or an
+   * operator if no Namespace governs the target. `order` defers to the checks of a deployment operation.
    */
   readonly needs: 'viewer' | 'publisher' | 'control' | 'order'
   /** Names that exist without a declaration. */

@@ -1,9 +1,9 @@
 import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { RuleExample, RuleSpec } from './document-kind.ts'
 import type { Problem } from './problems.ts'
-import { answersOf, expressionFault, mayRead, planFacts, type RuleFacts } from './rule-expression.ts'
+import { evaluateRules, expressionFault, mayRead, planFacts, type RuleFacts } from './rule-expression.ts'
 
-/** What is wrong with a rule: its expression, or the first example that does not come true. */
+/** Validates a rule's expression and reports the first example that fails. */
 export function checkRule({ expression, examples = [] }: RuleSpec): readonly Problem[] {
   const fault = expressionFault(expression)
   if (fault !== undefined)
@@ -16,17 +16,20 @@ export function checkRule({ expression, examples = [] }: RuleSpec): readonly Pro
   return []
 }
 
-/** Undefined when the example comes true. An error denies an order, but an author should hear of it. */
+/**
+ * Returns undefined if the example passes. An evaluation error would deny an operation, but always fails an example so
+ * that the author notices.
+ */
 export function exampleProblem(expression: string, example: RuleExample): string | undefined {
-  const isAsked = example.plan?.deletion !== true || mayRead(expression, ['plan'])
-  const [answer = true] = isAsked ? answersOf([expression], factsOf(example)) : []
+  const applies = example.plan?.deletion !== true || mayRead(expression, ['plan'])
+  const [answer = true] = applies ? evaluateRules([expression], factsOf(example)) : []
   const expected = `expected the rule to ${example.expect} this example`
   if (typeof answer !== 'boolean') return `${expected}, but evaluation failed: ${answer.fault}`
   if (answer === (example.expect === 'allow')) return undefined
   return `${expected}, but the rule ${answer ? 'allows' : 'denies'} it`
 }
 
-/** What an example leaves out is empty. */
+/** Fields that an example omits default to empty. */
 function factsOf({ deployment, offer, plan = {}, by }: RuleExample): RuleFacts {
   const uses = deployment?.['uses'] ?? offer?.['name'] ?? ''
   const changes: readonly ResourceChange[] = plan.changes ?? []

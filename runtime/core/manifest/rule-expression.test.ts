@@ -9,7 +9,7 @@ import { KINDS } from '../../kinds.ts'
 const allows = (expression: string, given: Partial<RuleExample>) =>
   exampleProblem(expression, { name: 'it', expect: 'allow', ...given })
 
-test('a rule compares numbers as people do, and any text can be the name of a field', t => {
+test('a rule compares integers and floats by value, and any string can be a field name', t => {
   const deployment = { with: { n: 3, share: 0.5, list: [1, 2.5], constructor: 'x' }, for: ['shop'] }
   const truths = [
     'deployment.with.n <= 3 && deployment.with.n < 3.5 && deployment.with.n == 3.0 && deployment.with.n % 2 == 1',
@@ -19,7 +19,7 @@ test('a rule compares numbers as people do, and any text can be the name of a fi
   for (const expression of truths) t.is(allows(expression, { deployment }), undefined, expression)
 })
 
-test('an expression that cannot be right is named with its place', t => {
+test('an invalid expression is reported with its position', t => {
   t.regex(expressionFault('true &&\n 1 +* 2') ?? '', /line 2, column 5/)
   t.regex(expressionFault('true && order.size') ?? '', /order, at column 9/)
   t.regex(expressionFault('!has(deployment.wiht.public)') ?? '', /no field wiht.*"with"/)
@@ -27,14 +27,14 @@ test('an expression that cannot be right is named with its place', t => {
   t.truthy(expressionFault('('.repeat(4_000)))
 })
 
-test('a rule that has no answer says why', t => {
+test('a rule that fails to evaluate reports why', t => {
   t.regex(allows('deployment.with.public', {}) ?? '', /evaluation failed: .*public/)
   t.regex(allows('deployment.path', {}) ?? '', /not a boolean/)
   const slow = allows('deployment.path.matches("^(a+)+$")', { deployment: { path: `${'a'.repeat(60)}!` } })
   t.regex(slow ?? '', /evaluation exceeded/)
 })
 
-test('what an expression reads is found however it is written', t => {
+test('mayRead detects field access in every syntax', t => {
   const changes = ['plan', 'changes']
   const readers = ['has(plan.changes)', 'size(plan["changes"]) == 0', '[plan].all(p, size(p.changes) == 0)']
   for (const expression of readers) t.true(mayRead(expression, changes), expression)
@@ -42,7 +42,7 @@ test('what an expression reads is found however it is written', t => {
     t.false(mayRead(expression, changes), expression)
 })
 
-test('the rules of the guide are right, and an example that does not come true refuses its rule', t => {
+test('the rules in the guide are valid, and a failing example rejects its rule', t => {
   const guide = readFileSync(new URL('../../../../docs/guides/platform/rules.md', import.meta.url), 'utf8')
   const [, text = ''] = /```yaml\n(.*?)```/s.exec(guide) ?? []
   t.is(parseManifests([{ file: 'a', text }], KINDS).length, 2)

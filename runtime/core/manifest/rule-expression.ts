@@ -5,7 +5,7 @@ import { hintFor } from './nearest-name.ts'
 import { withinTime } from './value-schema.ts'
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 
-/** How long all rules about one order may take. */
+/** Time limit for all rules on one operation. */
 const RULES_MS_MAX = 500
 const COMPILED_MAX = 1_000
 const FAULT_LENGTH_MAX = 300
@@ -21,7 +21,7 @@ const RULE_VARIABLES = {
 type Variable = keyof typeof RULE_VARIABLES
 type Fields<Name extends Variable> = Readonly<Record<(typeof RULE_VARIABLES)[Name][number], unknown>>
 
-/** What a rule is asked about, as JSON. There is no plan yet when an order is accepted. */
+/** The input of a rule, as JSON. No plan exists yet when an operation is accepted. */
 export interface RuleFacts {
   readonly deployment: Fields<'deployment'>
   readonly offer: Fields<'offer'>
@@ -29,10 +29,10 @@ export interface RuleFacts {
   readonly by: Fields<'by'>
 }
 
-/** Whether a rule allows something, or why it cannot say. */
-export type RuleAnswer = boolean | { readonly fault: string }
+/** Whether a rule allows the operation, or why evaluation failed. */
+export type RuleResult = boolean | { readonly fault: string }
 
-/** A variable and the fields that lead into it: `['deployment', 'with', 'size']`. */
+/** A variable and a field path within it: `['deployment', 'with', 'size']`. */
 type Chain = readonly string[]
 
 type Compiled =
@@ -42,14 +42,14 @@ type Compiled =
 let environment: Cel.Environment | undefined
 const compiled = new Map<string, Compiled>()
 
-export interface PlanToJudge {
+export interface RulePlanInput {
   readonly counts: ChangeCounts
   readonly changes: readonly ResourceChange[]
   readonly notes?: readonly PlanNote[]
 }
 
-/** Optional fields get an empty text, so that a rule does not have to test for them. */
-export function planFacts({ counts, changes, notes = [] }: PlanToJudge, deletion: boolean): Fields<'plan'> {
+/** Optional fields default to an empty string, so that a rule does not have to test for them. */
+export function planFacts({ counts, changes, notes = [] }: RulePlanInput, deletion: boolean): Fields<'plan'> {
   return {
     ...counts,
     changes: changes.map(change => ({ why: '', ...change })),
@@ -58,33 +58,33 @@ export function planFacts({ counts, changes, notes = [] }: PlanToJudge, deletion
   }
 }
 
-/** Why this is no expression of a rule, with the place in it; undefined when it is one. */
+/** Returns why the expression is invalid, with the position, or undefined if it is valid. */
 export function expressionFault(expression: string): string | undefined {
   const made = compile(expression)
   return 'fault' in made ? made.fault : undefined
 }
 
-/** Whether an expression may look at this place, at a part of it, or at something that holds it. */
+/** Returns true if an expression may read this field path, a part of it, or an ancestor. */
 export function mayRead(expression: string, place: Chain): boolean {
   const made = compile(expression)
   const meets = (chain: Chain): boolean => chain.every((name, index) => name === (place[index] ?? name))
   return 'chains' in made && made.chains.some(meets)
 }
 
-/** The answer of each expression. The first one that runs out of time has the last answer. */
-export function answersOf(expressions: readonly string[], facts: RuleFacts): readonly RuleAnswer[] {
+/** Evaluates each expression. On a timeout, the results end with a fault for the expression that timed out. */
+export function evaluateRules(expressions: readonly string[], facts: RuleFacts): readonly RuleResult[] {
   const all = expressions.map(compile)
   const variables = celValue(facts) as Cel.Context
-  const answers: RuleAnswer[] = []
+  const answers: RuleResult[] = []
   withinTime(RULES_MS_MAX, () => {
-    for (const made of all) answers.push('fault' in made ? made : answerOf(made.run, variables))
+    for (const made of all) answers.push('fault' in made ? made : evaluateRule(made.run, variables))
   })
   return answers.length === all.length
     ? answers
     : [...answers, { fault: `evaluation exceeded ${RULES_MS_MAX} ms` }]
 }
 
-function answerOf(run: Cel.ParseResult, variables: Cel.Context): RuleAnswer {
+function evaluateRule(run: Cel.ParseResult, variables: Cel.Context): RuleResult {
   try {
     const answer: unknown = run(variables)
     return typeof answer === 'boolean' ? answer : { fault: 'the result is not a boolean' }
@@ -93,7 +93,10 @@ function answerOf(run: Cel.ParseResult, variables: Cel.Context): RuleAnswer {
   }
 }
 
-/** CEL tells `3` from `3.0`, and JSON does not: a whole number is an `int`. In a `Map` any text can be a key. */
+/**
+ * CEL distinguishes `3` from `3.0` and JSON does not, so whole numbers become `int`. A `Map` allows any string as a
+ * key.
+ */
 function celValue(value: unknown): unknown {
   if (Number.isSafeInteger(value)) return BigInt(value as number)
   if (Array.isArray(value)) return value.map(celValue)
@@ -102,28 +105,28 @@ function celValue(value: unknown): unknown {
 }
 
 function compile(expression: string): Compiled {
-  const made = compiled.get(expression) ?? compileAnew(expression)
+  const made = compiled.get(expression) ?? compileUncached(expression)
   if (compiled.size >= COMPILED_MAX) compiled.clear()
   compiled.set(expression, made)
   return made
 }
 
-function compileAnew(expression: string): Compiled {
+function compileUncached(expression: string): Compiled {
   const cel = (environment ??= loadEnvironment())
   try {
     const run = cel.parse(expression)
     const chains = chainsIn(run.ast)
     const { type = 'dyn', error } = run.check()
-    if (error !== undefined) return { fault: placed(expression, error) }
+    if (error !== undefined) return { fault: withPosition(expression, error) }
     if (type !== 'bool' && type !== 'dyn') return { fault: `the result has type ${type}, expected a boolean` }
     const fault = chains.map(unknownField).find(one => one !== undefined)
     return fault === undefined ? { run, chains } : { fault }
   } catch (thrown) {
-    return { fault: placed(expression, thrown) }
+    return { fault: withPosition(expression, thrown) }
   }
 }
 
-/** At the first rule, and not by `import()`: manifests are read and inputs are prepared without a pause. */
+/** Loads CEL lazily with `require`, because manifest parsing and input preparation are synchronous. */
 function loadEnvironment(): Cel.Environment {
   const { Environment } = createRequire(import.meta.url)('@marcbachmann/cel-js') as typeof Cel
   const made = new Environment({ homogeneousAggregateLiterals: false, enableOptionalTypes: true })
@@ -131,7 +134,7 @@ function loadEnvironment(): Cel.Environment {
   return made
 }
 
-/** The longest chains of fields in a syntax tree, whose nodes have their children in `args`. */
+/** Returns the maximal field chains in a syntax tree, whose nodes have their children in `args`. */
 function chainsIn(part: unknown): readonly Chain[] {
   if (Array.isArray(part)) return part.flatMap(chainsIn)
   if (typeof part !== 'object' || part === null || !('op' in part)) return []
@@ -149,7 +152,7 @@ function chainOf(node: Cel.ASTNode): Chain | undefined {
   return before !== undefined && typeof name === 'string' ? [...before, name] : undefined
 }
 
-/** Inside `has()` a misspelt field would be no error, and the rule would allow everything. */
+/** Inside `has()`, a misspelled field would cause no error and the rule would allow everything. */
 function unknownField([variable = '', field]: Chain): string | undefined {
   if (field === undefined || !Object.hasOwn(RULE_VARIABLES, variable)) return undefined
   const fields: readonly string[] = RULE_VARIABLES[variable as Variable]
@@ -157,7 +160,7 @@ function unknownField([variable = '', field]: Chain): string | undefined {
   return `${variable} has no field ${field}, only ${fields.join(', ')}${hintFor(field, fields)}`
 }
 
-function placed(expression: string, thrown: unknown): string {
+function withPosition(expression: string, thrown: unknown): string {
   const { range } = thrown as Partial<Cel.ParseError>
   if (range === undefined) return summaryOf(thrown)
   const lines = expression.slice(0, range.start).split('\n')

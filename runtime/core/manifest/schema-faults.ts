@@ -15,8 +15,8 @@ import {
 import { eachSchema, isOneResource, isSchema } from './schema-parts.ts'
 import { FORMAT_NAMES } from './value-formats.ts'
 
-/** The names of the family, with what each has to hold. */
-const KNOWN: Readonly<Record<string, (value: unknown) => string | undefined>> = {
+/** The `x-confman-` keywords, each with a validator for its value. */
+const EXTENSION_KEYWORDS: Readonly<Record<string, (value: unknown) => string | undefined>> = {
   [ALLOWED]: () => undefined,
   [DEPRECATED]: expectBoolean,
   [ENCRYPTED]: expectBoolean,
@@ -29,29 +29,29 @@ const KNOWN: Readonly<Record<string, (value: unknown) => string | undefined>> = 
 const ROTATION_DAYS_MAX = 36_500
 
 /**
- * A repetition of nothing but a repetition, as in `(a+)+`. It means the same as one of the two, and looks at a text
- * that does not fit in twice as many ways for each character. Other slow ones are found when they are slow.
+ * Matches directly nested quantifiers, as in `(a+)+`, which backtrack exponentially and are equivalent to a single
+ * quantifier. A timeout catches other slow patterns.
  */
-const REPEATED_TWICE = /(?<!\\)\((?:\?:)?(?:\[(?:\\.|[^\]\\])*\]|\\.|[^()[\]\\])[*+]\)(?:[*+]|\{\d+,\})/
+const NESTED_QUANTIFIERS = /(?<!\\)\((?:\?:)?(?:\[(?:\\.|[^\]\\])*\]|\\.|[^()[\]\\])[*+]\)(?:[*+]|\{\d+,\})/
 
-/** Words that said something to earlier or other schemas, and say nothing in 2020-12: what to write in their place. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
+/** Keywords of older or other schema dialects that have no effect in 2020-12, with their replacements. */
+const OBSOLETE_KEYWORDS: Readonly<Record<string, string>> = {
   $recursiveRef: '"$dynamicRef"',
   additionalItems: '"prefixItems" for the first elements and "items" for the rest',
   divisibleBy: '"multipleOf"',
   nullable: '"type": ["string", "null"], replacing "string" with the actual type',
 }
 
-/** Words that refuse values: one that is misspelt would let everything through. */
-const REFUSING = `type enum const format pattern required multipleOf allOf anyOf oneOf
+/** Assertion keywords. A misspelled one would accept every value. */
+const ASSERTION_KEYWORDS = `type enum const format pattern required multipleOf allOf anyOf oneOf
   maximum exclusiveMaximum minimum exclusiveMinimum maxLength minLength
   items prefixItems maxItems minItems uniqueItems contains maxContains minContains unevaluatedItems
   properties patternProperties additionalProperties propertyNames maxProperties minProperties unevaluatedProperties
   dependentRequired dependentSchemas`.split(/\s+/)
 
-/** What a schema says that no value would be held against, each with what to write in its place. */
+/** Finds schema keywords that would not be enforced, and suggests a replacement for each. */
 export function faultsIn(schema: Schema, at: readonly Step[]): readonly Problem[] {
-  const found = [...strangersIn(schema, at)]
+  const found = [...extensionProblemsIn(schema, at)]
   const isOne = isOneResource(schema)
   eachSchema(schema, at, (part, here) => {
     for (const [name, value] of Object.entries(part)) {
@@ -72,51 +72,55 @@ function faultOf(name: string, value: unknown): string | undefined {
     return `unknown format; expected one of ${[...FORMAT_NAMES].sort().join(', ')}${hintFor(value, FORMAT_NAMES)}`
   if (name === '$schema' && !/^https:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/.test(String(value)))
     return 'expected https://json-schema.org/draft/2020-12/schema, or no "$schema"'
-  if (Object.hasOwn(ELSEWHERE, name) && value !== false)
-    return `has no effect in JSON Schema 2020-12: use ${ELSEWHERE[name]}`
-  const meant = REFUSING.includes(name) ? undefined : REFUSING.find(one => isSlipOf(name, one))
+  if (Object.hasOwn(OBSOLETE_KEYWORDS, name) && value !== false)
+    return `has no effect in JSON Schema 2020-12: use ${OBSOLETE_KEYWORDS[name]}`
+  const meant = ASSERTION_KEYWORDS.includes(name)
+    ? undefined
+    : ASSERTION_KEYWORDS.find(one => isTypoOf(name, one))
   return meant === undefined ? undefined : `is not a JSON Schema keyword (did you mean "${meant}"?)`
 }
 
-/** Words of other programs may stand in a schema, so only the smallest slips count: `minlength`, `require`. */
-function isSlipOf(name: string, word: string): boolean {
+/** A schema may contain keywords for other tools, so only the smallest typos count: `minlength`, `require`. */
+function isTypoOf(name: string, word: string): boolean {
   return name.length >= 4 && Math.abs(name.length - word.length) <= 1 && editDistance(name, word) <= 1
 }
 
-/** Whether a `contains` looks at the same elements: the checker does not count what it found. */
+/** Returns true if a `contains` applies to the same elements. The validator does not count its matches as evaluated. */
 function hasContains(root: Schema, schema: Schema): boolean {
   const seen = new Set<unknown>()
-  const look = (part: unknown): boolean => {
+  const visit = (part: unknown): boolean => {
     if (!isSchema(part) || seen.has(part)) return false
     seen.add(part)
     const { allOf, anyOf, oneOf, if: condition, then, else: otherwise } = part
-    const beside = [allOf, anyOf, oneOf, condition, then, otherwise, referredBy(root, part)].flat()
-    return 'contains' in part || beside.some(look)
+    const inPlace = [allOf, anyOf, oneOf, condition, then, otherwise, referredBy(root, part)].flat()
+    return 'contains' in part || inPlace.some(visit)
   }
-  return look(schema)
+  return visit(schema)
 }
 
-function strangersIn(schema: unknown, at: readonly Step[]): readonly Problem[] {
-  if (Array.isArray(schema)) return schema.flatMap((one, index) => strangersIn(one, [...at, index]))
+function extensionProblemsIn(schema: unknown, at: readonly Step[]): readonly Problem[] {
+  if (Array.isArray(schema)) return schema.flatMap((one, index) => extensionProblemsIn(one, [...at, index]))
   if (typeof schema !== 'object' || schema === null) return []
   return Object.entries(schema).flatMap(([name, value]) => {
     const here = [...at, name]
     if (name.startsWith(PREFIX)) {
-      const fault = Object.hasOwn(KNOWN, name)
-        ? KNOWN[name]?.(value)
-        : `unknown keyword; expected ${Object.keys(KNOWN).join(', ')}`
+      const fault = Object.hasOwn(EXTENSION_KEYWORDS, name)
+        ? EXTENSION_KEYWORDS[name]?.(value)
+        : `unknown keyword; expected ${Object.keys(EXTENSION_KEYWORDS).join(', ')}`
       return fault === undefined ? [] : [{ pointer: pointerOf(here), message: fault }]
     }
     if (DATA.has(name)) return []
-    if (name === 'pattern' && typeof value === 'string' && REPEATED_TWICE.test(value))
+    if (name === 'pattern' && typeof value === 'string' && NESTED_QUANTIFIERS.test(value))
       return [
         {
           pointer: pointerOf(here),
           message: 'has nested quantifiers, which can cause catastrophic backtracking',
         },
       ]
-    if (!NAMES.has(name)) return strangersIn(value, here)
-    return Object.entries((value ?? {}) as object).flatMap(([key, one]) => strangersIn(one, [...here, key]))
+    if (!NAMES.has(name)) return extensionProblemsIn(value, here)
+    return Object.entries((value ?? {}) as object).flatMap(([key, one]) =>
+      extensionProblemsIn(one, [...here, key]),
+    )
   })
 }
 

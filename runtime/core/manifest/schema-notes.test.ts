@@ -5,7 +5,7 @@ import { notesOf, sealsAnything } from './schema-notes.ts'
 const sealed = { 'x-confman-encrypted': true }
 const inPin = { properties: { pin: sealed } }
 
-test('a value is sealed wherever its schema says so', t => {
+test('an encryption annotation seals a value from any applicable subschema', t => {
   const schemas: Readonly<Record<string, Schema>> = {
     plainly: inPin,
     'inside of it': { properties: { pin: { items: { properties: { code: sealed } } } } },
@@ -23,7 +23,7 @@ test('a value is sealed wherever its schema says so', t => {
   for (const [how, schema] of Object.entries(schemas)) t.true(notesOf(schema, 'pin').isEncrypted, how)
 })
 
-test('and nowhere else', t => {
+test('an annotation that does not apply to a value does not seal it', t => {
   const schemas: Readonly<Record<string, Schema>> = {
     'another entry': { properties: { password: sealed, pin: {} } },
     'said to be plain': { properties: { pin: { 'x-confman-encrypted': false } } },
@@ -35,7 +35,7 @@ test('and nowhere else', t => {
   t.false(sealsAnything({ properties: { pin: { 'x-confman-rotation-days': 3 } } }))
 })
 
-test('of several ages the shortest counts', t => {
+test('the shortest rotation period wins', t => {
   const aged = (days: number) => ({ properties: { pin: { 'x-confman-rotation-days': days } } })
   t.is(notesOf({ allOf: [aged(90), aged(30)] }, 'pin').rotationDays, 30)
   t.is(notesOf(aged(90), 'limit').rotationDays, undefined)

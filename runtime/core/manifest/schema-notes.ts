@@ -6,7 +6,7 @@ export const DEPRECATED = `${PREFIX}deprecated`
 export const ENCRYPTED = `${PREFIX}encrypted`
 export const ROTATION_DAYS = `${PREFIX}rotation-days`
 
-/** Members whose own members are names of the author's, or plain data. */
+/** Keywords whose members are user-defined names. `DATA` lists those that hold plain data. */
 export const NAMES: ReadonlySet<string> = new Set([
   'properties',
   'patternProperties',
@@ -16,49 +16,49 @@ export const NAMES: ReadonlySet<string> = new Set([
 ])
 export const DATA: ReadonlySet<string> = new Set(['const', 'default', 'enum', 'examples', ALLOWED])
 
-/** Members that say more about the very value that a schema is of. */
+/** In-place applicators, whose subschemas apply to the same value. */
 const IN_PLACE = ['allOf', 'anyOf', 'oneOf', 'if', 'then', 'else', 'not', 'dependentSchemas'] as const
 
-/** What a schema wants of the value of one entry, besides its form. */
+/** A schema's annotations for one entry. */
 export interface EntryNotes {
-  /** It is sealed at rest. A part of it that is to be sealed seals all of it. */
+  /** Whether the value is sealed at rest. Marking any part seals the whole value. */
   readonly isEncrypted: boolean
-  /** How old it may become, in days. */
+  /** The maximum age in days. */
   readonly rotationDays: number | undefined
 }
 
 const NO_NOTES: EntryNotes = { isEncrypted: false, rotationDays: undefined }
 const noted = new WeakMap<Schema, boolean>()
 
-/** Whether a schema seals anything. */
 export function sealsAnything(schema: Schema): boolean {
-  return hasNotes(schema) && says(schema, schema, ENCRYPTED).includes(true)
+  return hasNotes(schema) && keywordValues(schema, schema, ENCRYPTED).includes(true)
 }
 
-/** Whether anything in the schema is to be sealed, or changed from time to time: most schemas say nothing of it. */
+/** Returns true if the schema has any encryption or rotation annotation. Most have none. */
 export function hasNotes(schema: Schema): boolean {
   const known = noted.get(schema)
   if (known !== undefined) return known
-  const found = says(schema, schema, ENCRYPTED).length + says(schema, schema, ROTATION_DAYS).length > 0
+  const found =
+    keywordValues(schema, schema, ENCRYPTED).length + keywordValues(schema, schema, ROTATION_DAYS).length > 0
   noted.set(schema, found)
   return found
 }
 
 /**
- * The notes for an entry. Its value has no say: a schema that seals it in one branch of a choice, or under a condition,
- * always seals it, so that a value which fits nothing is not written down in plain.
+ * Returns the annotations for an entry, regardless of its value. An annotation in any branch or condition always seals
+ * the entry, so that a value that matches no branch is not stored in plaintext.
  */
 export function notesOf(schema: Schema, entry: string): EntryNotes {
   if (!hasNotes(schema)) return NO_NOTES
   const schemas = schemasOf(schema, schema, entry, new Set())
-  const days = schemas.flatMap(one => says(schema, one, ROTATION_DAYS))
+  const days = schemas.flatMap(one => keywordValues(schema, one, ROTATION_DAYS))
   return {
-    isEncrypted: schemas.some(one => says(schema, one, ENCRYPTED).includes(true)),
+    isEncrypted: schemas.some(one => keywordValues(schema, one, ENCRYPTED).includes(true)),
     rotationDays: days.length === 0 ? undefined : Math.min(...days.map(Number)),
   }
 }
 
-/** The schemas of one member of an object that `node` describes. */
+/** Returns the schemas for one member of the object that `node` describes. */
 function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown>): unknown[] {
   if (!isObject(node) || seen.has(node)) return []
   seen.add(node)
@@ -83,21 +83,21 @@ function partsOf(member: unknown, name: string): readonly unknown[] {
   return name === 'dependentSchemas' && isObject(member) ? Object.values(member) : [member]
 }
 
-/** What a schema, or anything in it, says under a name. */
-function says(root: Schema, node: unknown, name: string, seen: Set<unknown> = new Set()): unknown[] {
+/** Collects the values of a keyword in a schema and all of its subschemas. */
+function keywordValues(root: Schema, node: unknown, name: string, seen: Set<unknown> = new Set()): unknown[] {
   if (typeof node !== 'object' || node === null || seen.has(node)) return []
   seen.add(node)
   const inside = Object.entries(node).flatMap(([key, value]) => {
     if (key === name) return [value]
     if (DATA.has(key)) return []
     const parts = NAMES.has(key) && isObject(value) ? Object.values(value) : [value]
-    return parts.flatMap(one => says(root, one, name, seen))
+    return parts.flatMap(one => keywordValues(root, one, name, seen))
   })
   const referred = isObject(node) ? referredBy(root, node) : []
-  return [...inside, ...referred.flatMap(one => says(root, one, name, seen))]
+  return [...inside, ...referred.flatMap(one => keywordValues(root, one, name, seen))]
 }
 
-/** A reference by an anchor, or by an address, may mean anything in the schema: then all of it counts. */
+/** A reference by anchor or URI could target anything in the schema, so it resolves to the root. */
 export function referredBy(
   root: Schema,
   { $ref, $dynamicRef }: Readonly<Record<string, unknown>>,

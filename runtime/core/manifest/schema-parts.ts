@@ -1,7 +1,7 @@
 import type { Step } from './json-pointer.ts'
 import { type Schema, text } from './json-schema.ts'
 
-/** Members of a schema that hold another schema, a list of some, or some by names of the author's. */
+/** Keywords that hold one subschema, a list of subschemas, or a map of them. */
 const ONE = new Set([
   'additionalProperties',
   'contains',
@@ -18,7 +18,7 @@ const ONE = new Set([
 const LISTS = new Set(['allOf', 'anyOf', 'oneOf', 'prefixItems'])
 const NAMED = new Set(['$defs', 'definitions', 'dependentSchemas', 'patternProperties', 'properties'])
 
-/** The schema with each one that stands directly in it changed. What is no schema stays: data, and unknown names. */
+/** Maps the direct subschemas of a schema. Leaves data and unknown keywords unchanged. */
 export function mapParts(schema: Schema, change: (part: unknown, at: readonly Step[]) => unknown): Schema {
   const members = Object.entries(schema).map(([name, value]): [string, unknown] => {
     if (ONE.has(name)) return [name, change(value, [name])]
@@ -33,18 +33,18 @@ export function mapParts(schema: Schema, change: (part: unknown, at: readonly St
   return Object.fromEntries(members)
 }
 
-/** Looks at a schema and at each one in it, the outermost first. */
+/** Visits a schema and all of its subschemas in pre-order. */
 export function eachSchema(
   schema: unknown,
   at: readonly Step[],
-  see: (schema: Schema, at: readonly Step[]) => void,
+  visit: (schema: Schema, at: readonly Step[]) => void,
 ): void {
   if (!isSchema(schema)) return
-  see(schema, at)
-  mapParts(schema, (part, more) => eachSchema(part, [...at, ...more], see))
+  visit(schema, at)
+  mapParts(schema, (part, more) => eachSchema(part, [...at, ...more], visit))
 }
 
-/** Whether no part has an `$id` of its own, from which its references would start. */
+/** Returns true if no subschema has its own `$id`, which would change the base of its references. */
 export function isOneResource(schema: Schema): boolean {
   let isOne = true
   eachSchema(schema, [], (part, { length }) => {
@@ -53,7 +53,7 @@ export function isOneResource(schema: Schema): boolean {
   return isOne
 }
 
-/** `true` and `false` are schemas, too: ones that say nothing more. */
+/** Returns false for the boolean schemas `true` and `false`, which have no keywords. */
 export function isSchema(value: unknown): value is Schema {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -4,12 +4,11 @@ import type { DocumentKind } from './document-kind.ts'
 import { closed, type Schema } from './json-schema.ts'
 import { LABELS_MAX, LABEL_LENGTH_MAX } from './manifest-bounds.ts'
 
-/** What every manifest document says of its version. */
 export const API_VERSION = 'konorkestra/v1'
 
 const SEGMENT = '[a-z0-9]([a-z0-9._-]{0,126}[a-z0-9])?'
 
-/** As `isName` says; `expected` is what a message asks for. */
+/** Matches `isName`. Error messages use `description`. */
 export const nameSchema = {
   type: 'string',
   minLength: 1,
@@ -18,7 +17,7 @@ export const nameSchema = {
   description: 'Lower-case letters, digits, `-`, `.` and `_`. Starts and ends with a letter or digit.',
 } as const
 
-/** As `isPath` says. */
+/** Matches `isPath`. */
 export const pathSchema = {
   type: 'string',
   minLength: 2,
@@ -40,14 +39,13 @@ const labelsSchema = {
   additionalProperties: { type: 'string', maxLength: LABEL_LENGTH_MAX },
 } as const
 
-/** What a token binds, and what a group selects by. */
+/** The schema for token labels and group selectors. */
 export const nodeLabelsSchema = {
   ...labelsSchema,
   minProperties: 1,
   maxProperties: BOUND_LABELS_MAX,
 } as const
 
-/** The schema of a whole document of a kind. */
 export function documentSchema({ kind, namedBy, spec, isOwnable }: DocumentKind): Schema {
   const named = { [namedBy]: namedBy === 'name' ? nameSchema : pathSchema }
   return closed({

@@ -3,26 +3,26 @@ import { type Step, pointerOf } from './json-pointer.ts'
 import { ALIAS_WEIGHT_MAX } from './manifest-bounds.ts'
 import type { Problem } from './problems.ts'
 
-/** JSON as it was read: every number is finite and exact or was refused. */
+/** A parsed JSON value. Every number is finite and exact. */
 export type ReadValue = null | boolean | number | string | ReadValue[] | { [key: string]: ReadValue }
 
-/** Where a value stands, and what there is to say of it. */
+/** Receives a problem or warning with its source offset. */
 export type OnFinding = (offset: number, finding: Problem) => void
 
-/** Callbacks for what is refused, and for what is taken though other YAML readers take it for something else. */
+/** Callbacks for rejected values, and for accepted values that other YAML parsers read differently. */
 export interface Findings {
   readonly onProblem: OnFinding
-  readonly onAside: OnFinding
+  readonly onWarning: OnFinding
 }
 
 /**
- * A syntax tree as plain JSON. Refuses what JSON values cannot say or YAML says by surprise: keys that are
- * not text, duplicate keys, merge keys, -0, NaN, infinities, integers beyond 2^53 - 1 or with a 0 in front, lone
- * surrogates, aliases of nothing or of themselves or beyond their bound; some of these it takes in a `foreign` file.
- * Answers undefined after any of them; each is reported.
+ * Converts a YAML syntax tree to plain JSON. Reports each value that JSON cannot represent or that YAML reads
+ * surprisingly, and then returns undefined. These are non-string, duplicate and merge keys, -0, NaN, infinities,
+ * integers beyond 2^53 - 1 or with a leading 0, lone surrogates, and dangling, cyclic or oversized aliases.
+ * `isForeign` accepts some of them.
  */
-export function toJson(root: ParsedNode | null, findings: Findings, manners: Manners): ReadValue | undefined {
-  const reader = new TreeReader(findings, manners)
+export function toJson(root: ParsedNode | null, findings: Findings, mode: ReadMode): ReadValue | undefined {
+  const reader = new TreeReader(findings, mode)
   const value = reader.read(root)
   return reader.refused ? undefined : value
 }
@@ -34,18 +34,18 @@ interface Anchored {
 
 class TreeReader {
   readonly #findings: Findings
-  readonly #manners: Manners
+  readonly #mode: ReadMode
   readonly #steps: Step[] = []
-  /** Undefined while the anchored value is still being read: an alias inside it would be endless. */
+  /** An entry is undefined while its value is being read, which detects a cyclic alias. */
   readonly #anchors = new Map<string, Anchored | undefined>()
-  /** Nodes and characters read so far, with what aliases stand for. */
+  /** Nodes and characters read so far, including alias expansions. */
   #weight = 0
   #aliasWeight = 0
   refused = false
 
-  constructor(findings: Findings, manners: Manners) {
+  constructor(findings: Findings, mode: ReadMode) {
     this.#findings = findings
-    this.#manners = manners
+    this.#mode = mode
   }
 
   read(node: ParsedNode | null | undefined): ReadValue {
@@ -79,7 +79,7 @@ class TreeReader {
     const map: { [key: string]: ReadValue } = {}
     const merged: ReadValue[] = []
     for (const { key: keyNode, value: valueNode } of items) {
-      if (this.#manners.isForeign && isMergeKey(keyNode)) {
+      if (this.#mode.isForeign && isMergeKey(keyNode)) {
         merged.push(this.read(valueNode as ParsedNode | null))
         continue
       }
@@ -88,7 +88,7 @@ class TreeReader {
       this.#steps.push(key)
       if (Object.hasOwn(map, key)) this.#refuse(offsetOf(keyNode), 'duplicate key')
       const value = this.read(valueNode as ParsedNode | null)
-      // A plain assignment to this one name would set the prototype and lose the entry.
+      // Assigning to this key would set the prototype and lose the entry.
       if (key === '__proto__')
         Object.defineProperty(map, key, { value, enumerable: true, configurable: true, writable: true })
       else map[key] = value
@@ -97,7 +97,7 @@ class TreeReader {
     return merged.length === 0 ? map : this.#merge(merged.flat(), map, offsetOf(items[0]?.key))
   }
 
-  /** What a map says itself counts; of those merged into it an earlier one. */
+  /** The map's own keys win, then those of earlier merged maps. */
   #merge(others: readonly ReadValue[], own: { [key: string]: ReadValue }, offset: number): ReadValue {
     if (others.every(other => typeof other === 'object' && other !== null && !Array.isArray(other)))
       return Object.fromEntries([...others.toReversed(), own].flatMap(map => Object.entries(map ?? {})))
@@ -106,7 +106,7 @@ class TreeReader {
 
   #key(node: unknown): string | undefined {
     const offset = offsetOf(node)
-    const takesNumbers = this.#manners.isForeign || this.#isInDelays()
+    const takesNumbers = this.#mode.isForeign || this.#isInDelays()
     const key = takesNumbers && isScalar(node) ? textOfKey(node) : isScalar(node) ? node.value : null
     if (typeof key !== 'string') {
       const shown =
@@ -126,7 +126,7 @@ class TreeReader {
     return key
   }
 
-  /** The keys of `after` in the machine of a policy may be numbers of milliseconds, as XState has them. */
+  /** As in XState, the keys of `after` in a policy's statechart may be numbers of milliseconds. */
   #isInDelays(): boolean {
     const [first, second] = this.#steps
     const isMachine = first === 'spec' ? second === 'machine' : first === 'states' || first === 'after'
@@ -134,13 +134,13 @@ class TreeReader {
   }
 
   #scalar(node: Scalar): ReadValue {
-    const found = scalarValue(node.value, node.source ?? '', node.type === 'PLAIN', this.#manners)
+    const found = scalarValue(node.value, node.source ?? '', node.type === 'PLAIN', this.#mode)
     const offset = offsetOf(node)
     if ('refused' in found) return this.#refuse(offset, found.refused)
     const { value, aside } = found
     if (typeof value === 'string') this.#weight += value.length
     if (aside !== undefined)
-      this.#findings.onAside(offset, { pointer: pointerOf(this.#steps), message: aside })
+      this.#findings.onWarning(offset, { pointer: pointerOf(this.#steps), message: aside })
     return value
   }
 
@@ -153,8 +153,7 @@ class TreeReader {
       return this.#refuse(offset, `cannot resolve the alias *${name.slice(0, 64)}: ${found}`)
     }
     this.#aliasWeight += anchored.weight
-    // The value is shared, not copied: only what is later encoded grows, and that is what the bound keeps
-    // small.
+    // The value is shared, not copied. Only its later encoding grows, and the limit bounds that.
     this.#weight += anchored.weight
     if (this.#aliasWeight <= ALIAS_WEIGHT_MAX) return anchored.value
     return this.#refuse(offset, `aliases expand to more than ${ALIAS_WEIGHT_MAX} characters`)
@@ -171,7 +170,7 @@ function isMergeKey(node: unknown): boolean {
   return isScalar(node) && node.type === 'PLAIN' && node.source === '<<'
 }
 
-/** A key that is a number or a truth value is the text that stands there, as JSON has it. */
+/** Converts a number or boolean key to its source text, because JSON keys are strings. */
 function textOfKey({ value, source }: Scalar): unknown {
   return typeof value === 'string' ? value : source
 }
@@ -180,22 +179,24 @@ function offsetOf(node: unknown): number {
   return isScalar(node) || isMap(node) || isSeq(node) || isAlias(node) ? (node.range?.[0] ?? 0) : 0
 }
 
-/** How strictly a file is read: one that was written for us, or one that another program has, too. */
-export interface Manners {
-  /** Numbers that JSON cannot hold are their text, keys may be numbers, and `<<` merges. */
+/** How strictly to read a file. */
+export interface ReadMode {
+  /**
+   * The file belongs to another program. Unrepresentable numbers become strings, keys may be numbers, and `<<` merges.
+   */
   readonly isForeign: boolean
-  /** It says itself which version of YAML it is: no reader takes it for another. */
+  /** The file declares its YAML version, so no parser can misread it. */
   readonly isVersioned: boolean
 }
 
-/** What became of one scalar. An `aside` tells what others take it for. */
+/** The result for one scalar. `aside` is a warning about how other parsers read it. */
 export type ScalarValue =
   | { readonly value: null | boolean | number | string; readonly aside?: string }
   | { readonly refused: string }
 
-/** Plain scalars that the two versions of YAML read otherwise; a number with a 0 in front is a number for both. */
+/** Plain scalars that YAML 1.1 and 1.2 read differently. A number with a leading 0 is a number in both. */
 const OLD_OCTAL = /^[-+]?0[0-9]+$/
-const ASIDES: readonly (readonly [written: RegExp, aside: string])[] = [
+const AMBIGUOUS_SCALARS: readonly (readonly [written: RegExp, aside: string])[] = [
   [
     /^(yes|Yes|YES|no|No|NO|on|On|ON|off|Off|OFF)$/,
     'a string here, but a boolean in YAML 1.1: write true or false, or put it in quotes',
@@ -220,17 +221,17 @@ const NO_NEGATIVE_ZERO = '-0 is not supported: write 0'
 const NO_BIG_INTEGER = 'expected an integer within plus or minus 2^53 - 1: put a larger one in quotes'
 const NO_NUMBER = 'a string, because JSON cannot represent this number'
 
-/** The value of a scalar as JSON has it. `source` is how it is written; only a plain one can be taken otherwise. */
-function scalarValue(value: unknown, source: string, isPlain: boolean, manners: Manners): ScalarValue {
-  const isOpen = isPlain && !manners.isVersioned
+/** Converts a scalar to JSON. `source` is its text. Only a plain (unquoted) scalar can be ambiguous. */
+function scalarValue(value: unknown, source: string, isPlain: boolean, mode: ReadMode): ScalarValue {
+  const isAmbiguous = isPlain && !mode.isVersioned
   switch (typeof value) {
     case 'string':
       if (!value.isWellFormed()) return { refused: 'expected valid Unicode, found a lone surrogate' }
-      return isOpen ? withAside(value, source) : { value }
+      return isAmbiguous ? withWarning(value, source) : { value }
     case 'bigint':
     case 'number':
-      if (isOpen && typeof value === 'bigint' && OLD_OCTAL.test(source)) return { refused: NO_OLD_OCTAL }
-      return numberIn(Number(value), source, isOpen, manners.isForeign)
+      if (isAmbiguous && typeof value === 'bigint' && OLD_OCTAL.test(source)) return { refused: NO_OLD_OCTAL }
+      return numberIn(Number(value), source, isAmbiguous, mode.isForeign)
     case 'boolean':
       return { value }
     default:
@@ -239,16 +240,16 @@ function scalarValue(value: unknown, source: string, isPlain: boolean, manners: 
   }
 }
 
-function numberIn(number: number, source: string, isOpen: boolean, isForeign: boolean): ScalarValue {
+function numberIn(number: number, source: string, isAmbiguous: boolean, isForeign: boolean): ScalarValue {
   if (number === 0 && source.startsWith('-')) return isForeign ? { value: 0 } : { refused: NO_NEGATIVE_ZERO }
   const isExact = Number.isFinite(number) && (Number.isSafeInteger(number) || !Number.isInteger(number))
-  if (isExact) return isOpen ? withAside(number, source) : { value: number }
+  if (isExact) return isAmbiguous ? withWarning(number, source) : { value: number }
   if (isForeign) return { value: source, aside: NO_NUMBER }
   if (Number.isFinite(number)) return { refused: NO_BIG_INTEGER }
   return { refused: `expected a finite number, found ${source.slice(0, 32)}` }
 }
 
-function withAside(value: string | number, source: string): ScalarValue {
-  const aside = ASIDES.find(([written]) => written.test(source))?.[1]
+function withWarning(value: string | number, source: string): ScalarValue {
+  const aside = AMBIGUOUS_SCALARS.find(([written]) => written.test(source))?.[1]
   return aside === undefined ? { value } : { value, aside }
 }

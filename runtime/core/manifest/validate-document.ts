@@ -2,7 +2,7 @@ import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { checkEntries, checkJson } from './check-entries.ts'
 import type { Checks, DocumentKind } from './document-kind.ts'
-import { problemsOf } from './expected.ts'
+import { problemsOf } from './schema-messages.ts'
 import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'
 import { hintFor } from './nearest-name.ts'
@@ -11,21 +11,22 @@ import { checkRule } from './rule-examples.ts'
 import { documentSchema } from './schemas.ts'
 import { checkValueSchema } from './value-schema.ts'
 
-/** What became of one document: exactly one of the three. */
+/** The result of validating one document. */
 export type Validated =
   | { readonly document: ManifestDocument; readonly kind: DocumentKind; readonly name: string }
   | { readonly problems: readonly Problem[] }
   | { readonly unavailable: Problem }
 
-/** Kinds that are part of the product and that some versions do not serve. */
-const KINDS_TO_COME = ['Source', 'Deployment']
+/** Kinds that the product defines but some versions do not support. */
+const FUTURE_KINDS = ['Source', 'Deployment']
 
-// Checking the schemas themselves costs more than all of them together. They are ours, and a test does it.
+// Meta-schema validation costs more than all of these schemas together. They are built in, so a test validates them
+// instead.
 const ajv = new Ajv2020({ allErrors: true, verbose: true, strict: true, validateSchema: false })
-/** Schemas of kinds and of policies' options are few and live as long as the program: each is compiled once. */
+/** The schemas of kinds and policy options are few and static, so each is compiled once. */
 const validators = new WeakMap<object, ValidateFunction>()
 
-/** A document whose shape its schema already proved. */
+/** A document that has passed schema validation. */
 interface RawDocument {
   readonly metadata: {
     readonly name?: string
@@ -36,7 +37,7 @@ interface RawDocument {
   readonly spec: Readonly<Record<string, CborValue>>
 }
 
-/** Checks one document wholly: its kind, its shape, its names and values, and what its kind asks for besides. */
+/** Validates one document: its kind, shape, names and values, and then the kind's own checks. */
 export function validateDocument(
   value: unknown,
   origin: DocumentOrigin,
@@ -51,15 +52,15 @@ export function validateDocument(
   if (typeof named !== 'string') return refused('', `expected the field "kind": one of ${served.join(', ')}`)
   const kind = kinds.find(one => one.kind === named)
   if (kind === undefined) return unknownKind(named, served)
-  const problems = misfits(kind, () => documentSchema(kind), value)
+  const problems = validateCached(kind, () => documentSchema(kind), value)
   if (problems.length > 0) return { problems }
   const { metadata, spec } = value as RawDocument
   const name = metadata[kind.namedBy] ?? ''
   const text = { name, labels: metadata.labels ?? {}, spec, origin }
   const { namespace } = metadata
   const document = { ...kind.read(text), ...(namespace !== undefined && { namespace }) }
-  const objections = kind.check?.(document, { ...CHECKS, ...replaced }, text) ?? []
-  return objections.length > 0 ? { problems: objections } : { document, kind, name }
+  const kindProblems = kind.check?.(document, { ...CHECKS, ...replaced }, text) ?? []
+  return kindProblems.length > 0 ? { problems: kindProblems } : { document, kind, name }
 }
 
 const CHECKS: Checks = {
@@ -71,23 +72,23 @@ const CHECKS: Checks = {
 }
 
 function unknownKind(named: string, served: readonly string[]): Validated {
-  if (KINDS_TO_COME.includes(named)) {
+  if (FUTURE_KINDS.includes(named)) {
     const message = `the kind ${named} is not supported yet; expected one of ${served.join(', ')}`
     return { unavailable: { pointer: '/kind', message } }
   }
-  const hint = hintFor(named, [...served, ...KINDS_TO_COME])
+  const hint = hintFor(named, [...served, ...FUTURE_KINDS])
   return refused('/kind', `unknown kind; expected one of ${served.join(', ')}${hint}`)
 }
 
 function fits(schema: Schema, value: unknown, at: string): readonly Problem[] {
-  return misfits(schema, () => schema, value).map(problem => ({
+  return validateCached(schema, () => schema, value).map(problem => ({
     ...problem,
     pointer: `${at}${problem.pointer}`,
   }))
 }
 
-/** What of a value does not fit the schema that belongs to `owner`. */
-function misfits(owner: object, schemaOf: () => Schema, value: unknown): readonly Problem[] {
+/** Validates a value against a schema that is cached under `owner`. */
+function validateCached(owner: object, schemaOf: () => Schema, value: unknown): readonly Problem[] {
   const validate = validators.get(owner) ?? ajv.compile(schemaOf())
   validators.set(owner, validate)
   return validate(value) ? [] : problemsOf(validate.errors ?? [])

@@ -12,8 +12,8 @@ const known = fullFormats as unknown as Readonly<
 >
 
 /**
- * Formats of JSON Schema that ajv-formats lacks, or reads otherwise than the RFCs that the standard names. Names of
- * hosts beyond ASCII are read as browsers read them (UTS 46), which lets some through that RFC 5892 would not.
+ * JSON Schema formats that ajv-formats lacks or implements differently from the RFCs. Non-ASCII host names are parsed
+ * as in browsers (UTS 46), which accepts some that RFC 5892 rejects.
  */
 export const VALUE_FORMATS: Readonly<Record<string, Format>> = {
   time: { validate: isTime, compare: known.time.compare },
@@ -22,7 +22,7 @@ export const VALUE_FORMATS: Readonly<Record<string, Format>> = {
       /^[t ]/i.test(text.slice(10)) && known.date.validate(text.slice(0, 10)) && isTime(text.slice(11)),
     compare: known['date-time'].compare,
   },
-  // Units may be left out at either end, and not between two others.
+  // Units may be omitted at either end, but not between two others.
   duration:
     /^P(?!$)(?:\d+W|(?:\d+Y(?:\d+M(?:\d+D)?)?|\d+M(?:\d+D)?|\d+D)?(?:T(?:\d+H(?:\d+M(?:\d+S)?)?|\d+M(?:\d+S)?|\d+S))?)$/,
   uuid: /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i,
@@ -37,7 +37,7 @@ export const VALUE_FORMATS: Readonly<Record<string, Format>> = {
   'uri-template': uriTemplate(),
 }
 
-/** All names that `format` may have in a schema of values. */
+/** All valid values of `format` in a value schema. */
 export const FORMAT_NAMES: ReadonlySet<string> = new Set([
   ...Object.keys(fullFormats),
   ...Object.keys(VALUE_FORMATS),
@@ -45,7 +45,7 @@ export const FORMAT_NAMES: ReadonlySet<string> = new Set([
 
 function isTime(text: string): boolean {
   const parts = /^((?:[01]\d|2[0-3]):\d\d:\d\d)(?:\.\d+)?(z|[+-]\d\d:\d\d)$/i.exec(text)
-  // The fraction of a second says nothing of whether there is such a time.
+  // Fractional seconds do not affect validity.
   return parts !== null && known.time.validate(`${parts[1]}${parts[2]}`)
 }
 
@@ -63,7 +63,7 @@ function isAnyHostname(text: string): boolean {
   return isHostname(isAscii(text) ? text : domainToASCII(text))
 }
 
-/** RFC 5321, `Mailbox`: a name, perhaps quoted, at a host or at an address in brackets. */
+/** RFC 5321 `Mailbox`: an optionally quoted local part, then a host or a bracketed address. */
 function isMailbox(text: string, isHost: (text: string) => boolean): boolean {
   const at = text.lastIndexOf('@')
   const name = text.slice(0, Math.max(at, 0))
@@ -77,7 +77,7 @@ function isMailbox(text: string, isHost: (text: string) => boolean): boolean {
   return isName && known[six === undefined ? 'ipv4' : 'ipv6'].test(address)
 }
 
-/** RFC 3986, part by part. A URI has a scheme; a reference may lack it, and its first segment then has no colon. */
+/** Validates each RFC 3986 component. A URI has a scheme. A reference may omit it if its first segment has no colon. */
 function isReference(text: string, isWhole: boolean): boolean {
   const parts = /^(?:([a-z][a-z0-9+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/is.exec(text)
   const [, scheme, authority, path = '', query = '', fragment = ''] = parts ?? []
@@ -97,7 +97,7 @@ function isAuthority(text: string): boolean {
   return isOther !== undefined || isNamed.test(text)
 }
 
-/** An IRI is a URI with letters beyond ASCII; private ones may stand in its query alone (RFC 3987). */
+/** An IRI is a URI with non-ASCII characters. Private-use characters are allowed only in the query (RFC 3987). */
 function asUri(text: string): string {
   const letters = /[\u{A0}-\u{D7FF}\u{F900}-\u{FDCF}\u{FDF0}-\u{FFEF}\u{10000}-\u{EFFFD}]/gu
   return text

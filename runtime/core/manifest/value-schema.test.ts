@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { isMultiple, validatorOf } from './value-validator.ts'
 import { checkValueSchema } from './value-schema.ts'
 
-/** Without the bound on time of a real check, which a busy machine would come to. */
+/** Skips the time limit of a real check, which a busy machine could reach. */
 function fits(schema: object, value: unknown): boolean {
   return validatorOf({ properties: { value: schema } })({ value })
 }
@@ -11,7 +11,7 @@ function fits(schema: object, value: unknown): boolean {
 const refused = (schema: object): readonly string[] =>
   checkValueSchema({ properties: { value: schema } }, []).map(({ message }) => message)
 
-test('a price is a multiple of a cent, to the digit and not nearly', t => {
+test('multipleOf is exact for decimal fractions such as 0.01', t => {
   for (const value of [19.99, 4.35, 0.07, 1e21, -0.01, 0])
     t.true(fits({ multipleOf: 0.01 }, value), `${value}`)
   for (const value of [0.011, 0.010_000_1, 19.990_000_000_000_002]) t.false(fits({ multipleOf: 0.01 }, value))
@@ -20,7 +20,7 @@ test('a price is a multiple of a cent, to the digit and not nearly', t => {
   t.true(fits({ multipleOf: 0.5 }, 1e308))
 })
 
-test('counted in steps a number is a multiple of its step, and one digit further it is none', t => {
+test('n times a step is a multiple of the step, and one more in the last digit is not', t => {
   const step = fc.record({
     digits: fc.integer({ min: 2, max: 9_999 }),
     places: fc.integer({ min: 0, max: 9 }),
@@ -34,7 +34,7 @@ test('counted in steps a number is a multiple of its step, and one digit further
   t.notThrows(() => fc.assert(law))
 })
 
-test('a format is checked, or refused when the schema is declared', t => {
+test('validates known formats and rejects a schema with an unknown one', t => {
   for (const [format, right, wrong] of [
     ['email', 'ana@example.com', 'ana@'],
     ['idn-email', '실례@실례.테스트', '2962'],
@@ -53,11 +53,11 @@ test('a format is checked, or refused when the schema is declared', t => {
     t.false(fits({ format }, wrong), `${format}: ${wrong}`)
   }
   t.regex(refused({ format: 'e-mail' }).join(), /unknown format; .* \(did you mean "email"\?\)/)
-  // One that was declared before formats were looked at goes on as it was.
+  // A schema that was declared before formats were checked behaves as before.
   t.true(fits({ format: 'e-mail' }, 'anything'))
 })
 
-test('a schema that would let wrong values through is refused, with what to write in its place', t => {
+test('rejects a schema that would accept invalid values, and suggests a fix', t => {
   for (const [schema, why] of [
     [{ type: 'string', nullable: true }, /"type": \["string", "null"\]/],
     [{ minlength: 3 }, /did you mean "minLength"/],
@@ -66,7 +66,7 @@ test('a schema that would let wrong values through is refused, with what to writ
     [{ contains: { const: 1 }, unevaluatedItems: false }, /together with "contains"/],
   ] as const)
     t.regex(refused(schema).join(), why)
-  // Names of the author's, data, and words of other programs mean nothing of the kind.
+  // User-defined names, data and other tools' keywords are not flagged.
   const innocent = {
     properties: { nullable: { const: { format: 'x' } } },
     'x-form': { format: 'x' },
@@ -75,7 +75,7 @@ test('a schema that would let wrong values through is refused, with what to writ
   t.deepEqual(refused(innocent), [])
 })
 
-test('what a condition looked at is evaluated where it held, and only there', t => {
+test('properties and items in a condition count as evaluated only if the condition holds', t => {
   const named = { properties: { kind: { const: 'a' } }, required: ['kind'] }
   const schema = { if: named, else: { properties: { size: true } }, unevaluatedProperties: false }
   t.true(fits(schema, { kind: 'a' }))

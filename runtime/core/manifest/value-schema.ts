@@ -1,7 +1,7 @@
 import { createContext, Script } from 'node:vm'
 import type { ValidateFunction } from 'ajv/dist/2020.js'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
-import { problemsOf } from './expected.ts'
+import { problemsOf } from './schema-messages.ts'
 import { pointerOf, type Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import type { Entries } from './manifest-document.ts'
@@ -10,14 +10,14 @@ import { faultsIn } from './schema-faults.ts'
 import { ALLOWED, DEPRECATED, type EntryNotes, notesOf } from './schema-notes.ts'
 import { validatorOf } from './value-validator.ts'
 
-/** How long the entries of one ConfigSet may take to validate. */
+/** Time limit for validating the entries of one ConfigSet. */
 export const CHECK_MS_MAX = 500
 
 const TOO_SLOW = 'takes too long to validate: check the schema for a slow pattern'
 const UNCHECKED = 'cannot be checked: '
 const ENDLESS = `${UNCHECKED}the schema has a circular reference`
 
-/** Whether a problem only says that nobody knows whether the entries fit. */
+/** Returns true if the problem only reports that validation could not finish. */
 export function isUnchecked({ message }: Problem): boolean {
   return message === TOO_SLOW || message.startsWith(UNCHECKED)
 }
@@ -26,7 +26,7 @@ export function uncheckedProblem(why: string): Problem {
   return { pointer: '', message: `${UNCHECKED}${why}` }
 }
 
-/** Why this is no schema that entries could be held against. */
+/** Returns the problems that make a schema unusable for validating entries. */
 export function checkValueSchema(schema: Schema, at: readonly Step[]): readonly Problem[] {
   const faults = faultsIn(schema, at)
   if (faults.length > 0) return faults
@@ -40,50 +40,50 @@ export function checkValueSchema(schema: Schema, at: readonly Step[]): readonly 
   }
 }
 
-/** What of the entries does not fit. A deprecated key may stay as it is in `before`; it takes no new value. */
-export function misfitsOf(schema: Schema, entries: Entries, before: Entries): readonly Problem[] {
+/** Validates entries against a schema. A deprecated key may retain its value from `before` but cannot get a new one. */
+export function schemaViolationsOf(schema: Schema, entries: Entries, before: Entries): readonly Problem[] {
   const validate = validatorOf(schema)
-  const fits = isFitting(validate, entries)
+  const fits = runValidator(validate, entries)
   if (typeof fits === 'string') return [{ pointer: '', message: fits }]
   const errors = (validate.errors ?? []).filter(({ keyword }) => keyword !== ALLOWED)
-  // What is still sealed here nobody can open any more: it was checked when it was sealed.
+  // A value that is still sealed here can no longer be decrypted. It was validated when it was sealed.
   const closed = new Set(Object.keys(entries).filter(key => isSealed(entries[key])))
-  const misfits = fits ? [] : problemsOf(errors).filter(({ pointer }) => !closed.has(entryOf(pointer)))
+  const violations = fits ? [] : problemsOf(errors).filter(({ pointer }) => !closed.has(entryOf(pointer)))
   const properties = (schema['properties'] ?? {}) as Readonly<Record<string, Schema>>
-  const revived = Object.keys(entries).filter(
+  const changedDeprecated = Object.keys(entries).filter(
     key =>
       Object.hasOwn(properties, key) &&
       properties[key]?.[DEPRECATED] === true &&
       JSON.stringify(before[key]) !== JSON.stringify(entries[key]),
   )
   return [
-    ...misfits.map(misfit => withoutInside(schema, misfit)),
-    ...revived.map(key => ({
+    ...violations.map(violation => redactSealedPointer(schema, violation)),
+    ...changedDeprecated.map(key => ({
       pointer: pointerOf([key]),
       message: 'is deprecated and does not accept new values',
     })),
   ]
 }
 
-/** The notes of each key. Returns undefined when a pattern in the schema takes too long. */
+/** Returns the annotations of each key, or undefined if a pattern in the schema takes too long. */
 export function notesWithinTime(schema: Schema, keys: readonly string[]): readonly EntryNotes[] | undefined {
   return withinTime(CHECK_MS_MAX, () => keys.map(key => notesOf(schema, key)))
 }
 
-/** Mistakes are kept, and shown to others: they must not tell what is inside of a value that is to be sealed. */
-function withoutInside(schema: Schema, misfit: Problem): Problem {
-  const [, entry = '', ...inside] = misfit.pointer.split('/')
-  if (inside.length === 0 || !notesOf(schema, entryOf(misfit.pointer)).isEncrypted) return misfit
+/** Errors are stored and shown to other users, so they must not reveal the contents of a value that will be sealed. */
+function redactSealedPointer(schema: Schema, violation: Problem): Problem {
+  const [, entry = '', ...inside] = violation.pointer.split('/')
+  if (inside.length === 0 || !notesOf(schema, entryOf(violation.pointer)).isEncrypted) return violation
   return { pointer: `/${entry}`, message: 'part of this value does not match the schema' }
 }
 
-/** The key of the entry that a pointer leads into; empty for all of them. */
+/** Returns the entry key that a pointer leads into, or an empty string for the root. */
 export function entryOf(pointer: string): string {
   return (pointer.split('/')[1] ?? '').replaceAll('~1', '/').replaceAll('~0', '~')
 }
 
-/** Whether entries fit, or why nobody can say. */
-function isFitting(validate: ValidateFunction, entries: Entries): boolean | string {
+/** Returns whether the entries are valid, or why validation could not finish. */
+function runValidator(validate: ValidateFunction, entries: Entries): boolean | string {
   try {
     const fits = withinTime(CHECK_MS_MAX, () => validate({ ...entries }) === true)
     return fits ?? TOO_SLOW
@@ -97,8 +97,8 @@ const context = createContext({ work: undefined })
 const script = new Script('work()')
 
 /**
- * What `work` gives; undefined when it took longer than `timeoutMs`. The one way to stop a regular expression that
- * somebody else wrote: it runs in this thread, and nothing else does until it ends.
+ * Runs `work` and returns undefined if it exceeds `timeoutMs`. This is the only way to interrupt an untrusted regular
+ * expression, which blocks this thread until it finishes.
  */
 export function withinTime<Result>(timeoutMs: number, work: () => Result): Result | undefined {
   context['work'] = work

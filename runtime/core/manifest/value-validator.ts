@@ -5,21 +5,22 @@ import { ALLOWED } from './schema-notes.ts'
 import { eachSchema, isOneResource, isSchema, mapParts } from './schema-parts.ts'
 import { VALUE_FORMATS } from './value-formats.ts'
 
-/** By the schema itself: a declared one is kept as it is until another takes its place. */
+/** Keyed by object identity. A declared schema is immutable until it is replaced. */
 const compiled = new WeakMap<Schema, ValidateFunction>()
 
-/** Holds schemas against the standard's own, which takes longer to compile than most of them. */
-let judge: Ajv2020 | undefined
+/** A shared instance for meta-schema validation. The meta-schema takes longer to compile than most user schemas. */
+let metaValidator: Ajv2020 | undefined
 
-/** Holds values against a schema that somebody wrote. Throws where it is none. */
+/** Returns the validator for a user's schema. Throws if the schema is invalid. */
 export function validatorOf(schema: Schema): ValidateFunction {
   const known = compiled.get(schema)
   if (known !== undefined) return known
   if (schema['$async'] !== undefined) throw new TypeError('"$async" is not supported')
-  const read = asAjvReads(schema)
-  judge ??= newAjv()
-  if (judge.validateSchema(read) !== true) throw new Error(`schema is invalid: ${judge.errorsText()}`)
-  // One for each schema: they may have the same `$id`, and none refers to another.
+  const read = rewriteForAjv(schema)
+  metaValidator ??= newAjv()
+  if (metaValidator.validateSchema(read) !== true)
+    throw new Error(`schema is invalid: ${metaValidator.errorsText()}`)
+  // Use one instance per schema, because schemas may share an `$id` and never reference each other.
   const validate = newAjv().compile(read)
   compiled.set(schema, validate)
   return validate
@@ -54,8 +55,9 @@ function newAjv(): Ajv2020 {
 }
 
 /**
- * What a condition or a choice has looked at is a number that ajv knows only when it runs. Before any of them held it
- * is no number, and where all was looked at it is `true`; `unevaluatedItems` would then let everything through.
+ * Works around an ajv bug. After a condition or choice, ajv knows the count of evaluated items only at run time. It is
+ * not a number if no branch matched, and is `true` if all items were evaluated. `unevaluatedItems` would then accept
+ * everything.
  */
 function countElements(ajv: Ajv2020): void {
   const keyword = 'unevaluatedItems'
@@ -73,7 +75,7 @@ function countElements(ajv: Ajv2020): void {
   })
 }
 
-/** The keys of an object, each with its description, or elements, plain or as `{ value, description }`. */
+/** Accepts an object that maps values to descriptions, or an array of values or `{ value, description }` items. */
 function allowedIn(allowed: unknown): readonly unknown[] {
   if (!Array.isArray(allowed)) return Object.keys(allowed as object)
   return allowed.map((one: unknown) =>
@@ -82,25 +84,25 @@ function allowedIn(allowed: unknown): readonly unknown[] {
 }
 
 /**
- * The same in words that ajv reads as the standard has them. In a schema without parts that have an `$id` of their own
- * `$dynamicRef` means what `$ref` means, which ajv follows to the right place. And what an `if` has looked at counts as
- * evaluated where it holds, and only there.
+ * Rewrites a schema into an equivalent one that ajv evaluates according to the standard. Without a nested `$id`,
+ * `$dynamicRef` equals `$ref`, which ajv resolves correctly. What an `if` examines counts as evaluated only if the
+ * condition holds.
  */
-function asAjvReads(schema: Schema): Schema {
-  const words = new Set<string>()
-  eachSchema(schema, [], part => Object.keys(part).forEach(word => words.add(word)))
-  const isDynamic = words.has('$dynamicRef') && isOneResource(schema)
-  // A reference that leads into a condition has to find it where it was.
+function rewriteForAjv(schema: Schema): Schema {
+  const keywords = new Set<string>()
+  eachSchema(schema, [], part => Object.keys(part).forEach(keyword => keywords.add(keyword)))
+  const isDynamic = keywords.has('$dynamicRef') && isOneResource(schema)
+  // Do not move a condition that a reference points into.
   const isConditional =
-    words.has('if') &&
-    (words.has('unevaluatedProperties') || words.has('unevaluatedItems')) &&
+    keywords.has('if') &&
+    (keywords.has('unevaluatedProperties') || keywords.has('unevaluatedItems')) &&
     !JSON.stringify(schema).includes('/if')
   if (!isDynamic && !isConditional) return schema
   const changed = (part: unknown): unknown => {
     if (!isSchema(part)) return part
     const inner = mapParts(part, changed)
     const followed = isDynamic ? withPlainReferences(inner) : inner
-    return isConditional ? withBothWays(followed) : followed
+    return isConditional ? withExpandedCondition(followed) : followed
   }
   return changed(schema) as Schema
 }
@@ -110,8 +112,8 @@ function withPlainReferences({ $dynamicRef, $dynamicAnchor, ...rest }: Schema): 
   return $dynamicRef === undefined ? named : also(named, { $ref: $dynamicRef })
 }
 
-/** `then` and `else` stay where references may find them; without an `if` they say nothing. */
-function withBothWays({ if: condition, ...rest }: Schema): Schema {
+/** `then` and `else` stay so that references to them resolve. They have no effect without `if`. */
+function withExpandedCondition({ if: condition, ...rest }: Schema): Schema {
   if (condition === undefined) return rest
   const { then = true, else: otherwise = true } = rest
   return also(rest, { anyOf: [{ allOf: [condition, then] }, { allOf: [{ not: condition }, otherwise] }] })
@@ -122,13 +124,13 @@ function also(schema: Schema, more: Schema): Schema {
 }
 
 /**
- * Whether a number is a whole multiple of another, both as people wrote them: 19.99 is one of 0.01, although the
- * fractions that a machine keeps of the two are none. Digits are counted, never rounded.
+ * Tests divisibility in exact decimal arithmetic. 19.99 is a multiple of 0.01, although their floating-point values
+ * are not.
  */
 export function isMultiple(value: number, of: number): boolean {
   const [one, other] = [decimalOf(value), decimalOf(of)]
   if (other.digits === 0n) return false
-  // Both in the smaller of their two units; no number has more than some 650 digits then.
+  // Scale both to the smaller exponent. The results have at most about 650 digits.
   const unit = Math.min(one.exponent, other.exponent)
   const inUnits = ({ digits, exponent }: Decimal): bigint => digits * 10n ** BigInt(exponent - unit)
   return inUnits(one) % inUnits(other) === 0n
@@ -140,7 +142,10 @@ interface Decimal {
   readonly exponent: number
 }
 
-/** The shortest decimal that is read as this number: what its author wrote, but for zeros at its ends. */
+/**
+ * Returns the shortest decimal that parses to this number. That is what the author wrote, except for leading and
+ * trailing zeros.
+ */
 function decimalOf(value: number): Decimal {
   const [mantissa = '0', power = '0'] = String(value).split('e')
   const [whole = '0', fraction = ''] = mantissa.split('.')

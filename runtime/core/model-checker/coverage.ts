@@ -1,16 +1,21 @@
-import type { AnyChart, NamedRef, StateConfig, TransitionConfig } from '../../../actors/vocabulary/chart.ts'
-import { edgesOf } from '../drawing/draw-chart.ts'
-import { createMachineOf, type ChartMachine } from '../kernel/machine.ts'
+import type {
+  AnyStatechart,
+  NamedRef,
+  StateConfig,
+  TransitionConfig,
+} from '../../../actors/vocabulary/statechart.ts'
+import { edgesOf } from '../drawing/draw-statechart.ts'
+import { createMachineOf, type StatechartMachine } from '../kernel/machine.ts'
 
-/** What the plays of a machine have left out. States are named by their paths. */
+/** The parts of a statechart that the search did not cover. States are identified by path. */
 export interface Gaps {
-  /** No transition leads there. */
+  /** States that no transition leads to. */
   readonly orphans: readonly string[]
-  /** Transitions lead there, and no play took one: nothing is known of what follows. */
+  /** States that have incoming transitions but were never entered. Their behavior is unchecked. */
   readonly unplayed: readonly string[]
-  /** Guards that let it commit, and were asked and never true. */
+  /** Guards on a commit transition that were evaluated but never true. */
   readonly untried: readonly string[]
-  /** Sentences on guards that never came out both ways, and on states that the options leave out. */
+  /** Messages about guards that did not evaluate both ways, and about states that the options disable. */
   readonly remarks: readonly string[]
 }
 
@@ -25,18 +30,18 @@ interface WatchedGuard {
 type Transitions = NonNullable<StateConfig['always']>
 type Guard = (context: never, event: never, params: unknown) => boolean
 
-/** Their answers are the same in every play, by design. */
+/** These guards have the same result in every run by design. */
 const CONSTANT_GUARDS = ['option-is', 'option-given']
 
-/** A policy's machine that decides as ever, and notes which states it enters and what each guard answers. */
+/** Instruments a policy's statechart to record entered states and guard results, without changing its behavior. */
 export class Coverage {
-  readonly machine: ChartMachine
-  readonly #chart: AnyChart
+  readonly machine: StatechartMachine
+  readonly #chart: AnyStatechart
   readonly #states = new Map<string, StateConfig>()
   readonly #entered = new Set<string>()
   readonly #guards: WatchedGuard[] = []
 
-  constructor(chart: AnyChart) {
+  constructor(chart: AnyStatechart) {
     this.#chart = chart
     const watched = (context: never, event: never, { place, guard }: { place: number; guard: NamedRef }) => {
       const { type, params = {} } = typeof guard === 'string' ? { type: guard } : guard
@@ -59,9 +64,9 @@ export class Coverage {
   gaps(): Gaps {
     const all = edgesOf(this.#chart.config)
     const edges = all.filter(({ to }) => to !== '')
-    // Where the options leave out every state that asks for checks, there never is a verdict.
-    const asking = all.filter(({ actions }) => actions.some(action => action.startsWith('check')))
-    const isUnchecked = asking.length > 0 && !asking.some(({ from }) => this.#entered.has(from))
+    // If the options disable every state that requests checks, there is never a verdict.
+    const requesting = all.filter(({ actions }) => actions.some(action => action.startsWith('check')))
+    const isUnchecked = requesting.length > 0 && !requesting.some(({ from }) => this.#entered.has(from))
     const constant = [...CONSTANT_GUARDS, ...(isUnchecked ? ['verdict-is'] : [])]
     const guards = this.#guards.filter(
       ({ name, path }) => !constant.includes(name) && this.#entered.has(path),
@@ -116,7 +121,7 @@ export class Coverage {
     }
   }
 
-  /** The states that these edges lead to, with those that are entered along with them. */
+  /** Returns the states that these edges reach, including ancestors and initial children. */
   #reachable(from: readonly string[], edges: readonly { from: string; to: string }[]): ReadonlySet<string> {
     const found = new Set(from)
     for (const path of found) {
@@ -130,7 +135,7 @@ export class Coverage {
   }
 }
 
-/** A guard that was never asked lies behind a transition that is always taken. */
+/** A guard that was never evaluated follows a transition that is always taken. */
 function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
   if (outcomes.size === 2) return []
   const what = outcomes.size === 0 ? 'evaluated' : String(!outcomes.has(true))

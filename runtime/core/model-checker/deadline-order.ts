@@ -1,50 +1,50 @@
 import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
 
 /**
- * A deadline of a play. Nodes and people act at any time, so the play knows no time of day; but it knows enough of the
- * order of deadlines that none overtakes one that certainly comes first.
+ * A deadline in the model. Nodes and users can act at any time, so the model has no clock. It tracks a partial order
+ * instead, so that no deadline fires before one that must be earlier.
  */
-export interface PlayDeadline {
+export interface ModelDeadline {
   readonly event: ActorEvent
-  /** For scenarios, in which time passes. */
+  /** Used by scenarios, which do track time. */
   readonly dueMs: number
-  /** Undefined where it depends on an answer. */
+  /** Undefined if it depends on a response. */
   readonly delayMs: number | undefined
-  /** Deadlines that certainly come before it. */
+  /** Deadlines that must fire before this one. */
   readonly behind: readonly string[]
-  /** How much later it is due than other deadlines, where that is known exactly. */
+  /** Offsets from other deadlines, where they are known exactly. */
   readonly laterMs: Readonly<Record<string, number>>
-  /** How often `laterMs` was carried from a deadline that came to those that began with it. */
+  /** How many times `laterMs` was propagated from a fired deadline to the deadlines that it started. */
   readonly carried: number
 }
 
 /**
- * A short deadline that begins again and again beside a long one would make a moment of each round. After so many
- * rounds either may come first.
+ * A short deadline that keeps restarting during a long one would create a new state per round. After this many rounds,
+ * either may fire first.
  */
 const CARRIED_MAX = 3
 
-/** What a step did to the deadlines that run after it. */
+/** The effect of one step on the deadlines. */
 export interface Timing {
   readonly begun: readonly string[]
-  /** Those that it cancelled or began anew, and the one that came. */
+  /** Deadlines that the step canceled or restarted, and the one that fired. */
   readonly ended: ReadonlySet<string>
-  /** The deadline that the step began with, if any. */
+  /** The deadline that triggered the step, if any. */
   readonly came: string | undefined
 }
 
-/** The deadlines that run after a step, each with what is known of its place among them. */
-export function ordered(
-  running: ReadonlyMap<string, PlayDeadline>,
+/** Returns the pending deadlines after a step, with updated ordering constraints. */
+export function orderDeadlines(
+  running: ReadonlyMap<string, ModelDeadline>,
   timing: Timing,
-): Record<string, PlayDeadline> {
+): Record<string, ModelDeadline> {
   const { begun, ended, came } = timing
-  /** What is left of a deadline at this step, where that is known. */
-  const leftMs = (id: string, { delayMs, laterMs, carried }: PlayDeadline): number | undefined => {
+  /** The remaining time of a deadline at this step, if known. */
+  const leftMs = (id: string, { delayMs, laterMs, carried }: ModelDeadline): number | undefined => {
     if (begun.includes(id)) return delayMs
     return came === undefined || carried >= CARRIED_MAX ? undefined : laterMs[came]
   }
-  const placed = (id: string, one: PlayDeadline): PlayDeadline => {
+  const placed = (id: string, one: ModelDeadline): ModelDeadline => {
     const isNew = begun.includes(id)
     const laterMs = Object.fromEntries(Object.entries(one.laterMs).filter(([other]) => !ended.has(other)))
     const behind = one.behind.filter(other => !ended.has(other))
@@ -56,7 +56,7 @@ export function ordered(
         laterMs[otherId] = ownMs - otherMs
         isCarried = !isNew
       }
-      // Of one that runs already at most its whole length is left.
+      // The remaining time of a running deadline is at most its full delay.
       if ((ownMs ?? 0) > (otherMs ?? other.delayMs ?? Infinity)) behind.push(otherId)
     }
     const carried = Object.keys(laterMs).length === 0 ? 0 : one.carried + (isCarried ? 1 : 0)

@@ -1,76 +1,75 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Owed } from '../../../actors/vocabulary/counts.ts'
+import type { Outstanding } from '../../../actors/vocabulary/counts.ts'
 import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
 import type { ChecksVerdict } from '../../../policies/vocabulary/context.ts'
 import type { Scene } from '../contract/verdict-views.ts'
-import type { CastNode } from './casts.ts'
+import type { TestNode } from './test-groups.ts'
 import {
   delayOf,
   offerTo,
-  type Play,
-  type PlayNode,
+  type ModelState,
+  type ModelNode,
   policyOf,
   rolloutOf,
   sceneOf,
-  type Stage,
-} from './play.ts'
+  type RolloutHarness,
+} from './rollout-harness.ts'
 
-/** A moment, and the story that leads to it. */
-export interface Reached {
-  readonly play: Play
-  readonly from: Reached | undefined
+/** A state in the search graph, with a link to the trace that reaches it. */
+export interface SearchNode {
+  readonly play: ModelState
+  readonly from: SearchNode | undefined
   readonly words: string
-  /** Lines of its story. */
+  /** Number of lines in the trace. */
   readonly length: number
-  /** No node and no program has come or gone in its story. */
-  readonly isCalm: boolean
+  /** Whether the trace is free of node and process faults. */
+  readonly isFaultFree: boolean
   readonly next: Edge[]
 }
 
 export interface Edge {
-  readonly move: PlayMove
-  readonly to: Reached
-  /** Deadlines that began with it. */
+  readonly move: ModelMove
+  readonly to: SearchNode
+  /** Deadlines that this step started. */
   readonly begun: readonly string[]
 }
 
 export interface ExploreOptions extends KeyOptions {
   readonly momentsMax: number
-  /** Told of each step, also of one that leads to a moment that is known: it may have committed on its way there. */
-  onStep(step: Reached): void
-  /** Told once of each moment. */
-  onMoment(moment: Reached): void
-  /** A step of the machine never ended, or threw. */
-  onFault(after: Reached | undefined, ...end: readonly string[]): void
+  /** Called for every step, even one into a known state, because the step itself may commit. */
+  onStep(step: SearchNode): void
+  /** Called once per distinct state. */
+  onState(state: SearchNode): void
+  /** Called when a step of the statechart throws or does not terminate. */
+  onFault(after: SearchNode | undefined, ...end: readonly string[]): void
 }
 
 /**
- * Every moment that a policy can come to, each by its plainest story: the one in which the fewest nodes come and go,
- * and of those the shortest.
+ * Explores all reachable states of a policy. Each state gets its simplest trace: fewest faults first, then shortest.
  */
 export class Exploration {
-  readonly moments: Reached[] = []
-  /** It stopped at `momentsMax`: there are more. */
+  readonly moments: SearchNode[] = []
+  /** Whether the search stopped at `momentsMax` with states left to explore. */
   isBounded = false
-  readonly #stage: Stage
+  readonly #harness: RolloutHarness
   readonly #options: ExploreOptions
-  readonly #known = new Map<string, Reached>()
+  readonly #known = new Map<string, SearchNode>()
 
-  constructor(stage: Stage, options: ExploreOptions) {
-    this.#stage = stage
+  constructor(stage: RolloutHarness, options: ExploreOptions) {
+    this.#harness = stage
     this.#options = options
   }
 
-  /** Plays one group through. Yields now and then, so that a central that verifies goes on with everything else. */
-  *play(cast: readonly CastNode[], opening: string): Generator<void, void, void> {
+  /** Explores one test group. Yields periodically, so that it does not block central's event loop. */
+  *play(group: readonly TestNode[], opening: string): Generator<void, void, void> {
     if (this.isBounded) return
-    const first = this.#step(undefined, { words: opening }, () => this.#stage.begin(cast))
-    // By the length of their stories: steps that are due with so many troubles, and those that wait for one more.
+    const first = this.#step(undefined, { words: opening }, () => this.#harness.begin(group))
+    // Queues indexed by trace length: steps with the current number of faults, and steps with one more.
     let due: (() => void)[][] = []
     let later: (() => void)[][] = []
-    const expand = (now: Reached): void => {
-      for (const move of now.play.ending === 'undone' ? [] : movesOf(this.#stage, now.play))
+    const expand = (now: SearchNode): void => {
+      for (const move of now.play.ending === 'undone' ? [] : movesOf(this.#harness, now.play))
         ((move.isTrouble === true ? later : due)[now.length] ??= []).push(() => {
           const step = this.#step(now, move, () => move.make(now.play))
           if (step !== undefined)
@@ -89,13 +88,20 @@ export class Exploration {
   }
 
   #step(
-    from: Reached | undefined,
-    { words, isTrouble }: Pick<PlayMove, 'words' | 'isTrouble'>,
-    make: () => Play,
-  ): Reached | undefined {
+    from: SearchNode | undefined,
+    { words, isTrouble }: Pick<ModelMove, 'words' | 'isTrouble'>,
+    make: () => ModelState,
+  ): SearchNode | undefined {
     try {
-      const isCalm = from?.isCalm !== false && isTrouble !== true
-      const step = { play: make(), from, words, isCalm, length: (from?.length ?? 0) + 1, next: [] }
+      const isCalm = from?.isFaultFree !== false && isTrouble !== true
+      const step = {
+        play: make(),
+        from,
+        words,
+        isFaultFree: isCalm,
+        length: (from?.length ?? 0) + 1,
+        next: [],
+      }
       this.#options.onStep(step)
       return step
     } catch (thrown) {
@@ -104,26 +110,26 @@ export class Exploration {
     }
   }
 
-  #note(step: Reached, onNew: (moment: Reached) => void): Reached {
+  #note(step: SearchNode, onNew: (state: SearchNode) => void): SearchNode {
     const key = keyOf(step.play, this.#options)
     const known = this.#known.get(key)
     if (known !== undefined) return known
     this.#known.set(key, step)
     this.moments.push(step)
-    this.#options.onMoment(step)
+    this.#options.onState(step)
     onNew(step)
     return step
   }
 }
 
-export interface Story {
+export interface CounterexampleTrace {
   readonly story: readonly string[]
   readonly scenes: readonly Scene[]
 }
 
-/** What leads to a moment, and the lines that say what is wrong there. */
-export function storyOf(last: Reached | undefined, ...end: readonly string[]): Story {
-  const steps: Reached[] = []
+/** Returns the trace to a state, followed by the lines that describe the violation. */
+export function traceOf(last: SearchNode | undefined, ...end: readonly string[]): CounterexampleTrace {
+  const steps: SearchNode[] = []
   for (let at = last; at !== undefined; at = at.from) steps.unshift(at)
   return {
     story: [...steps.map(({ words }) => words), ...end],
@@ -131,7 +137,7 @@ export function storyOf(last: Reached | undefined, ...end: readonly string[]): S
   }
 }
 
-/** The last line of a story in which a step of the machine threw: in a central that input would be discarded. */
+/** Returns the last trace line for a step that threw. A real central would discard that input. */
 export function faultOf(thrown: unknown): string {
   if (isKonorError(thrown, 'KONOR_POLICY_REFUTED')) return thrown.message
   const message = thrown instanceof Error ? thrown.message : String(thrown)
@@ -140,26 +146,26 @@ export function faultOf(thrown: unknown): string {
   return `the statechart fails on this step: ${message}`
 }
 
-/** Something that may happen next, and what causes it. */
-export interface PlayMove {
-  /** As a story tells it: `n1 applies it`. */
+/** A possible next step and its cause. */
+export interface ModelMove {
+  /** The trace line, such as `n1 applies it`. */
   readonly words: string
   readonly by: 'node' | 'time' | 'answer' | 'person'
-  /** A node or its program goes or comes back: stories do without that wherever they can. */
+  /** Whether a node or process fails or recovers. Traces avoid such steps where possible. */
   readonly isTrouble?: boolean
-  /** Of a person. */
+  /** Set for a user's move. */
   readonly control?: string
-  /** Of an answer to `check`. */
+  /** Set for a response to `check`. */
   readonly verdict?: ChecksVerdict
-  make(play: Play): Play
+  make(play: ModelState): ModelState
 }
 
 export const VERDICTS: readonly ChecksVerdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
 const CONTROLS = { PAUSE: 'pauses', RESUME: 'resumes', PROMOTE: 'promotes' } as const
 const WAIT_MS = 60_000
 
-/** All that may happen in a moment. Aborting is tried apart: it must work everywhere. */
-function movesOf(stage: Stage, play: Play): readonly PlayMove[] {
+/** Returns all enabled moves in a state. Abort is checked separately, because it must work in every state. */
+function movesOf(stage: RolloutHarness, play: ModelState): readonly ModelMove[] {
   if (play.run.status === 'done') return []
   const due = Object.entries(play.deadlines).filter(([, { behind }]) => behind.length === 0)
   return [
@@ -167,54 +173,54 @@ function movesOf(stage: Stage, play: Play): readonly PlayMove[] {
     ...due.map(([deadline]) => ({
       words: `${delayOf(deadline)} later`,
       by: 'time' as const,
-      make: (now: Play) => stage.fire(now, deadline),
+      make: (now: ModelState) => stage.fire(now, deadline),
     })),
-    ...play.asked.flatMap(question => answers(stage, question)),
-    ...personMoves(stage, play),
+    ...play.pendingRequests.flatMap(question => responseMoves(stage, question)),
+    ...userMoves(stage, play),
   ]
 }
 
-function nodeMoves(stage: Stage, play: Play, one: PlayNode): readonly PlayMove[] {
-  const { node, told } = one
-  const phase = told.progress?.phase
-  const move = (words: string, make: PlayMove['make']): PlayMove => ({
+function nodeMoves(stage: RolloutHarness, play: ModelState, one: ModelNode): readonly ModelMove[] {
+  const { node, counted } = one
+  const phase = counted.progress?.phase
+  const move = (words: string, make: ModelMove['make']): ModelMove => ({
     words: `${node} ${words}`,
     by: 'node',
     make,
   })
-  const trouble = (words: string, make: PlayMove['make']): PlayMove => ({
+  const fault = (words: string, make: ModelMove['make']): ModelMove => ({
     ...move(words, make),
     isTrouble: true,
   })
-  if (told.offline) return [trouble('comes online', now => stage.liveness(now, node, false))]
+  if (counted.offline) return [fault('comes online', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
-  const troubles =
+  const faults =
     one.isUnstable === true
       ? processMoves(stage, one, offer === 'run')
-      : [trouble('goes offline', now => stage.liveness(now, node, true))]
-  if (told.programs === 'missing')
-    troubles.push(trouble('has its process again', now => stage.program(now, node, 'running')))
+      : [fault('goes offline', now => stage.liveness(now, node, true))]
+  if (counted.programs === 'missing')
+    faults.push(fault('has its process again', now => stage.program(now, node, 'running')))
   else if (one.isFragile === true)
-    troubles.push(trouble('loses its process', now => stage.program(now, node, 'missing')))
-  if (offer === 'nothing' || phase === 'applied' || phase === 'rejected') return troubles
-  const runs = told.programs === 'running' ? 'applies it' : 'receives it'
+    faults.push(fault('loses its process', now => stage.program(now, node, 'missing')))
+  if (offer === 'nothing' || phase === 'applied' || phase === 'rejected') return faults
+  const runs = counted.programs === 'running' ? 'applies it' : 'receives it'
   const refuses = move('rejects it', now => stage.report(now, node, 'rejected'))
-  if (offer === 'run') return [move(runs, now => stage.report(now, node, 'applied')), refuses, ...troubles]
-  if (phase === 'staged') return troubles
-  return [move('stages it', now => stage.report(now, node, 'staged')), refuses, ...troubles]
+  if (offer === 'run') return [move(runs, now => stage.report(now, node, 'applied')), refuses, ...faults]
+  if (phase === 'staged') return faults
+  return [move('stages it', now => stage.report(now, node, 'staged')), refuses, ...faults]
 }
 
 /** A supervisor restarts the process any number of times, at any pace. The agent fails the node at its crash limit. */
-function processMoves(stage: Stage, { node, told }: PlayNode, mayRun: boolean): PlayMove[] {
-  const owing = (words: string, owes: Owed | undefined): PlayMove => ({
+function processMoves(stage: RolloutHarness, { node, counted }: ModelNode, mayRun: boolean): ModelMove[] {
+  const owing = (words: string, owes: Outstanding | undefined): ModelMove => ({
     words: `${node} ${words}`,
     by: 'node',
     isTrouble: owes !== undefined,
     make: now => stage.owes(now, node, owes),
   })
-  const phase = told.progress?.phase
-  if (told.owes === 'uptime') {
-    const fails = (now: Play): Play => stage.report(now, node, 'rejected')
+  const phase = counted.progress?.phase
+  if (counted.owes === 'uptime') {
+    const fails = (now: ModelState): ModelState => stage.report(now, node, 'rejected')
     const crashes = {
       words: `${node} exceeds maxRestarts`,
       by: 'node',
@@ -228,58 +234,58 @@ function processMoves(stage: Stage, { node, told }: PlayNode, mayRun: boolean): 
   return mayHang ? [owing('has a process that hangs', 'acknowledgement')] : []
 }
 
-function answers(stage: Stage, question: 'check' | 'calendar'): readonly PlayMove[] {
-  const tell = (words: string, event: ActorEvent): PlayMove => ({
+function responseMoves(stage: RolloutHarness, question: 'check' | 'calendar'): readonly ModelMove[] {
+  const respond = (words: string, event: ActorEvent): ModelMove => ({
     words,
     by: 'answer',
-    make: now => stage.tell(now, event),
+    make: now => stage.send(now, event),
   })
   if (question === 'check')
     return VERDICTS.map(verdict => ({
-      ...tell(`the checks are ${verdict}`, { type: 'CHECKED', verdict, findings: [] }),
+      ...respond(`the checks are ${verdict}`, { type: 'CHECKED', verdict, findings: [] }),
       verdict,
     }))
   return [
-    tell('the calendar is open', { type: 'CALENDAR', open: true, waitMs: 0, reason: null }),
-    tell('the calendar is closed', { type: 'CALENDAR', open: false, waitMs: WAIT_MS, reason: 'closed' }),
+    respond('the calendar is open', { type: 'CALENDAR', open: true, waitMs: 0, reason: null }),
+    respond('the calendar is closed', { type: 'CALENDAR', open: false, waitMs: WAIT_MS, reason: 'closed' }),
   ]
 }
 
-function personMoves(stage: Stage, play: Play): readonly PlayMove[] {
+function userMoves(stage: RolloutHarness, play: ModelState): readonly ModelMove[] {
   return Object.entries(CONTROLS)
-    .filter(([control]) => stage.takes(play, control))
+    .filter(([control]) => stage.handles(play, control))
     .map(([control, does]) => ({
       words: `a user ${does} it`,
       by: 'person',
       control,
-      make: now => stage.tell(now, { type: control }),
+      make: now => stage.send(now, { type: control }),
     }))
 }
 
 export interface KeyOptions {
-  /** The longest list among the options: no guard or offer tells more waves than that apart. */
+  /** Length of the longest list in the options. No guard or offer can distinguish more waves. */
   readonly wavesMax: number
-  /** As in `Casts`. */
+  /** See `TestGroups`. */
   readonly keepsLabels: boolean
 }
 
 /**
- * What tells two moments apart. Nodes that are equally far are the same to a policy, whatever they are called, and once
- * they are chosen also whatever their labels are.
+ * Returns the deduplication key of a state. Symmetry reduction: nodes with the same progress are interchangeable
+ * regardless of name and, once chosen, regardless of labels.
  */
-export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string {
+export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): string {
   const { cohort, counts, stage, activate, paused, committed } = rolloutOf(play)
   const { wave = 0, offered, verdict, calendar, heard, pauseReason, counts: known } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
-    .map(({ node, labels, told, ran, isFragile, isUnstable }) => {
+    .map(({ node, labels, counted, ran, isFragile, isUnstable }) => {
       const isChosen = isForAll || cohort?.members?.includes(node) === true
       const kind = isForAll || (isChosen && !keepsLabels) ? '' : JSON.stringify(labels)
       return [
-        told.progress?.phase,
-        told.offline,
-        told.programs,
-        told.owes,
+        counted.progress?.phase,
+        counted.offline,
+        counted.programs,
+        counted.owes,
         isFragile,
         isUnstable,
         isChosen,
@@ -294,11 +300,11 @@ export function keyOf(play: Play, { wavesMax, keepsLabels }: KeyOptions): string
     nodes,
     [stage, activate, paused, committed, play.ending, play.isPromoted, isForAll || cohort?.to],
     [Math.min(wave, wavesMax), wave === 1, offered, verdict, calendar?.open, heard, pauseReason],
-    // A machine that takes `FACTS` without `observe` decides on old counters.
+    // A statechart that handles `FACTS` without `observe` decides on stale counts.
     isDeepStrictEqual(known, counts) || known,
     Object.entries(play.deadlines)
       .map(([id, { behind, laterMs, carried }]) => [id, behind, laterMs, carried])
       .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
-    play.asked,
+    play.pendingRequests,
   ])
 }

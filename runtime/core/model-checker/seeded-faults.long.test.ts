@@ -1,21 +1,24 @@
 import test from 'ava'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig, TransitionConfig } from '../../../actors/vocabulary/chart.ts'
+import type { StateConfig, TransitionConfig } from '../../../actors/vocabulary/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
-import { ABORT } from '../../../policies/kit/usual-moves.ts'
+import { ABORT } from '../../../policies/kit/shared-transitions.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Verification } from '../contract/verdict-views.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
-import { provePolicy } from './prove-policy.ts'
+import { modelCheckPolicy } from './model-check-policy.ts'
 
-/** These tests can fail on the checker itself: each machine is proved as it is, and refuted with any one fault. */
+/**
+ * Mutation tests for the model checker: each statechart must be proved as written, and refuted with any single seeded
+ * fault.
+ */
 
 type Options = Readonly<Record<string, CborValue>>
 
 function verified(machine: StateConfig, options: Options = {}, momentsMax?: number): Verification {
   const policy = resolvePolicy({ name: 'mine', uses: 'machine', with: options, machine })
   if (policy === undefined) throw new TypeError('a machine is a policy')
-  const steps = provePolicy(policy, { nodes: 3, ...(momentsMax === undefined ? {} : { momentsMax }) })
+  const steps = modelCheckPolicy(policy, { nodes: 3, ...(momentsMax === undefined ? {} : { momentsMax }) })
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value
@@ -24,10 +27,13 @@ function verified(machine: StateConfig, options: Options = {}, momentsMax?: numb
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
 const COMMITS = { target: 'settled', actions: 'commit' } as const
-const GOES_BACK = { target: 'undone', actions: { type: 'rollback', params: { reason: 'rejected' } } } as const
+const ROLLS_BACK = {
+  target: 'undone',
+  actions: { type: 'rollback', params: { reason: 'rejected' } },
+} as const
 const ENDS = { settled: { type: 'final', entry: 'finish' }, undone: { type: 'final' } } as const
 
-/** A copy in which `edit` has had its way with every value. */
+/** Returns a copy with `edit` applied to every value. */
 function edited(machine: StateConfig, edit: (key: string, value: unknown) => unknown): StateConfig {
   return JSON.parse(JSON.stringify(machine), edit) as StateConfig
 }
@@ -37,7 +43,7 @@ const without = (action: string) => (machine: StateConfig) =>
     key !== 'target' && key !== 'initial' && value === action ? 'observe' : value,
   )
 
-const OF_ANY_CHART: Readonly<Record<string, (machine: StateConfig) => StateConfig>> = {
+const OF_ANY_STATECHART: Readonly<Record<string, (machine: StateConfig) => StateConfig>> = {
   'takes no abort': machine => edited(machine, (key, value) => (key === 'ABORT' ? undefined : value)),
   'ends without going back': machine =>
     edited(machine, (_, value) =>
@@ -70,23 +76,23 @@ for (const [name, given] of BUILT_IN)
     const { machine = {}, defaults = {} } = builtInPolicies.get(name) ?? {}
     const options = { ...defaults, ...given }
     t.not(verified(machine, options).verdict, 'refuted')
-    for (const [fault, seed] of Object.entries(OF_ANY_CHART)) {
+    for (const [fault, seed] of Object.entries(OF_ANY_STATECHART)) {
       const faulty = seed(machine)
-      // Some hand over at once, and have nothing of that kind to lose.
+      // Some policies proceed immediately, so the fault does not change them.
       if (JSON.stringify(faulty) !== JSON.stringify(machine))
         t.is(verified(faulty, options).verdict, 'refuted', fault)
     }
   })
 
-/** Waves as authors write them, by number, share or label, some with a bake time or a person before the next. */
-function drawn(random: SeededRandom, hasLabels: boolean): StateConfig {
+/** Generates realistic waves by count, share or label. Some have a bake time or a manual promotion. */
+function randomWaves(random: SeededRandom, hasLabels: boolean): StateConfig {
   const pick = <T>(...all: readonly [T, ...T[]]): T =>
     all[Math.floor(random.fraction() * all.length)] ?? all[0]
   const first = hasLabels
     ? [zone('a'), ...pick<unknown[]>([], [zone('b')], [2])]
     : pick<unknown[]>([1], ['50%'], [1, 2])
   const waves = [...first, '100%']
-  const refused = { guard: 'any-rejected', ...GOES_BACK }
+  const refused = { guard: 'any-rejected', ...ROLLS_BACK }
   const states = waves.flatMap((to, place): (readonly [string, StateConfig])[] => {
     const isLast = place === waves.length - 1
     const onward: TransitionConfig = isLast ? COMMITS : { target: `between${place}` }
@@ -94,7 +100,7 @@ function drawn(random: SeededRandom, hasLabels: boolean): StateConfig {
       entry: [{ type: 'offer', params: { to: to as CborValue } }, 'activate'],
       always: [refused, { guard: 'offered-applied', ...onward }],
       on: { ABORT },
-      after: { '10m': GOES_BACK },
+      after: { '10m': ROLLS_BACK },
     }
     const next = `wave${place + 1}`
     const between = pick<StateConfig>(
@@ -106,7 +112,7 @@ function drawn(random: SeededRandom, hasLabels: boolean): StateConfig {
   return { initial: 'wave0', states: { ...Object.fromEntries(states), ...ENDS } }
 }
 
-/** Each changes the last wave alone, which lies behind all the others. */
+/** Each fault changes only the last wave, which is the deepest in the search. */
 const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => StateConfig>> = {
   'commits when time is up': (_, wave) => ({ ...wave, after: { '10m': COMMITS } }),
   'commits what was refused': (_, wave) => ({
@@ -139,7 +145,7 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
   'offers again and again': (name, wave) => ({ ...wave, after: { '10m': { target: name, reenter: true } } }),
   'begins anew before its time is up': (name, wave) => ({
     ...wave,
-    after: { '1m': { target: name, reenter: true }, '10m': GOES_BACK },
+    after: { '1m': { target: name, reenter: true }, '10m': ROLLS_BACK },
   }),
   'asks the checks until they pass': (_, wave) => ({
     ...wave,
@@ -152,7 +158,7 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
         always: { guard: { type: 'verdict-is', params: { is: 'failed' } }, target: 'failed' },
         after: { '1m': { target: 'asking', reenter: true } },
       },
-      failed: { after: { '1s': { actions: GOES_BACK.actions } } },
+      failed: { after: { '1s': { actions: ROLLS_BACK.actions } } },
     },
   }),
   'goes round without an event': (name, wave) => ({
@@ -164,8 +170,8 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
 }
 
 for (let seed = 1; seed <= (IS_FULL ? 40 : 2); seed++)
-  test(`waves drawn by seed ${seed} are proved, and refuted with each seeded fault`, t => {
-    const machine = drawn(new SeededRandom(`waves ${seed}`), seed % 2 === 0)
+  test(`waves generated from seed ${seed} are proved, and refuted with each seeded fault`, t => {
+    const machine = randomWaves(new SeededRandom(`waves ${seed}`), seed % 2 === 0)
     t.is(verified(machine).verdict, 'proved', JSON.stringify(machine))
     const [name = '', wave = {}] =
       Object.entries(machine.states ?? {}).findLast(([one]) => one.startsWith('wave')) ?? []
@@ -180,18 +186,18 @@ for (let seed = 1; seed <= (IS_FULL ? 40 : 2); seed++)
 const ONE: StateConfig = {
   entry: [{ type: 'offer', params: { to: 1 } }, 'activate'],
   always: [
-    { guard: 'any-rejected', ...GOES_BACK },
+    { guard: 'any-rejected', ...ROLLS_BACK },
     { guard: 'offered-applied', ...COMMITS },
   ],
   on: { ABORT },
-  after: { '10m': GOES_BACK },
+  after: { '10m': ROLLS_BACK },
 }
 const ofOne = (one: StateConfig, more = {}): StateConfig => ({
   initial: 'one',
   states: { one, ...more, ...ENDS },
 })
 
-test('a commit on the word of one node is a warning, whose story has nothing else in it', t => {
+test("a commit after one node's acknowledgement gets a warning with a minimal trace", t => {
   const { verdict, warnings = [] } = verified(ofOne(ONE))
   t.is(verdict, 'proved')
   t.regex(
@@ -200,7 +206,7 @@ test('a commit on the word of one node is a warning, whose story has nothing els
   )
 })
 
-test('what was not looked at is bounded, and a guard that was never true is told', t => {
+test('an incomplete search is bounded, and a guard that was never true is reported', t => {
   t.like(verified(ofOne(ONE), {}, 5), { verdict: 'bounded' })
   const never = { guard: 'calendar-open', target: 'behind' }
   const found = verified(
@@ -211,7 +217,7 @@ test('what was not looked at is bounded, and a guard that was never true is told
   t.true(found.warnings?.some(({ message }) => /calendar-open in the state one was never true/.test(message)))
 })
 
-test('a policy that never activates, or hands over to nobody, is refuted with that reason', t => {
+test('a policy that never activates, or proceeds without a next policy, is refuted with that reason', t => {
   const reasons = (machine: StateConfig) =>
     verified(machine)
       .promises.flatMap(one => one.counterExample ?? [])

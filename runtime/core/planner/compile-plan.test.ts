@@ -7,7 +7,7 @@ import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { ConfigSetDocument, Entries, GroupDocument } from '../manifest/manifest-document.ts'
 import { compilePlan } from './compile-plan.ts'
 import { digestsNeeded } from './declared.ts'
-import { type Desired, type Head, NOTHING, type Observed, type ObservedGroup } from './observed.ts'
+import { type Desired, type Head, EMPTY_VECTOR, type Observed, type ObservedGroup } from './observed.ts'
 import { effectKeyOf, encodePlan, planValue } from './plan.ts'
 
 const PATHS = ['/a', '/b', '/c', '/d']
@@ -15,7 +15,7 @@ const ORIGIN = { file: 'test', line: 1 }
 const strong = resolvePolicy({ name: 'strong', uses: 'strong', with: {} })
 const POLICIES: Observed['policies'] = strong === undefined ? {} : { strong }
 
-/** Entries that tell path and version apart, and overlap between paths. */
+/** Returns entries that identify the path and version, with one key shared by all paths. */
 function entriesAt(path: string, version: number): Entries {
   return { shared: `${path}@${version}`, [`own-${path.slice(1)}`]: version }
 }
@@ -90,7 +90,7 @@ function reversed<T>(record: Readonly<Record<string, T>>): Record<string, T> {
   return Object.fromEntries(Object.entries(record).toReversed())
 }
 
-test('the same input in another order gives the same bytes', t => {
+test("the plan's bytes do not depend on input order", t => {
   fc.assert(
     fc.property(observedArb, documentsArb, fc.subarray(PATHS), (observed, documents, touched) => {
       const plan = compilePlan({ documents, touched, relayered: [], removed: [] }, observed, entriesOf).plan
@@ -114,7 +114,7 @@ test('the same input in another order gives the same bytes', t => {
   )
 })
 
-test('a dry run plans what the declared job plans', t => {
+test('a dry run produces the same plan as the accepted job', t => {
   fc.assert(
     fc.property(observedArb, documentsArb, (observed, documents) => {
       const dry = compilePlan(
@@ -126,7 +126,7 @@ test('a dry run plans what the declared job plans', t => {
       for (const { path, version, digest } of dry.heads) {
         heads[path] = digest === null ? { version, tombstone: true } : { version, digest }
       }
-      // What the dispatcher leaves behind when it accepts the job: heads moved, groups respecified.
+      // The state after the dispatcher accepts the job: new heads and updated groups.
       const groups: Record<string, ObservedGroup> = { ...observed.groups }
       const relayered: string[] = []
       for (const document of documents) {
@@ -153,11 +153,11 @@ function documentEntries(documents: Desired['documents']): [Digest, Entries][] {
   )
 }
 
-test('a committed group moves only the pins that the job names, and holds the others', t => {
+test('a committed group advances only the pins that the job names', t => {
   fc.assert(
     fc.property(headsArb, groupArb, setsArb, fc.subarray(PATHS), (heads, some, declared, touched) => {
       const runs = some.committed === null ? groupOf(some.sets, [1, 2, 3, 4], true) : some
-      // A rollback may bring back a set that the group does not name any more, or leave one out.
+      // A rollback may restore a ConfigSet that the group no longer declares, or omit a declared one.
       const web = { ...runs, sets: declared }
       const observed = { heads, groups: { web }, policies: POLICIES }
       const { plan } = compilePlan(
@@ -166,7 +166,7 @@ test('a committed group moves only the pins that the job names, and holds the ot
         entriesOf,
       )
       const [planned] = plan.groups
-      const { sets, pins } = planned ?? web.committed ?? NOTHING
+      const { sets, pins } = planned ?? web.committed ?? EMPTY_VECTOR
       for (const path of sets) {
         const expected = touched.includes(path) ? heads[path]?.version : web.committed?.pins[path]?.version
         t.is(pins[path]?.version, expected)
@@ -177,7 +177,7 @@ test('a committed group moves only the pins that the job names, and holds the ot
             behind,
           )
       }
-      // A declared set that does not run stays out, and is told as held, until a job touches its path.
+      // A declared ConfigSet that is not running stays out, and is reported as held, until a job touches it.
       const out = declared.filter(path => !sets.includes(path))
       t.false(out.some(path => touched.includes(path) && planned !== undefined))
       for (const path of planned === undefined ? [] : out)
@@ -186,7 +186,7 @@ test('a committed group moves only the pins that the job names, and holds the ot
   )
 })
 
-test('steps, effect keys and needed digests belong to the plan', t => {
+test('steps, effect keys and needed digests are consistent with the plan', t => {
   fc.assert(
     fc.property(observedArb, documentsArb, (observed, documents) => {
       const desired = { documents, touched: [], relayered: [], removed: [] }
@@ -207,7 +207,7 @@ test('steps, effect keys and needed digests belong to the plan', t => {
   )
 })
 
-test('applying what a plan committed plans nothing more', t => {
+test('reapplying a committed plan produces an empty plan', t => {
   fc.assert(
     fc.property(observedArb, documentsArb, (observed, documents) => {
       const desired = { documents, touched: [], relayered: [], removed: [] }
@@ -230,7 +230,7 @@ test('applying what a plan committed plans nothing more', t => {
   )
 })
 
-test('a job that gives a group another policy is rolled out by that one', t => {
+test("a job that changes a group's policy rolls out under the new policy", t => {
   const eventual = resolvePolicy({ name: 'eventual', uses: 'eventual', with: {} })
   const documents = [
     { kind: 'Group', name: 'web', labels: {}, sets: ['/a', '/b'], policy: 'eventual', origin: ORIGIN },

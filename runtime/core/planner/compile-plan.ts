@@ -4,7 +4,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { hintFor } from '../manifest/nearest-name.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import {
-  concernedGroups,
+  affectedGroups,
   type DeclaredGroup,
   type DeclaredHeads,
   declareGroups,
@@ -15,7 +15,7 @@ import {
   type EntriesOf,
   type Head,
   NO_ENTRIES_DIGEST,
-  NOTHING,
+  EMPTY_VECTOR,
   type Observed,
   type ObservedGroup,
   observedGroup,
@@ -27,17 +27,17 @@ import { compareText } from './compare-text.ts'
 import type { HeldPin } from './plan.ts'
 
 /**
- * Compiles a job: (desired, observed, entries) → plan. Pure: reads nothing else, and the order of documents,
- * paths and keys in its input does not matter.
+ * Compiles a job into a plan. It is a pure function of its arguments, and the order of documents, paths and keys does
+ * not matter.
  *
- * A group takes part when the job makes it, changes its list of sets, or touches one of its paths. Its revision
- * advances exactly when its vector (the order of its sets and the version of each) moves, also when the
- * resolved bytes stay the same: what is pinned is what the next job starts from. Otherwise it is listed as
- * unchanged. A changed policy alone moves nothing; it governs the next rollout. Before its first commit a group
- * has nothing to hold on to: all its sets are pinned at their heads.
+ * The plan includes a group if the job creates it, changes its ConfigSet list or touches one of its paths. The group
+ * gets a new revision if and only if its pin vector (the order and versions of its ConfigSets) changes. This holds
+ * even if the bundle is identical, because the next job starts from the pins. Otherwise the group is listed as
+ * unchanged. A policy change causes no revision and applies to the next rollout. Before a group's first commit, all
+ * its ConfigSets are pinned at their heads.
  *
- * Throws `KONOR_PLAN_SET_UNKNOWN`, `KONOR_PLAN_POLICY_UNKNOWN`, `KONOR_BUNDLE_KEYS`,
- * `KONOR_BUNDLE_BYTES`, `KONOR_PLAN_ENTRIES_MISSING`.
+ * Throws `KONOR_PLAN_SET_UNKNOWN`, `KONOR_PLAN_POLICY_UNKNOWN`, `KONOR_BUNDLE_KEYS`, `KONOR_BUNDLE_BYTES` or
+ * `KONOR_PLAN_ENTRIES_MISSING`.
  */
 export function compilePlan(desired: Desired, observed: Observed, entriesOf: EntriesOf): Compiled {
   const heads = declareHeads(desired, observed)
@@ -46,7 +46,7 @@ export function compilePlan(desired: Desired, observed: Observed, entriesOf: Ent
   for (const [name, { policy }] of declared) policyRef(name, policy, policies)
   const moves: GroupMove[] = []
   const unchanged: string[] = []
-  for (const name of concernedGroups(declared, observed, heads)) {
+  for (const name of affectedGroups(declared, observed, heads)) {
     const move = moveOf(name, declared.get(name), observedIn(observed, name), heads, policies)
     if (isSettled(move)) unchanged.push(name)
     else moves.push(move)
@@ -84,25 +84,25 @@ function moveOf(
     group,
     declared: declared?.sets ?? observed?.sets ?? [],
     relayered: committed === null || declared?.relayered === true,
-    current: committed ?? NOTHING,
+    current: committed ?? EMPTY_VECTOR,
     touched: heads.touched,
     headOf: heads.headOf,
-    standingOf: heads.standingOf,
+    baseVersionOf: heads.baseVersionOf,
   })
   const policy = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
   return { ...advanced, group, observed, policy }
 }
 
-/** Whether the group already committed this vector. */
+/** Returns whether the group has already committed this vector. */
 function isSettled(move: GroupMove): boolean {
   const committed = move.observed?.committed ?? null
   return committed !== null && committed.isAdopted !== true && sameVector(move, committed)
 }
 
 /**
- * Plans the release of held pins of one group, and of no other: the declared sets in `paths`, or all, go to their
- * heads. `KONOR_PLAN_NOTHING_HELD` when the group already committed exactly that;
- * `KONOR_PLAN_GROUP_UNKNOWN`, `KONOR_PLAN_SET_UNKNOWN`.
+ * Plans a retry for one group, which advances its held `paths` (by default, all) to their heads. Throws
+ * `KONOR_PLAN_NOTHING_HELD` if the group has already committed that vector. Also throws `KONOR_PLAN_GROUP_UNKNOWN` or
+ * `KONOR_PLAN_SET_UNKNOWN`.
  */
 export function planRetry(
   group: string,
@@ -116,12 +116,13 @@ export function planRetry(
   const advanced = advancePins({
     group,
     declared: sets,
-    // Of all sets nothing that stands now is kept: neither an order, nor one that a rollback kept in or out.
+    // A full retry resets the list and order to the declaration, including ConfigSets that a rollback added or
+    // removed.
     relayered: isAll,
-    current: committed ?? NOTHING,
+    current: committed ?? EMPTY_VECTOR,
     touched: new Set(isAll ? sets : paths),
     headOf: path => observed.heads[path],
-    standingOf: path => observed.heads[path],
+    baseVersionOf: path => observed.heads[path],
   })
   if (committed !== null && committed.isAdopted !== true && sameVector(advanced, committed)) {
     const message = `Group ${group} has no held path to retry: it already runs the latest version of each path`
@@ -139,10 +140,7 @@ export function planRetry(
   })
 }
 
-/**
- * The policy that a group names, as a plan pins it. `KONOR_PLAN_POLICY_UNKNOWN` when there is none of that
- * name.
- */
+/** Returns a group's resolved policy, or throws `KONOR_PLAN_POLICY_UNKNOWN`. */
 function policyRef(
   group: string,
   name: string,
@@ -155,35 +153,36 @@ function policyRef(
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
 
-export interface Advance {
+export interface PinAdvance {
   readonly group: string
-  /** The declared sets after this job. */
+  /** The declared ConfigSets after this job. */
   readonly declared: readonly string[]
-  /** Whether this job makes the group or changes its list of sets. */
+  /** Whether this job creates the group or changes its ConfigSet list. */
   readonly relayered: boolean
-  /** What the group stands on. */
+  /** The group's committed vector. */
   readonly current: PinVector
   readonly touched: ReadonlySet<string>
   headOf(path: string): Head | undefined
-  /** Its head, or what runs where that was taken back and the job does not name the path. */
-  standingOf(path: string): Head | undefined
+  /** Returns the path's head, or the running version if the head was rolled back and the job does not name the path. */
+  baseVersionOf(path: string): Head | undefined
 }
 
-export interface Advanced extends PinVector {
+export interface AdvancedPins extends PinVector {
   readonly touched: readonly string[]
   readonly held: readonly HeldPin[]
 }
 
 /**
- * The vector of a group after a job. The law: a job moves only what it names.
+ * Computes a group's vector after a job. The invariant is that a job changes only the paths that it names.
  *
- * - A touched path is pinned at its head; every other pin stays where it is, also behind its head (`held`): a
- *   rolled-back poison does not return with the next unrelated edit.
- * - A job that changes the group's list of sets takes that list as it is: its order, a set without a pin at its
- *   head (or at what runs, where the head was taken back), and nothing that is not on it. Any other job leaves list
- *   and order as they run, also where a rollback keeps a declared set out, or an undeclared one in.
+ * - A touched path is pinned at its head. Other pins stay, even behind their heads (`held`), so that an unrelated edit
+ *   does not reintroduce a rolled-back value.
+ * - A job that changes the ConfigSet list applies exactly that list and order. A new ConfigSet is pinned at its head,
+ *   or
+ *   at the running version if the head was rolled back.
+ * - Any other job keeps the running list and order, even if a rollback made them differ from the declaration.
  */
-function advancePins(advance: Advance): Advanced {
+function advancePins(advance: PinAdvance): AdvancedPins {
   const { declared, relayered, current, touched } = advance
   const sets = relayered ? declared : presentOrder(advance)
   const pins: Record<string, Pin> = {}
@@ -197,8 +196,8 @@ function advancePins(advance: Advance): Advanced {
   return { sets, pins, touched: involved.filter(isFree), held: heldOf(advance, involved, pins) }
 }
 
-/** The order that runs; a declared set that a touch brings in takes its declared place. */
-function presentOrder({ declared, current, touched }: Advance): string[] {
+/** Returns the running order, with each newly touched ConfigSet inserted at its declared position. */
+function presentOrder({ declared, current, touched }: PinAdvance): string[] {
   const order = current.sets.filter(path => declared.includes(path) || !touched.has(path))
   for (const path of declared) {
     if (!touched.has(path) || order.includes(path)) continue
@@ -208,9 +207,9 @@ function presentOrder({ declared, current, touched }: Advance): string[] {
   return order
 }
 
-function newPin({ group, current, standingOf }: Advance, path: string): Pin {
-  const head = standingOf(path)
-  // A removed path may stay layered, without entries; it cannot be layered anew.
+function newPin({ group, current, baseVersionOf }: PinAdvance, path: string): Pin {
+  const head = baseVersionOf(path)
+  // A deleted path may stay in a group, without entries, but cannot be added to one.
   const isNew = !Object.hasOwn(current.pins, path)
   if (head === undefined || (isNew && 'tombstone' in head)) {
     const message = `Group ${group} refers to ${path}, which does not exist: declare it in the same apply, or correct the path`
@@ -220,7 +219,7 @@ function newPin({ group, current, standingOf }: Advance, path: string): Pin {
 }
 
 function heldOf(
-  { declared, headOf }: Advance,
+  { declared, headOf }: PinAdvance,
   involved: readonly string[],
   pins: Readonly<Record<string, Pin>>,
 ): HeldPin[] {
@@ -235,7 +234,6 @@ function heldOf(
   return held
 }
 
-/** Whether two vectors are the same: order and every pin. */
 function sameVector(left: PinVector, right: PinVector): boolean {
   if (left.sets.length !== right.sets.length) return false
   return left.sets.every((path, index) => {

@@ -7,28 +7,31 @@ import {
   type Desired,
   type Head,
   NO_ENTRIES_DIGEST,
-  NOTHING,
+  EMPTY_VECTOR,
   type Observed,
   observedIn,
   type PinVector,
 } from './observed.ts'
 import type { PlannedHead } from './plan.ts'
 
-/** The heads as they stand when the job's ConfigSets are declared. */
+/** The heads after the job's ConfigSets are declared. */
 export interface DeclaredHeads {
   /** Every path that the job declares or removes. */
   readonly touched: ReadonlySet<string>
   readonly planned: readonly PlannedHead[]
-  /** Entries that only the job's documents hold yet. */
+  /** Entries that so far exist only in the job's documents. */
   readonly entries: ReadonlyMap<Digest, Entries>
   headOf(path: string): Head | undefined
-  /** What a group gets of a path that the job does not name: its head, or what runs where that was taken back. */
-  standingOf(path: string): Head | undefined
+  /**
+   * Returns the version to use for a path that the job does not name: its head, or the running version if the head was
+   * rolled back.
+   */
+  baseVersionOf(path: string): Head | undefined
 }
 
 /**
- * Lays the job's ConfigSets over the observed heads. New entries give the next version; entries that are
- * already the head give no new one, so that declaring twice is declaring once.
+ * Applies the job's ConfigSets to the observed heads. Entries that equal the head create no new version, so declaring
+ * is idempotent.
  */
 export function declareHeads(desired: Desired, observed: Observed): DeclaredHeads {
   const moved = new Map<string, Head>()
@@ -48,9 +51,9 @@ export function declareHeads(desired: Desired, observed: Observed): DeclaredHead
       moved.set(path, { version: head.version + 1, tombstone: true })
   }
   const touched = new Set([...desired.touched, ...desired.removed, ...moved.keys()])
-  const standingOf = (path: string): Head | undefined =>
+  const baseVersionOf = (path: string): Head | undefined =>
     touched.has(path) ? headOf(path) : (observed.standing?.[path] ?? headOf(path))
-  return { touched, planned: plannedHeads(touched, headOf), entries, headOf, standingOf }
+  return { touched, planned: plannedHeads(touched, headOf), entries, headOf, baseVersionOf }
 }
 
 function nextHead(digest: Digest, head: Head | undefined, isRedeclared: boolean): Head {
@@ -75,11 +78,11 @@ function plannedHeads(
 export interface DeclaredGroup {
   readonly sets: readonly string[]
   readonly policy: string
-  /** Whether the job makes the group or changes its list of sets. */
+  /** Whether the job creates the group or changes its ConfigSet list. */
   readonly relayered: boolean
 }
 
-/** The groups that the job declares, whether the observed state holds that already or not. */
+/** Returns the groups that the job declares, whether or not the observed state already includes the declaration. */
 export function declareGroups(desired: Desired, observed: Observed): Map<string, DeclaredGroup> {
   const groups = new Map<string, DeclaredGroup>()
   for (const name of desired.relayered) {
@@ -96,8 +99,8 @@ export function declareGroups(desired: Desired, observed: Observed): Map<string,
   return groups
 }
 
-/** Names of the groups that the job makes, relayers, or whose paths it touches, in order. */
-export function concernedGroups(
+/** Returns the sorted names of the groups that the job creates or relayers, or whose paths it touches. */
+export function affectedGroups(
   declared: ReadonlyMap<string, DeclaredGroup>,
   observed: Observed,
   { touched }: Pick<DeclaredHeads, 'touched'>,
@@ -117,29 +120,29 @@ function sameOrder(left: readonly string[], right: readonly string[]): boolean {
 }
 
 /**
- * The entries that `compilePlan` will ask for, so that a caller can load them first and compile without
- * waiting. Those that the job's own documents hold are not among them.
+ * Returns the digests that `compilePlan` needs, so that a caller can preload them and compile synchronously. Entries
+ * in the job's own documents are excluded.
  */
 export function digestsNeeded(desired: Desired, observed: Observed): Digest[] {
   const heads = declareHeads(desired, observed)
   const declared = declareGroups(desired, observed)
   const needed = new Set<Digest>()
-  for (const name of concernedGroups(declared, observed, heads)) {
+  for (const name of affectedGroups(declared, observed, heads)) {
     const group = observedIn(observed, name)
-    addPins(group?.committed ?? NOTHING, needed)
+    addPins(group?.committed ?? EMPTY_VECTOR, needed)
     for (const path of declared.get(name)?.sets ?? group?.sets ?? []) {
-      for (const head of [heads.headOf(path), heads.standingOf(path)])
+      for (const head of [heads.headOf(path), heads.baseVersionOf(path)])
         if (head !== undefined && 'digest' in head) needed.add(head.digest)
     }
   }
   return ordered(needed, digest => !heads.entries.has(digest))
 }
 
-/** As `digestsNeeded`, for `planRetry`. */
+/** Like `digestsNeeded`, for `planRetry`. */
 export function digestsOfGroup(group: string, observed: Observed): Digest[] {
   const found = observedIn(observed, group)
   const needed = new Set<Digest>()
-  addPins(found?.committed ?? NOTHING, needed)
+  addPins(found?.committed ?? EMPTY_VECTOR, needed)
   for (const path of found?.sets ?? []) {
     const head = observed.heads[path]
     if (head !== undefined && 'digest' in head) needed.add(head.digest)

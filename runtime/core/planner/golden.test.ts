@@ -14,16 +14,14 @@ import type { Compiled } from './planning.ts'
 import { renderPlan } from './render-plan.test.kit.ts'
 
 /**
- * Golden traces: each file tells a story in commands; below each `----` stands what the planner answers. The
- * commands:
+ * Golden traces. Each file is a script, with the planner's output below each `----`. The commands are:
  *
- *   declare PATH {json} | remove PATH                                  go into the job
- *   define GROUP policy=P sets=A,B | policy NAME USES {json}            go into the job
- *   compile | retry GROUP                                              answer the plan
- *   commit | fail              what became of the last plan; `fail` takes it back
+ *     declare PATH {json} | remove PATH                           add to the job
+ *     define GROUP policy=P sets=A,B | policy NAME USES {json}    add to the job
+ *     compile | retry GROUP                                       print the plan
+ *     commit | fail                                               commit or roll back the last plan
  *
- * To accept new output: `KONOR_ACCEPT=1 npx ava build/runtime/core/planner/golden.test.js`, then read the
- * difference.
+ * To accept new output, run `KONOR_ACCEPT=1 npx ava build/runtime/planner/golden.test.js` and review the diff.
  */
 const FOLDER = join('runtime', 'core', 'planner', 'golden')
 const ORIGIN = { file: 'golden', line: 1 }
@@ -38,9 +36,7 @@ for (const file of readdirSync(FOLDER).sort()) {
   })
 }
 
-/**
- * Runs the commands of every block and puts their answers where the old ones stood. Comments and story stay.
- */
+/** Runs the commands of each block and replaces its output. Comments and commands are preserved. */
 function replay(text: string): string {
   const world = new World()
   const blocks = text.split('\n\n').filter(block => block.trim() !== '')
@@ -64,10 +60,10 @@ class World {
   #last: Compiled | undefined
 
   run(line: string): string {
-    const [verb = '', subject = '', ...rest] = line.split(' ')
+    const [command = '', subject = '', ...rest] = line.split(' ')
     const argument = rest.join(' ')
     try {
-      return this.#verb(verb, subject, argument)
+      return this.#verb(command, subject, argument)
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
       this.#documents = []
@@ -76,9 +72,9 @@ class World {
     }
   }
 
-  #verb(verb: string, subject: string, argument: string): string {
+  #verb(command: string, subject: string, argument: string): string {
     const observed = { heads: this.#heads, groups: this.#groups, policies: this.#policies }
-    switch (verb) {
+    switch (command) {
       case 'declare':
         return this.#add({
           kind: 'ConfigSet',
@@ -114,9 +110,9 @@ class World {
         return this.#show(planRetry(subject, observed, this.#only(digestsOfGroup(subject, observed))))
       case 'commit':
       case 'fail':
-        return this.#settle(verb === 'commit')
+        return this.#settle(command === 'commit')
       default:
-        throw new Error(`no such command: ${verb}`)
+        throw new Error(`no such command: ${command}`)
     }
   }
 
@@ -130,7 +126,7 @@ class World {
     return renderPlan(compiled)
   }
 
-  /** Only what was said to be needed is at hand: the planner must not ask for more. */
+  /** Supplies only the digests that the planner declared as needed. */
   #only(digests: readonly Digest[]): (digest: Digest) => Entries | undefined {
     return digest => (digests.includes(digest) ? this.#entries.get(digest) : undefined)
   }
@@ -146,7 +142,7 @@ class World {
       if (before === undefined) throw new Error(`no group ${group}`)
       const { revision, digest } = generation
       const taken = { ...before, lastRevision: revision, committed: { revision, digest, sets, pins } }
-      // Taking back is itself a revision, with the vector of what was committed.
+      // A rollback is a revision too, with the committed vector.
       this.#groups[group] = committed ? taken : { ...before, lastRevision: revision + 1 }
     }
     this.#documents = []

@@ -6,24 +6,22 @@ import type { Generation, Pins, Revision } from '../../../actors/vocabulary/revi
 
 export const PLAN_VERSION = 1
 
-/** Bytes of a plan for each group and for each of its sets, without their names: mostly digests. */
+/** Plan bytes per group and per ConfigSet, excluding names. They are mostly digests. */
 const GROUP_BYTES = 680
 const LAYER_BYTES = 100
 
-/** A rollback has no plan: the group itself puts older content back (`actors/group/revisions.ts`). */
+/** A rollback has no plan. The group restores earlier content directly (`actors/group/revisions.ts`). */
 export type PlanKind = 'apply' | 'retry'
 
-/**
- * What is known of redoing a step: see the step runner. A rollout sets a candidate, as often as one likes.
- */
+/** Whether a step is safe to repeat (see the step runner). A rollout step sets a candidate, which is idempotent. */
 export type StepClass = 'pure' | 'idempotent-set' | 'compare-and-set' | 'keyed-once' | 'irreversible'
 
 /**
- * What a job will do, as data: a pure function of the desired and the observed. Same input, same bytes, same
- * digest. It covers neither liveness nor time; targets within a group are chosen by its policy at run time.
+ * What a job will do, as data. A plan is a pure function of the desired and observed state, so equal inputs have equal
+ * digests. It does not depend on liveness or time. The policy selects nodes within a group at run time.
  */
 export interface Plan extends PlanBody {
-  /** Over the body: everything but this field and the steps' effect keys, which are made from it. */
+  /** Covers everything except this field and the steps' effect keys, which derive from it. */
   readonly digest: Digest
   readonly steps: readonly PlannedStep[]
 }
@@ -31,13 +29,13 @@ export interface Plan extends PlanBody {
 export interface PlanBody {
   readonly v: typeof PLAN_VERSION
   readonly kind: PlanKind
-  /** Heads after the job of the paths that it declares or removes, by path. */
+  /** The resulting heads of the paths that the job declares or deletes, sorted by path. */
   readonly heads: readonly PlannedHead[]
-  /** Plain documents and selectors that the job changes, by address; left out where there are none. */
+  /** Plain documents and selectors that the job changes, sorted by address. Absent if there are none. */
   readonly documents?: readonly JobDocument[]
-  /** Groups whose vector moves, by name. */
+  /** Groups whose vector changes, sorted by name. */
   readonly groups: readonly PlannedGroup[]
-  /** Groups that the job names or touches and that are already where it wants them, by name. */
+  /** Affected groups that are already in the desired state, sorted by name. */
   readonly unchanged: readonly string[]
   readonly steps: readonly StepBody[]
 }
@@ -45,27 +43,27 @@ export interface PlanBody {
 export interface PlannedHead {
   readonly path: string
   readonly version: number
-  /** Of its entries; null for a tombstone. */
+  /** Digest of the entries. Null for a tombstone. */
   readonly digest: Digest | null
 }
 
 export interface PlannedGroup {
   readonly group: string
-  /** What the group commits from; null before its first. */
+  /** The committed revision that the plan starts from. Null before the first commit. */
   readonly base: { readonly revision: Revision; readonly digest: Digest } | null
-  /** The revision and the bundle it will have: the digest, size in bytes, and number of keys. */
+  /** The new revision, with its bundle's digest, size in bytes and key count. */
   readonly generation: Generation & { readonly keys: number }
-  /** Always null. It stays because every plan would have another digest without it. */
+  /** Always null. Removing it would change the digest of every plan. */
   readonly restores: null
   /** Layered paths in order, and the version of each. */
   readonly sets: readonly string[]
   readonly pins: Pins
-  /** Paths whose pin the job was free to move, add or drop, by path. */
+  /** Paths whose pin the job was allowed to advance, add or remove, sorted. */
   readonly touched: readonly string[]
   readonly policy: { readonly name: string; readonly digest: Digest }
-  /** Keys of the bundle against the base. */
+  /** Key changes relative to the base. */
   readonly changes: ChangeCounts
-  /** Paths whose pin stays behind its head, by path. */
+  /** Paths whose pin stays behind the head, sorted. */
   readonly held: readonly HeldPin[]
 }
 
@@ -75,7 +73,7 @@ export interface ChangeCounts {
   readonly removed: number
 }
 
-/** A pin behind the head of its path; `pinned` is null for a declared set that a rollback keeps out. */
+/** A pin that is behind its path's head. `pinned` is null for a declared ConfigSet that a rollback excluded. */
 export interface HeldPin {
   readonly path: string
   readonly pinned: number | null
@@ -88,16 +86,16 @@ export interface StepBody {
   /** `group/NAME`. */
   readonly target: string
   readonly class: StepClass
-  /** Ids of steps that must have succeeded before. */
+  /** IDs of the steps that must succeed first. */
   readonly needs: readonly string[]
 }
 
 export interface PlannedStep extends StepBody {
-  /** Names the step's effect for ever: the same for every attempt, another for every other plan. */
+  /** The step's idempotency key. It is the same for every attempt and unique to the plan. */
   readonly effectKey: Digest
 }
 
-/** Gives a body its digest and its steps their effect keys. */
+/** Adds the digest and the steps' effect keys to a plan body. */
 export function sealPlan(body: PlanBody): Plan {
   const digest = digestOf(asValue(body))
   const steps = body.steps.map(step => ({ ...step, effectKey: effectKeyOf(digest, step) }))
@@ -109,17 +107,18 @@ export function effectKeyOf(planDigest: Digest, step: StepBody): Digest {
   return digestOf([planDigest, step.id, step.target])
 }
 
-/** The plan as a value for an input, an answer or a blob. */
+/** Returns the plan as a value for an input, response or blob. */
 export function planValue(plan: Plan): CborValue {
   return asValue(plan)
 }
 
-/** The plan's canonical bytes. */
 export function encodePlan(plan: Plan): Uint8Array {
   return encodeCanonical(planValue(plan))
 }
 
-/** About the bytes that a group and its step take in a plan that changes one of its sets, and rather more than less. */
+/**
+ * Estimates, on the high side, the bytes that a group and its step add to a plan that changes one of its ConfigSets.
+ */
 export function planBytesOf({
   name,
   sets,
@@ -130,8 +129,7 @@ export function planBytesOf({
   return sets.reduce((sum, path) => sum + LAYER_BYTES + 2 * path.length, GROUP_BYTES + 3 * name.length)
 }
 
-// Interfaces have no index signature; every field of a plan is JSON, which encoding would refuse to believe
-// otherwise.
+// Every plan field is JSON, but interfaces have no index signature, so the cast is required.
 function asValue(plan: PlanBody): CborValue {
   return plan as unknown as CborValue
 }

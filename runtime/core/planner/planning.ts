@@ -30,26 +30,26 @@ import {
   sealPlan,
 } from './plan.ts'
 
-/** A plan with what it was made from: bundles to store, and what a person wants to see before agreeing. */
+/** A plan, with the bundles to store and the details that a reviewer needs. */
 export interface Compiled {
   readonly plan: Plan
-  /** Each different bundle once; the blobs that must be durable before a record names the plan. */
+  /** The distinct bundles. They must be durable before a record references the plan. */
   readonly bundles: readonly Bundle[]
-  /** One for each group of the plan, in its order. Not covered by the digest. */
+  /** One per group, in plan order. The digest does not cover them. */
   readonly explanations: readonly GroupExplanation[]
-  /** What rollouts are born from, one for each group of the plan, in its order. */
+  /** The input of each rollout, in plan order. */
   readonly groupPlans: readonly GroupPlan[]
 }
 
 export interface GroupExplanation {
   readonly group: string
   readonly diff: readonly EntryDiff[]
-  /** The layers that the group has committed, and the layers that the plan gives it. */
+  /** The group's committed layers and its planned layers. */
   readonly before: readonly Layer[]
   readonly after: readonly Layer[]
 }
 
-/** One group whose vector moves, before its bundle is known. */
+/** A group whose vector changes, before its bundle is resolved. */
 export interface GroupMove extends PinVector, Pick<PlannedGroup, 'group' | 'touched' | 'held'> {
   readonly observed: ObservedGroup | undefined
   readonly policy: ResolvedPolicy
@@ -64,7 +64,7 @@ export interface Planning {
   readonly entriesOf: EntriesOf
 }
 
-/** Resolves the moved groups and seals the plan. Groups that layer the same versions share one bundle. */
+/** Resolves the bundles of the changed groups and seals the plan. Groups with the same layers share one bundle. */
 export function finishPlan(planning: Planning): Compiled {
   const bundles = new Map<string, Bundle>()
   const groups: PlannedGroup[] = []
@@ -127,7 +127,7 @@ function groupPlanOf(
   return { group, base: observed?.committed?.revision ?? null, digest, sizeBytes, sets, pins, policy }
 }
 
-/** Groups do not wait for each other: rolling out is per group. */
+/** Each group rolls out independently, so the steps have no dependencies. */
 function rolloutStep({ group }: PlannedGroup): StepBody {
   return {
     id: `rollout-${group}`,
@@ -138,12 +138,12 @@ function rolloutStep({ group }: PlannedGroup): StepBody {
   }
 }
 
-/** The layers of a vector, in order. `KONOR_PLAN_ENTRIES_MISSING` when a pinned version is not at hand. */
+/** Returns a vector's layers in order. Throws `KONOR_PLAN_ENTRIES_MISSING` if a pinned version is not loaded. */
 export function layersOf(vector: PinVector, entriesOf: EntriesOf): Layer[] {
   return vector.sets.map(path => ({ path, entries: entriesAt(vector, path, entriesOf) }))
 }
 
-/** What the nodes of a group have now. */
+/** Returns the layers that the group's nodes currently have. */
 function layersBefore(committed: Committed, entriesOf: EntriesOf): Layer[] {
   const adopted = committed.isAdopted === true ? entriesOf(committed.digest) : undefined
   return adopted === undefined ? layersOf(committed, entriesOf) : [{ path: ADOPTED_LAYER, entries: adopted }]

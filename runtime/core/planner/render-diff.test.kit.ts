@@ -3,10 +3,10 @@ import { SECRET_KEY, isSecretReference } from '../manifest/secret-reference.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { EntryDiff } from './resolve-bundle.ts'
 
-/** Longest text of one value in a diff: a person compares lines, not files. */
+/** Maximum displayed length of one value in a diff. */
 export const SHOWN_LENGTH_MAX = 120
 
-/** A diff as lines for a person: `+ key: value  (path)`, `~ key: old → new  (path)`, `- key: old`. */
+/** Formats a diff as lines: `+ key: value  (path)`, `~ key: old → new  (path)` or `- key: old`. */
 export function renderDiff(diffs: readonly EntryDiff[]): string[] {
   return diffs.map(diff => {
     const origin = diff.from === undefined ? '' : `  (${diff.from})`
@@ -21,7 +21,7 @@ export function renderDiff(diffs: readonly EntryDiff[]): string[] {
   })
 }
 
-/** A value on one line, shortened; a secret reference by its name alone. */
+/** Formats a value on one truncated line. A secret reference shows only its name. */
 export function showValue(value: CborValue): string {
   const text = show(value)
   if (text.length <= SHOWN_LENGTH_MAX) return text

@@ -4,7 +4,7 @@ import { renderDiff } from './render-diff.test.kit.ts'
 
 const SHORT = 12
 
-/** A compiled plan as the text that the golden traces hold. */
+/** Formats a compiled plan for the golden traces. */
 export function renderPlan({ plan, explanations }: Compiled): string {
   const lines = [`${plan.kind} ${plan.digest.slice(0, SHORT)}`]
   for (const { path, version, digest } of plan.heads) {

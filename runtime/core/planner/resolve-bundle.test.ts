@@ -19,7 +19,7 @@ function sorted<T>(entries: Iterable<readonly [string, T]>): (readonly [string, 
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
-test('a bundle is the canonical map of the last layer that holds each key', t => {
+test("a bundle is the canonical map of each key's value in the last layer that has it", t => {
   fc.assert(
     fc.property(layersArb, layers => {
       const bundle = resolveBundle('web', layers)
@@ -32,7 +32,7 @@ test('a bundle is the canonical map of the last layer that holds each key', t =>
   )
 })
 
-test('a diff turns one into the other, and back', t => {
+test('applying a diff yields the target, and the reverse diff has the same keys', t => {
   fc.assert(
     fc.property(layersArb, layersArb, (before, after) => {
       const from = layerEntries(before)
@@ -52,7 +52,7 @@ test('a diff turns one into the other, and back', t => {
   )
 })
 
-test('the order of members is part of a value: of routes the first match wins', t => {
+test('reordering the members of a map counts as a change', t => {
   const before = layerEntries([{ path: '/a', entries: { k: { x: [1, { y: 2 }], z: null } } }])
   const after = layerEntries([{ path: '/b', entries: { k: { z: null, x: [1, { y: 2 }] } } }])
   t.deepEqual(
@@ -62,7 +62,7 @@ test('the order of members is part of a value: of routes the first match wins', 
   t.deepEqual(diffEntries(before, before), [])
 })
 
-test('a diff is shown with secrets by reference and long values shortened', t => {
+test('a rendered diff shows secrets by reference and truncates long values', t => {
   const before = layerEntries([{ path: '/a', entries: { gone: 'x', token: 'plain' } }])
   const after = layerEntries([
     { path: '/b', entries: { text: 'y'.repeat(500), token: { $secret: 'vault://kv#a' } } },
@@ -74,19 +74,19 @@ test('a diff is shown with secrets by reference and long values shortened', t =>
   ])
 })
 
-test('the bounds are reached and not passed', t => {
+test('accepts a bundle exactly at the key and size limits and rejects a larger one', t => {
   const keys = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, n) => [`k${n}`, n]))
   t.is(resolveBundle('web', [{ path: '/a', entries: keys(10_000) }]).keys, 10_000)
   const tooMany = t.throws(() => resolveBundle('web', [{ path: '/a', entries: keys(10_001) }]))
   t.true(isKonorError(tooMany, 'KONOR_BUNDLE_KEYS'))
-  // A map of one: a byte of head, two of the key, five of the text's head.
+  // Overhead of a one-entry map: 1 byte for the map head, 2 for the key and 5 for the string head.
   const fits = 16 * 1024 * 1024 - 8
   t.is(resolveBundle('web', [{ path: '/a', entries: { k: 'x'.repeat(fits) } }]).sizeBytes, fits + 8)
   const tooLarge = t.throws(() =>
     resolveBundle('web', [{ path: '/a', entries: { k: 'x'.repeat(fits + 1) } }]),
   )
   t.true(isKonorError(tooLarge, 'KONOR_BUNDLE_BYTES'))
-  // What is overridden does not count.
+  // Overridden values do not count.
   const layers = Array.from({ length: 5 }, (_, n) => ({
     path: `/${n}`,
     entries: { k: 'x'.repeat(fits - n) },

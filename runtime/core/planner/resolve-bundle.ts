@@ -1,7 +1,7 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { atLeastBytes, canonicalForm } from '../manifest/canonical-entries.ts'
+import { minEncodedBytes, canonicalForm } from '../manifest/canonical-entries.ts'
 import { BUNDLE_BYTES_MAX, BUNDLE_KEYS_MAX } from '../manifest/manifest-bounds.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
@@ -12,7 +12,7 @@ export interface Layer {
   readonly entries: Entries
 }
 
-/** Stands for the path in a bundle that was adopted from the nodes: it does not say where its values came from. */
+/** The placeholder path for an adopted bundle, whose values have no known origin. */
 export const ADOPTED_LAYER = '(adopted)'
 
 /** An effective value and the path it comes from. */
@@ -21,10 +21,10 @@ export interface Effective {
   readonly path: string
 }
 
-/** Key → what is effective. */
+/** The effective values, by key. */
 export type EffectiveEntries = ReadonlyMap<string, Effective>
 
-/** What the processes of a group get: one canonical CBOR map of key → value. */
+/** The data that a group's processes receive: one canonical CBOR map of keys to values. */
 export interface Bundle {
   readonly bytes: Uint8Array
   readonly digest: Digest
@@ -33,7 +33,7 @@ export interface Bundle {
   readonly effective: EffectiveEntries
 }
 
-/** The effective entries of ordered layers: a later layer overrides an earlier one. */
+/** Merges ordered layers. A later layer overrides an earlier one. */
 export function layerEntries(layers: readonly Layer[]): EffectiveEntries {
   const effective = new Map<string, Effective>()
   for (const { path, entries } of layers) {
@@ -43,8 +43,8 @@ export function layerEntries(layers: readonly Layer[]): EffectiveEntries {
 }
 
 /**
- * Resolves ordered layers to a group's bundle. `KONOR_BUNDLE_KEYS` past 10,000 keys, `KONOR_BUNDLE_BYTES`
- * past 16 MiB; `KONOR_CBOR_UNSUPPORTED` for a value without a canonical form.
+ * Resolves ordered layers to a group's bundle. Throws `KONOR_BUNDLE_KEYS` above 10,000 keys, `KONOR_BUNDLE_BYTES`
+ * above 16 MiB, and `KONOR_CBOR_UNSUPPORTED` for a value without a canonical form.
  */
 export function resolveBundle(group: string, layers: readonly Layer[]): Bundle {
   const effective = layerEntries(layers)
@@ -54,17 +54,17 @@ export function resolveBundle(group: string, layers: readonly Layer[]): Bundle {
     throw new KonorError('KONOR_BUNDLE_KEYS', message, { details })
   }
   const map = mapOf(layers, effective)
-  refuseTooLarge(group, atLeastBytes(map))
+  refuseTooLarge(group, minEncodedBytes(map))
   const { bytes, digest } = canonicalForm(map)
   refuseTooLarge(group, bytes.length)
   return { bytes, digest, sizeBytes: bytes.length, keys: effective.size, effective }
 }
 
-/** What is effective, as one map. A single layer is that already, and its canonical form is known. */
+/** Returns the effective entries as one map. A single layer is reused, because its canonical form is cached. */
 function mapOf(layers: readonly Layer[], effective: EffectiveEntries): Entries {
   const [only] = layers
   if (only !== undefined && layers.length === 1) return only.entries
-  // Without a prototype, so that no key means anything but itself.
+  // A null prototype, so that no key has a special meaning.
   const map = Object.create(null) as Record<string, CborValue>
   for (const [key, { value }] of effective) map[key] = value
   return map
@@ -77,7 +77,7 @@ function refuseTooLarge(group: string, sizeBytes: number): void {
   throw new KonorError('KONOR_BUNDLE_BYTES', message, { details })
 }
 
-/** One key that differs. `from` is the path whose value is effective afterwards; absent for a removed key. */
+/** One changed key. `from` is the path that supplies the new value, and is absent for a removed key. */
 export interface EntryDiff {
   readonly key: string
   readonly op: 'added' | 'changed' | 'removed'
@@ -87,9 +87,8 @@ export interface EntryDiff {
 }
 
 /**
- * What changes from one set of effective entries to another, by key. A key whose value stays while another
- * path now provides it is no change: no process can see it. Secret references stay references; nothing
- * resolves them here.
+ * Diffs two sets of effective entries, sorted by key. The same value from a different path is not a change, because
+ * processes cannot observe it. Secret references are not resolved.
  */
 export function diffEntries(before: EffectiveEntries, after: EffectiveEntries): EntryDiff[] {
   const diffs: EntryDiff[] = []
@@ -106,7 +105,7 @@ export function diffEntries(before: EffectiveEntries, after: EffectiveEntries): 
   return diffs.sort((a, b) => compareText(a.key, b.key))
 }
 
-/** Whether two values are the same with the order of their maps, which a reader may go by. */
+/** Deep equality that includes map key order, which readers may depend on. */
 export function sameValue(left: CborValue, right: CborValue): boolean {
   if (left === right) return true
   if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return false
@@ -114,11 +113,11 @@ export function sameValue(left: CborValue, right: CborValue): boolean {
     return left instanceof Uint8Array && right instanceof Uint8Array && Buffer.compare(left, right) === 0
   }
   if (Array.isArray(left) !== Array.isArray(right)) return false
-  // For both arrays and maps: the same keys, and the same value at each.
+  // Arrays and maps are both compared key by key.
   const a = left as Readonly<Record<string, CborValue>>
   const b = right as Readonly<Record<string, CborValue>>
   const keys = Object.keys(a)
   const others = Object.keys(b)
   if (keys.length !== others.length) return false
-  return keys.every((key, place) => key === others[place] && sameValue(a[key] ?? null, b[key] ?? null))
+  return keys.every((key, index) => key === others[index] && sameValue(a[key] ?? null, b[key] ?? null))
 }

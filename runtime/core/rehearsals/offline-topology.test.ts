@@ -14,7 +14,7 @@ const policy = (name: string, more: object = {}): ManifestDocument => ({
   ...more,
 })
 
-test('a change without a group is played by the policy that is given with it', t => {
+test('a change without a group uses the policy that is supplied with it', t => {
   const chosen = (...documents: readonly ManifestDocument[]) =>
     offlineTopology([set, ...documents], { nodes: 3, processes: 1 }).topology.groups.map(
       group => group.policy,
@@ -26,7 +26,7 @@ test('a change without a group is played by the policy that is given with it', t
   ])
 })
 
-test('made-up nodes have the labels that the policies go by', t => {
+test('synthetic nodes have the labels that the policies select by', t => {
   const waves = [{ where: { zone: 'a' } }, { where: { zone: 'b' } }, '100%']
   const given = policy('zones', { uses: 'canary', with: { then: { uses: 'gradual', with: { waves } } } })
   const labelsOf = (...documents: readonly ManifestDocument[]) =>
@@ -37,7 +37,7 @@ test('made-up nodes have the labels that the policies go by', t => {
   t.deepEqual(labelsOf(set), [undefined, undefined, undefined])
 })
 
-test('an own machine is played as it is written', t => {
+test('a custom statechart is passed to the rehearsal unchanged', t => {
   const machine = { initial: 'one', states: { one: {} } }
   const documents = [set, policy('mine', { uses: 'machine', machine })]
   const { topology } = offlineTopology(documents, { nodes: 3, processes: 1 })

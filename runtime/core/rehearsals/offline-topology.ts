@@ -11,25 +11,24 @@ import {
   type RehearsalTopology,
   shapesOf,
 } from './rehearsal-spec.ts'
-import { namedBy } from '../../../policies/resolve-policy.ts'
+import { referencedPolicies } from '../../../policies/resolve-policy.ts'
 
 export interface OfflineOptions {
   readonly nodes: number
-  /** Of each node in each group. */
+  /** Processes per node and group. */
   readonly processes: number
-  /** Rolls out every group by this policy instead of the declared one. */
+  /** Overrides the declared policy of every group. */
   readonly policy?: string
 }
 
-/** What a group is called that no manifest declares. */
-const NAMELESS = 'rehearsed'
-/** Values that made-up nodes have of a label that `perLabel` names: three zones. */
+/** Name of the group that is used when the manifests declare none. */
+const DEFAULT_GROUP_NAME = 'rehearsed'
+/** Number of distinct values, such as zones, that synthetic nodes have for a `perLabel` label. */
 const LABEL_VALUES = 3
 
 /**
- * A cluster made up from the manifests alone: their groups, all of whose nodes are well, as they are before
- * the change; and the change, which moves every path of the manifests (those of the groups when they hold no
- * ConfigSet).
+ * Builds a synthetic cluster from manifests only, with healthy nodes in the state before the change. The change
+ * modifies every ConfigSet in the manifests, or the groups' paths if there is none.
  */
 export function offlineTopology(
   documents: readonly ManifestDocument[],
@@ -45,7 +44,7 @@ export function offlineTopology(
     )
   const declared = shapesOf(documents)
   const { policies } = declared
-  const nameless: GroupShape = { name: NAMELESS, sets: declared.paths, policy: firstOf(policies) }
+  const nameless: GroupShape = { name: DEFAULT_GROUP_NAME, sets: declared.paths, policy: firstOf(policies) }
   const groups = declared.groups.length === 0 && declared.paths.length > 0 ? [nameless] : declared.groups
   if (groups.length === 0)
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests contain no ConfigSet or Group')
@@ -79,7 +78,7 @@ type Labels = NonNullable<NodeShape['labels']>
 
 type ByLabels = Exclude<Reach, Amount>
 
-/** Where a policy chooses nodes by labels: made-up nodes have no other labels than these ask for. */
+/** Finds the label selectors in a policy. Synthetic nodes have only the labels that these use. */
 function reachesIn(part: unknown): readonly ByLabels[] {
   if (typeof part !== 'object' || part === null) return []
   return 'where' in part || 'perLabel' in part ? [part as ByLabels] : Object.values(part).flatMap(reachesIn)
@@ -88,17 +87,17 @@ function reachesIn(part: unknown): readonly ByLabels[] {
 function labelsAt(index: number, reaches: readonly ByLabels[]): Labels {
   const named = reaches.flatMap(to => ('where' in to ? [to.where] : []))
   const spread = reaches.flatMap(to => ('where' in to ? [] : [to.perLabel]))
-  // Counted by rounds, so that the nodes which no `where` names have every value.
+  // Vary by round, so that the nodes that match no `where` cover every value.
   const round = Math.floor(index / (named.length + 1))
   return {
     ...Object.fromEntries(spread.map(label => [label, `${label}-${(round % LABEL_VALUES) + 1}`])),
-    // The last in turn has none, or a wave that goes by labels would reach everybody.
+    // The last node of each round matches no selector. Otherwise, a label-based wave would reach every node.
     ...named[index % (named.length + 1)],
   }
 }
 
-/** The policy of a made-up group: the declared one that no other hands over to, since somebody gave its file. */
+/** Chooses the policy for a synthetic group: the supplied policy that no other policy proceeds to. */
 function firstOf(policies: readonly PolicyShape[]): string {
-  const followers = new Set(policies.flatMap(({ with: options }) => namedBy(options)))
+  const followers = new Set(policies.flatMap(({ with: options }) => referencedPolicies(options)))
   return policies.find(({ name }) => !followers.has(name))?.name ?? 'eventual'
 }

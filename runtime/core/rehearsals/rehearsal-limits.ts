@@ -1,8 +1,6 @@
 import type { LimitCheck, RehearsalReport } from './rehearsal-report.ts'
 
-/**
- * What a gate lets through. Shares are 0 to 1; a limit that is reached holds, one that is passed is exceeded.
- */
+/** Pass/fail thresholds for a rehearsal. Shares range from 0 to 1. A value equal to its limit passes. */
 export interface RehearsalLimits {
   readonly maxRollback?: number
   readonly maxPaused?: number
@@ -12,7 +10,7 @@ export interface RehearsalLimits {
   readonly maxTime?: { readonly quantile: number; readonly ms: number }
 }
 
-/** Every limit that was given, in a fixed order. */
+/** Checks each configured limit, in a fixed order. */
 export function checkLimits(
   limits: RehearsalLimits,
   { shares, blastRadius, rejected }: Pick<RehearsalReport, 'shares' | 'blastRadius' | 'rejected'>,

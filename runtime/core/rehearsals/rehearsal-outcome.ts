@@ -1,57 +1,57 @@
 import type { RehearsalSpec } from './rehearsal-spec.ts'
 
-/** How a rehearsed change ended. `failed`: it was refused, or had not ended when its time was over. */
+/** How a rehearsed change ended. `failed` means that central rejected it or that it did not end in time. */
 export const REHEARSAL_ENDS = ['committed', 'paused', 'rolled-back', 'failed'] as const
 export type RehearsalEnd = (typeof REHEARSAL_ENDS)[number]
 
-/** Lines that the story of one run keeps: its beginning, and its end. */
-export const STORY_LINES_KEPT_MAX = 200
+/** Maximum number of trace lines per run. The start and the end are retained. */
+export const TRACE_LINES_MAX = 200
 
-/** How many nodes of a group rejected a change: each of them runs what it ran before. */
+/** The number of a group's nodes that rejected a change. They stay on their previous revision. */
 export interface Rejection {
   readonly group: string
   readonly nodes: number
-  /** Nodes of the group. */
+  /** Total number of nodes in the group. */
   readonly of: number
 }
 
-/** What one seed came to. The same specification and seed give the same outcome, to the letter. */
+/** The result of one seed. The same spec and seed always produce an identical outcome. */
 export interface RehearsalOutcome {
   readonly seed: number
   readonly end: RehearsalEnd
-  /** Why it did not commit, as the policy says it; null when it did. */
+  /** The policy's reason for not committing, or null if it committed. */
   readonly reason: string | null
-  /** The nodes that it waited for or that refused, as text; null when none stood out. */
+  /** Describes the nodes that it waited for or that rejected the change. Null if none stood out. */
   readonly because: string | null
-  /** From the change until every group of it had committed; null when that never was. */
+  /** Time from the change until all of its groups committed, or null if they never did. */
   readonly commitMs: number | null
-  /** From the change until it ended, either way. */
+  /** Time from the change until any outcome. */
   readonly endMs: number
-  /** Largest share of a group's nodes that ran the candidate before it was rolled back or paused; 0 otherwise. */
+  /** The largest share of a group's nodes that ran the candidate before a rollback or pause. Otherwise 0. */
   readonly blastRadius: number
-  /** The group most of whose nodes rejected the change, also when it committed; null when no node did. */
+  /** The group with the highest share of rejections, even if it committed. Null if no node rejected. */
   readonly rejected: Rejection | null
-  /** Things that went wrong in this run. */
+  /** Number of faults in this run. */
   readonly faults: number
   readonly story: readonly string[]
 }
 
-/** The share of its group's nodes that rejected, 0 to 1. */
+/** Returns the share of the group's nodes that rejected the change, from 0 to 1. */
 export function shareRejected({ rejected }: Pick<RehearsalOutcome, 'rejected'>): number {
   return rejected === null ? 0 : rejected.nodes / Math.max(1, rejected.of)
 }
 
-export interface PlayOptions {
-  /** Ends it early: what was played so far has been told. */
+export interface RehearserRunOptions {
+  /** Stops early. Completed seeds have already been reported. */
   readonly signal: AbortSignal
-  /** Told of each seed that was played, in no particular order. */
+  /** Called for each completed seed, in any order. */
   onOutcome(outcome: RehearsalOutcome): void
 }
 
 /**
- * Plays a specification under seeds, off the thread that asks. Resolves when all are played or the signal was
- * given; rejects with `KONOR_REHEARSAL_WORKER` when one could not be played.
+ * Runs a spec for each seed, off the calling thread. Resolves when all seeds are done or the signal aborts. Rejects
+ * with `KONOR_REHEARSAL_WORKER` if a seed cannot be run.
  */
 export interface Rehearser {
-  play(spec: RehearsalSpec, seeds: readonly number[], options: PlayOptions): Promise<void>
+  run(spec: RehearsalSpec, seeds: readonly number[], options: RehearserRunOptions): Promise<void>
 }

@@ -1,10 +1,10 @@
 import type { RehearsalEnd, RehearsalOutcome, Rejection } from './rehearsal-outcome.ts'
 import type { RehearsalSpec } from './rehearsal-spec.ts'
 
-/** Rises when a field changes its meaning or goes; new fields may come without it. */
+/** Increases when a field changes meaning or is removed, but not when one is added. */
 export const REHEARSAL_REPORT_SCHEMA = 1
 
-/** What a rehearsal is told apart by: the same identity gives the same report. */
+/** Identifies a rehearsal. The same identity produces the same report. */
 export interface RehearsalIdentity {
   readonly version: string
   /** The first and the last seed. */
@@ -12,11 +12,11 @@ export interface RehearsalIdentity {
   readonly nodes: number
   readonly groups: number
   readonly faults: string
-  /** As the command line takes them; left out when there are none. */
+  /** Injected faults in CLI syntax. Omitted if there are none. */
   readonly strikes?: readonly string[]
   readonly rejectShare: number
   readonly slowP99Ms: number
-  /** Digest of topology and change. */
+  /** Digest of the topology and the change. */
   readonly digest: string
 }
 
@@ -33,62 +33,62 @@ export interface ReasonCount {
   readonly end: RehearsalEnd
   readonly reason: string
   readonly runs: number
-  /** Milliseconds from the change until these runs ended so. */
+  /** Time from the change until these runs ended. */
   readonly endMs: Quantiles
-  /** The commonest causes, as `n7 is offline`. */
+  /** The most common causes, such as `n7 is offline`. */
   readonly because: readonly { readonly what: string; readonly runs: number }[]
-  /** One seed that ended so. */
+  /** An example seed. */
   readonly seed: number
 }
 
-/** How many of a group's nodes rejected the change: shares of the nodes, 0 to 1. */
+/** Shares of a group's nodes that rejected the change, from 0 to 1. */
 export interface RejectedReport {
-  /** Of the worst run, and on average over all, whether they committed or not. */
+  /** Maximum and mean over all runs, committed or not. */
   readonly max: number
   readonly mean: number
-  /** Of the worst run among those that committed: a quorum hides these. */
+  /** Maximum among committed runs, where a quorum hides rejections. */
   readonly maxCommitted: number
-  /** The run of `max`; null when no node rejected in any. */
+  /** The run with the maximum, or null if no node rejected in any run. */
   readonly worst: (Rejection & { readonly seed: number; readonly end: RehearsalEnd }) | null
 }
 
-/** One limit beside what the rehearsal came to. */
+/** A limit and the measured value. */
 export interface LimitCheck {
   readonly limit: string
   readonly allowed: number
-  /** Null: longer than any time, for so many runs never committed. */
+  /** Null means infinite, because too many runs never committed. */
   readonly found: number | null
   readonly exceeded: boolean
 }
 
-/** What many seeds came to, for people and for gates. */
+/** The aggregate result of all seeds, for users and automated checks. */
 export interface RehearsalReport {
   readonly schema: number
   readonly identity: RehearsalIdentity
   readonly scene: RehearsedScene
-  /** What of the cluster is not as the rehearsal takes it to be, and what it cannot show there. */
+  /** Where the cluster differs from the rehearsal's assumptions, and what the rehearsal therefore cannot show. */
   readonly notes: readonly string[]
-  /** Seeds that were asked for. */
+  /** Number of requested seeds. */
   readonly wanted: number
-  /** Seeds that were played; fewer than were asked for when it was cancelled. */
+  /** Number of completed seeds. Lower than `wanted` after a cancellation. */
   readonly runs: number
   readonly ends: Readonly<Record<RehearsalEnd, number>>
-  /** `ends` as shares of the runs, 0 to 1. */
+  /** `ends` as shares of all runs, from 0 to 1. */
   readonly shares: Readonly<Record<RehearsalEnd, number>>
-  /** Milliseconds to the commit of the runs that committed; null when none did. */
+  /** Time to commit among committed runs, or null if none committed. */
   readonly commitMs: Quantiles | null
-  /** Share of a group's nodes that ran what was rolled back: of the worst run, and on average over all. */
+  /** Share of a group's nodes that ran a rolled-back revision: maximum and mean over all runs. */
   readonly blastRadius: { readonly max: number; readonly mean: number }
   readonly rejected: RejectedReport
-  /** Why runs did not commit, the most frequent first. */
+  /** Why runs did not commit, most frequent first. */
   readonly reasons: readonly ReasonCount[]
-  /** The run that went worst, with its story. */
+  /** The worst run, with its trace. */
   readonly worst: RehearsalOutcome | null
   readonly limits: readonly LimitCheck[]
   readonly exceeded: boolean
 }
 
-/** Names of one list that a report holds; the rest is counted. */
+/** Maximum number of names per list in a report. The rest are only counted. */
 export const SCENE_NAMES_MAX = 20
 
 export interface BoundedNames {
@@ -96,12 +96,12 @@ export interface BoundedNames {
   readonly count: number
 }
 
-/** What a rehearsal is about: what the change moves, and which nodes are away. */
+/** The scope of a rehearsal: what the change affects, and which nodes are unavailable. */
 export interface RehearsedScene {
   /** Groups whose content or rules change. */
   readonly groups: BoundedNames
   readonly paths: BoundedNames
-  /** Nodes that the journal calls suspect, offline or left: they are there in no run. */
+  /** Nodes that are `suspect`, `offline` or `left` in the journal. They take part in no run. */
   readonly away: BoundedNames
 }
 
@@ -111,11 +111,11 @@ export function sceneOf({ topology, change }: Pick<RehearsalSpec, 'topology' | '
   const moved = topology.groups.filter(
     ({ name, sets }) => redeclared.has(name) || sets.some(path => paths.has(path)),
   )
-  const away = topology.nodes.filter(({ liveness }) => liveness !== 'alive')
+  const unavailable = topology.nodes.filter(({ liveness }) => liveness !== 'alive')
   return {
     groups: bounded(moved.map(({ name }) => name)),
     paths: bounded(change.paths),
-    away: bounded(away.map(({ name }) => name)),
+    away: bounded(unavailable.map(({ name }) => name)),
   }
 }
 

@@ -1,27 +1,25 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 
-/**
- * Most nodes of one rehearsal, and most seeds of it: what a machine plays in the time that a person waits.
- */
+/** Maximum nodes and seeds per rehearsal, so that one machine can finish it while a user waits. */
 export const REHEARSAL_NODES_MAX = 10_000
 export const REHEARSAL_SEEDS_MAX = 10_000
-/** Processes of one node in one group that are played; a node that has more is played with so many. */
+/** Maximum number of simulated processes per node and group. Higher counts are capped. */
 export const REHEARSAL_PROCESSES_MAX = 16
-/** Virtual time after which a run that has not ended is over. */
+/** Virtual time limit of one run. */
 export const REHEARSAL_HORIZON_MS = 60 * 60_000
 
-/** How slowly processes acknowledge unless somebody says otherwise. */
+/** Default 99th percentile of process acknowledgement latency. */
 export const SLOW_P99_MS_DEFAULT = 500
 
-/** How much goes wrong while the change is rolled out. `swarm` draws for each run which kinds take part. */
+/** Intensity of random faults during the rollout. `swarm` picks a random subset of fault kinds for each run. */
 export const FAULT_PROFILES = ['none', 'light', 'heavy', 'swarm'] as const
 export type FaultProfile = (typeof FAULT_PROFILES)[number]
 
-/** `central-crash` takes no node. A loop without a node strikes every node. The others strike one node. */
-export const STRIKE_KINDS = [
+/** `central-crash` accepts no node. A loop without a node affects every node. The other kinds affect one node. */
+export const INJECTED_FAULT_KINDS = [
   'agent-restart',
   'process-crash',
   'node-lost',
@@ -31,32 +29,32 @@ export const STRIKE_KINDS = [
   'restart-loop',
 ] as const
 
-/** Strikes of one rehearsal. */
-export const STRIKES_MAX = 32
+/** Maximum number of injected faults per rehearsal. */
+export const INJECTED_FAULTS_MAX = 32
 
-/** A fault that the user names. It happens in every run, `atMs` after the change, and lasts `forMs`. */
-export interface Strike {
-  readonly kind: (typeof STRIKE_KINDS)[number]
+/** A fault that the user specifies. It occurs in every run, `atMs` after the change, and lasts `forMs`. */
+export interface InjectedFault {
+  readonly kind: (typeof INJECTED_FAULT_KINDS)[number]
   readonly node?: string
   readonly atMs: number
   readonly forMs: number
 }
 
 /**
- * A loop that the change causes. A process ends `atMs` after it loads the change, and its supervisor restarts it
- * `forMs` later. It crashes in a `crash-loop`, and is stopped cleanly in a `restart-loop`.
+ * A restart loop that the change causes. A process exits `atMs` after it loads the change, and its supervisor restarts
+ * it `forMs` later. It crashes in a `crash-loop`, and stops cleanly in a `restart-loop`.
  */
-export type LoopStrike = Strike & { readonly kind: 'crash-loop' | 'restart-loop' }
+export type LoopFault = InjectedFault & { readonly kind: 'crash-loop' | 'restart-loop' }
 
-export function isLoop(strike: Strike): strike is LoopStrike {
-  return strike.kind === 'crash-loop' || strike.kind === 'restart-loop'
+export function isLoop(fault: InjectedFault): fault is LoopFault {
+  return fault.kind === 'crash-loop' || fault.kind === 'restart-loop'
 }
 
 export interface PolicyShape {
   readonly name: string
   readonly uses: string
   readonly with: Readonly<Record<string, CborValue>>
-  /** Where an author brings one. */
+  /** Set for a custom statechart. */
   readonly machine?: StateConfig
 }
 
@@ -69,26 +67,26 @@ export interface GroupShape {
 
 export interface NodeShape {
   readonly name: string
-  /** As the journal knows it: the journal alone decides which nodes count. */
+  /** Liveness according to the journal, which is the only authority on which nodes count. */
   readonly liveness: 'alive' | 'suspect' | 'offline' | 'left'
-  /** Group → processes that it reported. */
+  /** Number of reported processes per group. */
   readonly groups: Readonly<Record<string, number>>
-  /** Groups of which a program is gone on this node, or hears of no change. It stays so in every run. */
+  /** Groups in which a process on this node is missing or receives no changes. This holds in every run. */
   readonly missingIn?: readonly string[]
-  /** Waves may go by them. */
+  /** Waves may select by these labels. */
   readonly labels?: Readonly<Record<string, string>>
 }
 
-/** A cluster without any of its values: what is there, how it is layered and which nodes are alive. */
+/** A cluster without configuration values: its resources, their layering, and node liveness. */
 export interface RehearsalTopology {
   readonly policies: readonly PolicyShape[]
   readonly groups: readonly GroupShape[]
   readonly nodes: readonly NodeShape[]
-  /** It decides how soon a crash is known, and how long a new central waits. Default: `lan`. */
+  /** Determines how fast a crash is detected and how long a new central waits. Default: `lan`. */
   readonly gossip?: PresetName
 }
 
-/** A change without its values: what is declared anew, and whose content moves. */
+/** A change without its values: the redeclared resources and the modified paths. */
 export interface RehearsalChange {
   readonly policies: readonly PolicyShape[]
   readonly groups: readonly GroupShape[]
@@ -96,21 +94,21 @@ export interface RehearsalChange {
   readonly paths: readonly string[]
 }
 
-/** Everything that a rehearsal depends on beside its seed and the program. */
+/** All inputs of a rehearsal except the seed and the software version. */
 export interface RehearsalSpec {
   readonly topology: RehearsalTopology
   readonly change: RehearsalChange
   readonly faults: FaultProfile
-  /** They happen besides what `faults` draws. */
-  readonly strikes?: readonly Strike[]
-  /** Chance that one process rejects the change, 0 to 1. */
+  /** Injected faults, in addition to the random ones from `faults`. */
+  readonly strikes?: readonly InjectedFault[]
+  /** Probability that a process rejects the change, from 0 to 1. */
   readonly rejectShare: number
-  /** 99 of 100 acknowledgements of processes come within so much. */
+  /** 99th percentile of process acknowledgement latency. */
   readonly slowP99Ms: number
   readonly horizonMs: number
 }
 
-/** What manifests declare, without a single value: names, layers, options and machines of policies. */
+/** Extracts the structure of manifests without any value: names, layers, policy options and statecharts. */
 export function shapesOf(documents: readonly ManifestDocument[]): RehearsalChange {
   return {
     policies: documents.flatMap(document => (document.kind === 'Policy' ? [policyShape(document)] : [])),
@@ -123,7 +121,7 @@ export function shapesOf(documents: readonly ManifestDocument[]): RehearsalChang
   }
 }
 
-/** A declared policy as a rehearsal declares it again. */
+/** Returns the parts of a declared policy that a rehearsal needs to redeclare it. */
 export function policyShape({ name, uses, with: options, machine }: Declared): PolicyShape {
   return { name, uses, with: options, ...(machine === undefined ? {} : { machine }) }
 }

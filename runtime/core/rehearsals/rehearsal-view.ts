@@ -1,36 +1,36 @@
 import type { RehearsalLimits } from './rehearsal-limits.ts'
 import type { RehearsalEnd } from './rehearsal-outcome.ts'
 import type { RehearsalReport } from './rehearsal-report.ts'
-import type { FaultProfile, Strike } from './rehearsal-spec.ts'
+import type { FaultProfile, InjectedFault } from './rehearsal-spec.ts'
 
 export type RehearsalState = 'running' | 'done' | 'cancelled' | 'failed'
 
-/** What a caller wants played; what is left out has a default. */
+/** The parameters of a rehearsal. Omitted fields use defaults. */
 export interface RehearsalRequest {
-  /** How many seeds, from `seed` on. */
+  /** Number of seeds, starting at `seed`. */
   readonly seeds?: number
   readonly seed?: number
   readonly faults?: FaultProfile
-  readonly strikes?: readonly Strike[]
+  readonly strikes?: readonly InjectedFault[]
   readonly rejectShare?: number
   readonly slowP99Ms?: number
   readonly limits?: RehearsalLimits
 }
 
-/** One rehearsal as a central knows it. */
+/** A rehearsal on a central. */
 export interface RehearsalView {
   readonly id: string
   readonly state: RehearsalState
   readonly by: string
   readonly createdAt: string
   readonly finishedAt?: string
-  /** Seeds that are wanted, and how many were played. */
+  /** Numbers of requested and completed seeds. */
   readonly wanted: number
   readonly runs: number
   readonly ends: Readonly<Record<RehearsalEnd, number>>
-  /** What of the cluster is not as the rehearsal assumes it. */
+  /** Where the cluster differs from the rehearsal's assumptions. */
   readonly notes: readonly string[]
-  /** As soon as it has ended, cancelled ones too: of the seeds that were played. */
+  /** Set once the rehearsal has ended or been canceled. Covers the completed seeds. */
   readonly report?: RehearsalReport
   readonly error?: { readonly code: string; readonly message: string }
 }

@@ -17,15 +17,15 @@ function committed(seed: number): RehearsalOutcome {
   return { seed, ...end, blastRadius: 0, rejected: null, faults: 0, story: [] }
 }
 
-/** A rehearser that plays seeds when the test says so. */
-function handOperated() {
-  let tell: (seed: number) => void = () => {}
+/** A fake rehearser that completes seeds on demand. */
+function manualRehearser() {
+  let complete: (seed: number) => void = () => {}
   let finish: () => void = () => {}
   let fail: (error: Error) => void = () => {}
   const rehearser: Rehearser = {
-    play: (_, _seeds, { signal, onOutcome }) =>
+    run: (_, _seeds, { signal, onOutcome }) =>
       new Promise((resolve, reject) => {
-        tell = seed => onOutcome(committed(seed))
+        complete = seed => onOutcome(committed(seed))
         finish = resolve
         fail = reject
         signal.addEventListener('abort', () => resolve(), { once: true })
@@ -33,7 +33,7 @@ function handOperated() {
   }
   return {
     rehearser,
-    tell: (seed: number) => tell(seed),
+    complete: (seed: number) => complete(seed),
     finish: () => finish(),
     fail: (error: Error) => fail(error),
   }
@@ -44,7 +44,7 @@ function rehearsalsWith(rehearser: Rehearser, clock = new VirtualClock(), topolo
   const change = { policies: [], groups: [], paths: ['/web'] }
   return new Rehearsals({
     rehearser,
-    // `key/ana-ci` is a second key of Ana.
+    // `key/ana-ci` is Ana's second key.
     callerOf: principal => ({
       identity: principal.replace('-ci', ''),
       isOperator: principal === 'key/admin',
@@ -57,43 +57,43 @@ function rehearsalsWith(rehearser: Rehearser, clock = new VirtualClock(), topolo
   })
 }
 
-/** Resolves when it has ended. */
+/** Resolves when the rehearsal has ended. */
 async function ended(rehearsals: Rehearsals, id: string): Promise<void> {
   await new Promise<void>(resolve => {
-    const look = (): void => {
+    const check = (): void => {
       if (rehearsals.get(id, 'key/admin').state !== 'running') resolve()
     }
-    rehearsals.watch(id, look)
-    look()
+    rehearsals.watch(id, check)
+    check()
   })
 }
 
-test('a rehearsal is told as it is played, and has its report at the end', async t => {
-  const hand = handOperated()
-  const rehearsals = rehearsalsWith(hand.rehearser)
+test('a rehearsal reports progress while it runs and has a report at the end', async t => {
+  const manual = manualRehearser()
+  const rehearsals = rehearsalsWith(manual.rehearser)
   const started = await rehearsals.start([], { seeds: 2, limits: { maxRollback: 0 } }, 'key/admin')
   t.like(started, { id: 'r1', state: 'running', wanted: 2, runs: 0, notes: ['web is rolling'] })
   let moves = 0
   rehearsals.watch('r1', () => moves++)
-  hand.tell(1)
+  manual.complete(1)
   t.like(rehearsals.get('r1', 'key/admin'), { runs: 1, ends: { committed: 1 } })
-  hand.tell(2)
-  hand.finish()
+  manual.complete(2)
+  manual.finish()
   await ended(rehearsals, 'r1')
   t.like(rehearsals.get('r1', 'key/admin'), { state: 'done', report: { runs: 2, exceeded: false } })
   t.is(moves, 3)
 })
 
-test('one at a time: another is refused until the first has ended or was cancelled', async t => {
-  const hand = handOperated()
-  const rehearsals = rehearsalsWith(hand.rehearser)
+test("a caller's second rehearsal is rejected until the first ends or is canceled", async t => {
+  const manual = manualRehearser()
+  const rehearsals = rehearsalsWith(manual.rehearser)
   const racing = await Promise.allSettled([1, 2].map(() => rehearsals.start([], {}, 'key/admin')))
   t.deepEqual(
     racing.map(({ status }) => status),
     ['fulfilled', 'rejected'],
   )
   await t.throwsAsync(rehearsals.start([], {}, 'key/admin'), { code: 'KONOR_REHEARSAL_BUSY' })
-  hand.tell(1)
+  manual.complete(1)
   t.like(await rehearsals.cancel('r1', 'key/admin'), { state: 'cancelled', runs: 1, report: { runs: 1 } })
   t.is((await rehearsals.start([], {}, 'key/admin')).state, 'running')
   await rehearsals.close()
@@ -101,7 +101,7 @@ test('one at a time: another is refused until the first has ended or was cancell
 
 test('seeds, time and memory are bounded', async t => {
   const clock = new VirtualClock()
-  const rehearsals = rehearsalsWith(handOperated().rehearser, clock)
+  const rehearsals = rehearsalsWith(manualRehearser().rehearser, clock)
   const seeds = CENTRAL_SEEDS_MAX + 1
   const large = rehearsals.start([], { seeds }, 'key/admin')
   await t.throwsAsync(large, { code: 'KONOR_REHEARSAL_TOO_LARGE' })
@@ -115,46 +115,46 @@ test('seeds, time and memory are bounded', async t => {
   t.throws(() => rehearsals.get('r1', 'key/admin'), { code: 'KONOR_ENGINE_NOT_FOUND' })
 })
 
-test('a thread that dies ends its rehearsal with a reason, and the next one may begin', async t => {
-  const hand = handOperated()
-  const rehearsals = rehearsalsWith(hand.rehearser)
+test('a crashed thread fails its rehearsal with a reason, and the next one can start', async t => {
+  const manual = manualRehearser()
+  const rehearsals = rehearsalsWith(manual.rehearser)
   await rehearsals.start([], {}, 'key/admin')
-  hand.fail(new Error('out of memory'))
+  manual.fail(new Error('out of memory'))
   await ended(rehearsals, 'r1')
   t.like(rehearsals.get('r1', 'key/admin'), { state: 'failed', error: { message: 'out of memory' } })
   await t.notThrowsAsync(rehearsals.start([], {}, 'key/admin'))
   await rehearsals.close()
 })
 
-test('processes that are to reject where none is are refused; where some are, the others are noted', async t => {
+test('--reject and --slow require a process, and nodes without one get a note', async t => {
   const nodes = [1, 0].map((processes, index) => {
     return { name: `n${index}`, liveness: 'alive' as const, groups: { web: processes } }
   })
   const [one, none] = [0, 1].map(from => ({ ...TOPOLOGY, nodes: nodes.slice(from) }))
-  const hand = handOperated()
-  const refused = rehearsalsWith(hand.rehearser, new VirtualClock(), none)
+  const manual = manualRehearser()
+  const refused = rehearsalsWith(manual.rehearser, new VirtualClock(), none)
   for (const request of [{ rejectShare: 0.1 }, { slowP99Ms: 5_000 }])
     await t.throwsAsync(refused.start([], request, 'key/admin'), { code: 'KONOR_REHEARSAL_NO_PROCESS' })
   const { notes } = await refused.start([], {}, 'key/admin')
   t.deepEqual(notes.slice(1), ['no process reports in web: --reject and --slow have no effect there'])
-  const some = rehearsalsWith(hand.rehearser, new VirtualClock(), one)
+  const some = rehearsalsWith(manual.rehearser, new VirtualClock(), one)
   const started = await some.start([], { rejectShare: 0.1 }, 'key/admin')
   t.regex(started.notes[1] ?? '', /^no process reports on 1 of 2 nodes of web: --reject/)
   await refused.close()
   await some.close()
 })
 
-test('a report says what changes and who is away, with a bound on names', async t => {
-  const hand = handOperated()
+test('a report lists changed resources and unavailable nodes, with a limit on names', async t => {
+  const manual = manualRehearser()
   const away = Array.from({ length: SCENE_NAMES_MAX + 5 }, (_, index) => {
     return { name: `lost${index}`, liveness: 'offline' as const, groups: { web: 1 } }
   })
   const nodes = [...TOPOLOGY.nodes, ...away]
   const still = { name: 'mail', sets: ['/mail'], policy: 'eventual' }
   const topology = { ...TOPOLOGY, groups: [...TOPOLOGY.groups, still], nodes }
-  const rehearsals = rehearsalsWith(hand.rehearser, new VirtualClock(), topology)
+  const rehearsals = rehearsalsWith(manual.rehearser, new VirtualClock(), topology)
   await rehearsals.start([], { seeds: 2 }, 'key/admin')
-  hand.tell(1)
+  manual.complete(1)
   const { report } = await rehearsals.cancel('r1', 'key/admin')
   t.like(report, { runs: 1, wanted: 2, notes: ['web is rolling'] })
   t.deepEqual(report?.scene.groups, { names: ['web'], count: 1 })
@@ -163,8 +163,8 @@ test('a report says what changes and who is away, with a bound on names', async 
   t.is(report?.scene.away.names.length, SCENE_NAMES_MAX)
 })
 
-test('only its owner and operators read or cancel a rehearsal', async t => {
-  const rehearsals = rehearsalsWith(handOperated().rehearser)
+test('only the owner and operators can read or cancel a rehearsal', async t => {
+  const rehearsals = rehearsalsWith(manualRehearser().rehearser)
   const { id } = await rehearsals.start([], {}, 'key/ana')
   t.deepEqual(rehearsals.list('key/bo'), [])
   t.throws(() => rehearsals.get(id, 'key/bo'), { code: 'KONOR_ENGINE_NOT_FOUND' })
@@ -173,8 +173,8 @@ test('only its owner and operators read or cancel a rehearsal', async t => {
   t.is((await rehearsals.cancel(id, 'key/ana-ci')).state, 'cancelled')
 })
 
-test('each person runs one rehearsal, and a refusal names no rehearsal of another person', async t => {
-  const rehearsals = rehearsalsWith(handOperated().rehearser)
+test("each user can run one rehearsal, and the busy error does not name another user's", async t => {
+  const rehearsals = rehearsalsWith(manualRehearser().rehearser)
   await rehearsals.start([], {}, 'key/ana')
   await t.throwsAsync(rehearsals.start([], {}, 'key/ana-ci'), { code: 'KONOR_REHEARSAL_BUSY', message: /r1/ })
   for (const by of ['key/bo', 'key/cy']) await rehearsals.start([], {}, by)
@@ -182,8 +182,8 @@ test('each person runs one rehearsal, and a refusal names no rehearsal of anothe
   await rehearsals.close()
 })
 
-test("one person's rehearsals do not displace the reports of another", async t => {
-  const rehearsals = rehearsalsWith(handOperated().rehearser)
+test("one user's rehearsals do not evict another user's reports", async t => {
+  const rehearsals = rehearsalsWith(manualRehearser().rehearser)
   for (const by of ['key/bo', ...Array.from({ length: REHEARSALS_KEPT_MAX + 5 }, () => 'key/ana')])
     await rehearsals.cancel((await rehearsals.start([], {}, by)).id, by)
   t.is(rehearsals.list('key/bo').length, 1)

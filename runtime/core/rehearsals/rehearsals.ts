@@ -12,30 +12,38 @@ import {
 } from './rehearsal-spec.ts'
 import type { RehearsalRequest, RehearsalState, RehearsalView } from './rehearsal-view.ts'
 import type { Rehearser } from './rehearsal-outcome.ts'
-import { reportOf, takenAsGiven } from './report-of.ts'
-import { defaultFaults, processNotes, refuseStrayStrikes, refuseWithoutProcesses } from './strike.ts'
+import { reportOf, assumptionNotes } from './report-of.ts'
+import {
+  defaultFaults,
+  processNotes,
+  refuseUntargetedFaults,
+  refuseWithoutProcesses,
+} from './injected-faults.ts'
 import { Tally } from './tally.ts'
 
-/** Rehearsals that a central plays at once, each in a thread of its own. Each caller may run one. */
+/** Maximum number of concurrent rehearsals on a central, each in its own thread. Each caller may run one. */
 export const REHEARSALS_RUNNING_MAX = 3
-/** Rehearsals that are remembered for each caller; the oldest go first. */
+/** Maximum number of retained rehearsals per caller. The oldest are evicted first. */
 export const REHEARSALS_KEPT_MAX = 20
-/** Rehearsals that are remembered in all. The caller who has the most loses one first. */
+/** Maximum number of retained rehearsals in total. Eviction starts with the caller that has the most. */
 const REHEARSALS_KEPT_TOTAL_MAX = 200
-/** Seeds of one rehearsal at a central; offline there may be more. */
+/** Maximum number of seeds per rehearsal on central. Offline rehearsals allow more. */
 export const CENTRAL_SEEDS_MAX = 1_000
-/** Time after which a rehearsal is cancelled, whatever is left of it. */
+/** Wall-clock time after which a rehearsal is canceled. */
 export const REHEARSAL_WALL_MS_MAX = 10 * 60_000
 const SEEDS_DEFAULT = 100
 
-/** What of the cluster a change concerns: shapes only, and what is not as a rehearsal takes it to be. */
+/**
+ * The part of the cluster that a change affects, without values, and notes on where it differs from the rehearsal's
+ * assumptions.
+ */
 export interface RehearsalScene {
   readonly topology: RehearsalTopology
   readonly change: RehearsalChange
   readonly notes: readonly string[]
 }
 
-/** Who a principal is, as far as rehearsals are concerned. */
+/** The caller behind a principal. */
 export interface RehearsalCaller {
   /** Principals with the same identity share their rehearsals and their limits. */
   readonly identity: string
@@ -46,7 +54,7 @@ export interface RehearsalCaller {
 export interface RehearsalsOptions {
   readonly callerOf: (principal: string) => RehearsalCaller
   readonly rehearser: Rehearser
-  /** The cluster as it is now, as far as these manifests concern it. Throws what an apply of them would. */
+  /** Returns the current state of the cluster that these manifests affect. Throws the same errors as applying them. */
   readonly sceneOf: (sources: readonly ManifestSource[], principal: string) => Promise<RehearsalScene>
   readonly newId: () => string
   readonly clock: Clock
@@ -54,9 +62,9 @@ export interface RehearsalsOptions {
   readonly version: string
 }
 
-interface Played {
+interface TrackedRehearsal {
   view: RehearsalView
-  /** The identity of the caller who started it. */
+  /** The identity of the caller that started it. */
   readonly owner: string
   readonly tally: Tally
   readonly stop: AbortController
@@ -64,14 +72,14 @@ interface Played {
 }
 
 /**
- * The rehearsals of a central. They are kept in memory alone: they change nothing, so the journal has no word
- * of them, and a restart forgets them. Their threads get shapes, never values.
+ * Runs and tracks a central's rehearsals. They change nothing, so they are not journaled and a restart loses them.
+ * Worker threads receive only structure, never configuration values.
  */
 export class Rehearsals {
   readonly #options: RehearsalsOptions
-  readonly #played = new Map<string, Played>()
+  readonly #tracked = new Map<string, TrackedRehearsal>()
   readonly #listeners = new Map<string, Set<() => void>>()
-  /** Callers whose rehearsal is being prepared. It counts as running already. */
+  /** Callers whose rehearsal is being prepared. These count as running. */
   readonly #preparing = new Set<string>()
 
   constructor(options: RehearsalsOptions) {
@@ -79,9 +87,9 @@ export class Rehearsals {
   }
 
   /**
-   * Begins one. Rejects with `KONOR_REHEARSAL_BUSY` while as many run as may, `KONOR_REHEARSAL_TOO_LARGE`,
-   * `KONOR_REHEARSAL_NOTHING`, `KONOR_REHEARSAL_NO_PROCESS`, `KONOR_REHEARSAL_STRIKE`, or as an apply of the
-   * manifests would.
+   * Starts a rehearsal. Rejects with `KONOR_REHEARSAL_BUSY` at the concurrency limit, with
+   * `KONOR_REHEARSAL_TOO_LARGE`, `KONOR_REHEARSAL_NOTHING`, `KONOR_REHEARSAL_NO_PROCESS` or `KONOR_REHEARSAL_STRIKE`,
+   * or with any error of applying the manifests.
    */
   async start(
     sources: readonly ManifestSource[],
@@ -95,7 +103,7 @@ export class Rehearsals {
     try {
       const scene = await this.#options.sceneOf(sources, principal)
       refuseTooLarge(scene.topology)
-      return this.#begin(scene, seeds, request, { by: principal, owner: identity })
+      return this.#launch(scene, seeds, request, { by: principal, owner: identity })
     } finally {
       this.#preparing.delete(identity)
     }
@@ -104,24 +112,24 @@ export class Rehearsals {
   /** The rehearsals that a principal may read, newest first. */
   list(principal: string): readonly RehearsalView[] {
     const caller = this.#options.callerOf(principal)
-    const visible = [...this.#played.values()].filter(played => isVisibleTo(caller, played))
+    const visible = [...this.#tracked.values()].filter(tracked => isVisibleTo(caller, tracked))
     return visible.map(({ view }) => view).toReversed()
   }
 
-  /** Throws `KONOR_ENGINE_NOT_FOUND`, also for the rehearsal of another caller. */
+  /** Throws `KONOR_ENGINE_NOT_FOUND` if the rehearsal does not exist or belongs to another caller. */
   get(id: string, principal: string): RehearsalView {
     return this.#of(id, principal).view
   }
 
-  /** Ends it early; one that has ended stays as it is. Resolves when its threads are gone. */
+  /** Cancels a rehearsal, unless it has already ended. Resolves when its threads have exited. */
   async cancel(id: string, principal: string): Promise<RehearsalView> {
-    const played = this.#of(id, principal)
-    played.stop.abort()
-    await played.finished
-    return played.view
+    const tracked = this.#of(id, principal)
+    tracked.stop.abort()
+    await tracked.finished
+    return tracked.view
   }
 
-  /** Calls `listener` whenever it has moved. Answers how to stop. */
+  /** Calls `listener` on every update. Returns an unsubscribe function. */
   watch(id: string, listener: () => void): () => void {
     const listeners = this.#listeners.get(id) ?? new Set()
     this.#listeners.set(id, listeners.add(listener))
@@ -132,22 +140,30 @@ export class Rehearsals {
   }
 
   async close(): Promise<void> {
-    for (const { stop } of this.#played.values()) stop.abort()
-    await Promise.all([...this.#played.values()].map(({ finished }) => finished))
+    for (const { stop } of this.#tracked.values()) stop.abort()
+    await Promise.all([...this.#tracked.values()].map(({ finished }) => finished))
   }
 
-  #begin(
+  #launch(
     { topology, change, notes }: RehearsalScene,
     seeds: readonly number[],
     request: RehearsalRequest,
     { by, owner }: { readonly by: string; readonly owner: string },
   ): RehearsalView {
     const { newId, clock } = this.#options
-    const { strikes = [], faults = defaultFaults(strikes) } = request
+    const { strikes: injectedFaults = [], faults = defaultFaults(injectedFaults) } = request
     const { rejectShare = 0, slowP99Ms = SLOW_P99_MS_DEFAULT } = request
     const horizonMs = REHEARSAL_HORIZON_MS
-    const spec: RehearsalSpec = { topology, change, faults, strikes, rejectShare, slowP99Ms, horizonMs }
-    refuseStrayStrikes(strikes, topology)
+    const spec: RehearsalSpec = {
+      topology,
+      change,
+      faults,
+      strikes: injectedFaults,
+      rejectShare,
+      slowP99Ms,
+      horizonMs,
+    }
+    refuseUntargetedFaults(injectedFaults, topology)
     refuseWithoutProcesses(spec)
     const id = newId()
     const tally = new Tally()
@@ -159,61 +175,61 @@ export class Rehearsals {
       wanted: seeds.length,
       runs: 0,
       ends: tally.ends,
-      notes: [...notes, ...takenAsGiven(spec), ...processNotes(spec)],
+      notes: [...notes, ...assumptionNotes(spec), ...processNotes(spec)],
     }
     const stop = new AbortController()
-    const played: Played = { view, owner, tally, stop, finished: Promise.resolve() }
-    const finished = this.#play(played, spec, seeds, request)
-    this.#played.set(id, Object.assign(played, { finished }))
-    this.#forgetOldest(owner)
+    const tracked: TrackedRehearsal = { view, owner, tally, stop, finished: Promise.resolve() }
+    const finished = this.#run(tracked, spec, seeds, request)
+    this.#tracked.set(id, Object.assign(tracked, { finished }))
+    this.#evictOldest(owner)
     return view
   }
 
-  async #play(
-    played: Played,
+  async #run(
+    tracked: TrackedRehearsal,
     spec: RehearsalSpec,
     seeds: readonly number[],
     { limits = {} }: RehearsalRequest,
   ): Promise<void> {
     const { rehearser, clock, logger, version } = this.#options
-    const { stop, tally } = played
+    const { stop, tally } = tracked
     const cancelTimer = clock.startTimer(REHEARSAL_WALL_MS_MAX, () => stop.abort())
     let failure: unknown
     try {
-      await rehearser.play(spec, seeds, {
+      await rehearser.run(spec, seeds, {
         signal: stop.signal,
         onOutcome: outcome => {
           tally.add(outcome)
-          this.#move(played, { runs: tally.runs, ends: tally.ends })
+          this.#update(tracked, { runs: tally.runs, ends: tally.ends })
         },
       })
     } catch (error) {
       failure = error
-      logger.error({ err: error, rehearsal: played.view.id }, 'rehearsal failed')
+      logger.error({ err: error, rehearsal: tracked.view.id }, 'rehearsal failed')
     }
     cancelTimer()
-    const report = reportOf(tally, { spec, seeds, version, limits, notes: played.view.notes })
+    const report = reportOf(tally, { spec, seeds, version, limits, notes: tracked.view.notes })
     const ended = failure === undefined && tally.runs === seeds.length ? 'done' : 'cancelled'
     const state: RehearsalState = failure === undefined ? ended : 'failed'
     const error = failure === undefined ? {} : { error: errorOf(failure) }
-    this.#move(played, { state, finishedAt: isoOf(clock), report, ...error })
+    this.#update(tracked, { state, finishedAt: isoOf(clock), report, ...error })
   }
 
-  #move(played: Played, changes: Partial<RehearsalView>): void {
-    played.view = { ...played.view, ...changes }
-    for (const listener of this.#listeners.get(played.view.id) ?? []) listener()
+  #update(tracked: TrackedRehearsal, changes: Partial<RehearsalView>): void {
+    tracked.view = { ...tracked.view, ...changes }
+    for (const listener of this.#listeners.get(tracked.view.id) ?? []) listener()
   }
 
-  #of(id: string, principal: string): Played {
-    const played = this.#played.get(id)
-    if (played !== undefined && isVisibleTo(this.#options.callerOf(principal), played)) return played
+  #of(id: string, principal: string): TrackedRehearsal {
+    const tracked = this.#tracked.get(id)
+    if (tracked !== undefined && isVisibleTo(this.#options.callerOf(principal), tracked)) return tracked
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `rehearsal ${id} not found on this central`, {
       details: { id },
     })
   }
 
   #refuseBusy(identity: string): void {
-    const running = [...this.#played.values()].filter(({ view }) => view.state === 'running')
+    const running = [...this.#tracked.values()].filter(({ view }) => view.state === 'running')
     const own = running.find(({ owner }) => owner === identity)
     if (own !== undefined || this.#preparing.has(identity)) {
       const which = own?.view.id ?? 'one that is about to start'
@@ -228,22 +244,22 @@ export class Rehearsals {
     })
   }
 
-  /** Makes room for the rehearsal that a caller has just started. */
-  #forgetOldest(identity: string): void {
-    const all = [...this.#played.values()]
+  /** Evicts an old rehearsal if the new one exceeds a retention limit. */
+  #evictOldest(identity: string): void {
+    const all = [...this.#tracked.values()]
     const counts = new Map<string, number>()
     for (const { owner } of all) counts.set(owner, (counts.get(owner) ?? 0) + 1)
     const countOf = (owner: string): number => counts.get(owner) ?? 0
     if (countOf(identity) <= REHEARSALS_KEPT_MAX && all.length <= REHEARSALS_KEPT_TOTAL_MAX) return
-    // The sort is stable, so this is the oldest rehearsal of the caller who has the most.
+    // The sort is stable, so this is the oldest rehearsal of the caller that has the most.
     const [oldest] = all
       .filter(({ view }) => view.state !== 'running')
       .sort((a, b) => countOf(b.owner) - countOf(a.owner))
-    if (oldest !== undefined) this.#played.delete(oldest.view.id)
+    if (oldest !== undefined) this.#tracked.delete(oldest.view.id)
   }
 }
 
-function isVisibleTo({ identity, isOperator }: RehearsalCaller, { owner }: Played): boolean {
+function isVisibleTo({ identity, isOperator }: RehearsalCaller, { owner }: TrackedRehearsal): boolean {
   return isOperator || owner === identity
 }
 

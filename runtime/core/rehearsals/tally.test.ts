@@ -51,7 +51,7 @@ const anyOutcome = fc.record({
   story: fc.constant([]),
 })
 
-test('a report depends on the outcomes alone, not on the order in which threads come back', t => {
+test('a report does not depend on the order in which outcomes arrive', t => {
   const outcomes = fc.uniqueArray(anyOutcome, { selector: ({ seed }) => seed, minLength: 1 })
   const limits = { maxRollback: 0.1, maxTime: { quantile: 0.9, ms: 500 } }
   fc.assert(
@@ -66,7 +66,7 @@ test('a report depends on the outcomes alone, not on the order in which threads 
   )
 })
 
-test('reasons are counted with their commonest causes, and the worst run keeps its story', t => {
+test('reasons are counted with their most common causes, and the worst run keeps its trace', t => {
   const runs = [
     outcome(1),
     undone(2, 'n7 is offline'),
@@ -85,7 +85,7 @@ test('reasons are counted with their commonest causes, and the worst run keeps i
   t.deepEqual(blastRadius, { max: 0.5, mean: 0.125 })
 })
 
-test('a limit that is reached holds, and one that is passed is exceeded', t => {
+test('a value at its limit passes, and a value above it exceeds the limit', t => {
   const runs = Array.from({ length: 20 }, (_, index) =>
     index === 0 ? undone(1, 'n7 is offline') : outcome(index + 1),
   )
@@ -96,20 +96,20 @@ test('a limit that is reached holds, and one that is passed is exceeded', t => {
   t.true(tallyOf(runs).report(IDENTITY, { maxTime: { quantile: 0.95, ms: 19 } }).exceeded)
 })
 
-test('a run that does not commit took for ever', t => {
+test('a run that does not commit counts as infinitely slow', t => {
   const runs = [outcome(1), undone(2, 'n7 is offline')]
   const [check] = tallyOf(runs).report(IDENTITY, { maxTime: { quantile: 0.99, ms: 1e9 } }).limits
   t.deepEqual(check, { limit: 'max-time p99', allowed: 1e9, found: null, exceeded: true })
 })
 
-test('nodes that rejected are told of runs that committed too, and have a limit of their own', t => {
+test('rejections are also reported for committed runs, and have their own limit', t => {
   const rejected = { group: 'web', nodes: 41, of: 100 }
   const runs = [outcome(1), outcome(2, { rejected }), undone(3, 'n7 is offline', 0.2), outcome(4)]
   const limits = { maxBlast: 0.25, maxRejected: 0.05 }
-  const { blastRadius, rejected: told, worst, ...report } = tallyOf(runs).report(IDENTITY, limits)
+  const { blastRadius, rejected: reported, worst, ...report } = tallyOf(runs).report(IDENTITY, limits)
   t.is(blastRadius.max, 0.2)
   const most = { ...rejected, seed: 2, end: 'committed' as const }
-  t.deepEqual(told, { max: 0.41, mean: 0.1025, maxCommitted: 0.41, worst: most })
+  t.deepEqual(reported, { max: 0.41, mean: 0.1025, maxCommitted: 0.41, worst: most })
   t.is(worst?.seed, 2)
   t.deepEqual(report.limits, [
     { limit: 'max-blast', allowed: 0.25, found: 0.2, exceeded: false },

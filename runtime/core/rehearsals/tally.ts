@@ -14,13 +14,13 @@ import {
   type RejectedReport,
 } from './rehearsal-report.ts'
 
-/** What outcomes alone tell. */
+/** The part of a report that depends only on the outcomes. */
 type TallyReport = Omit<RehearsalReport, 'scene' | 'notes' | 'wanted'>
 
-/** Causes that are listed for one reason. */
+/** Maximum number of causes listed per reason. */
 const CAUSES_SHOWN_MAX = 5
 
-/** Collects outcomes, in whatever order they come; of stories it keeps the worst run's alone. */
+/** Aggregates outcomes in any order. Retains only the trace of the worst run. */
 export class Tally {
   readonly #outcomes: Omit<RehearsalOutcome, 'story'>[] = []
   #worst: RehearsalOutcome | null = null
@@ -35,7 +35,7 @@ export class Tally {
     if (this.#worst === null || compareWorse(outcome, this.#worst) < 0) this.#worst = outcome
   }
 
-  /** Runs by how they ended. */
+  /** Number of runs per outcome. */
   get ends(): Readonly<Record<RehearsalEnd, number>> {
     const counts = REHEARSAL_ENDS.map(end => [end, this.#outcomes.filter(one => one.end === end).length])
     return Object.fromEntries(counts) as Record<RehearsalEnd, number>
@@ -85,7 +85,7 @@ export class Tally {
     return times.length === 0 ? null : quantilesOf(times)
   }
 
-  /** Over all runs: one that did not commit took for ever. */
+  /** Computes the quantile over all runs. A run that did not commit counts as infinite. */
   #timeMs(quantile: number): number {
     const times = this.#outcomes.map(({ end, commitMs }) =>
       end === 'committed' ? (commitMs ?? Infinity) : Infinity,
@@ -130,10 +130,7 @@ const BADNESS: Readonly<Record<RehearsalEnd, number>> = {
   committed: 0,
 }
 
-/**
- * Negative when `one` went worse: what harmed more nodes, then how it ended, then what took longer; then the
- * seed.
- */
+/** Negative if `one` is worse. Compares affected share, then outcome, then duration, then seed. */
 function compareWorse(one: RehearsalOutcome, other: RehearsalOutcome): number {
   return (
     harmOf(other) - harmOf(one) ||
@@ -143,13 +140,13 @@ function compareWorse(one: RehearsalOutcome, other: RehearsalOutcome): number {
   )
 }
 
-/** A node that rejected was harmed as one that ran what was taken back, also where a quorum committed. */
+/** A node that rejected counts as affected, like one that ran a rolled-back revision, even if a quorum committed. */
 function harmOf(outcome: RehearsalOutcome): number {
   return Math.max(outcome.blastRadius, shareRejected(outcome))
 }
 
 function maxAndMean(shares: readonly number[]): { readonly max: number; readonly mean: number } {
-  // Sorted, so that the sum is rounded the same way in whatever order they came.
+  // Sort first, so that floating-point rounding does not depend on arrival order.
   const sorted = shares.toSorted((a, b) => a - b)
   return {
     max: sorted.at(-1) ?? 0,
@@ -163,7 +160,7 @@ function quantilesOf(times: readonly number[]): Quantiles {
   return { min: at(0), p10: at(0.1), p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) }
 }
 
-/** The nearest rank: a value that was really seen. */
+/** Uses the nearest-rank method, so the result is an observed value. */
 export function quantileOf(sorted: readonly number[], quantile: number): number {
   const rank = Math.max(1, Math.ceil(quantile * sorted.length))
   return sorted[Math.min(rank, sorted.length) - 1] ?? Infinity

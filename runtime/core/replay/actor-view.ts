@@ -4,12 +4,12 @@ import type { ActorDetailView, ActorView, TimerView } from '../contract/actor-vi
 import { type Json, jsonOf } from '../../journal/json-of.ts'
 import { type ActorRecord, isDone, valueOf } from '../kernel/actor-record.ts'
 
-/** An actor in a list. */
+/** Returns an actor's summary for a list. */
 export function actorView(record: ActorRecord): ActorView {
   return { ...summary(record), timers: Object.keys(record.deadlines).length }
 }
 
-/** An actor with all that it knows; proofs of secrets are redacted. */
+/** Returns an actor's full state, with secrets and their digests redacted. */
 export function actorDetailView(record: ActorRecord): ActorDetailView {
   const context = redactSecrets(record.address, record.snapshot.context as CborValue)
   return {
@@ -20,7 +20,7 @@ export function actorDetailView(record: ActorRecord): ActorDetailView {
   }
 }
 
-/** The armed timers of an actor, the next one first. */
+/** Returns an actor's pending timers, earliest first. */
 export function timersOf({ deadlines }: ActorRecord): readonly TimerView[] {
   return Object.entries(deadlines)
     .map(([id, { dueMs, event }]) => ({ id, dueMs, event: event.type }))
@@ -38,7 +38,10 @@ function summary(record: ActorRecord): Omit<ActorView, 'timers'> {
   }
 }
 
-/** A context may hold `undefined`, which no state has. Keys in order, so that two views of one state are the same. */
+/**
+ * Removes `undefined`, which a context may hold but stored state does not. Sorts keys, so that equal states have equal
+ * views.
+ */
 function shown(value: CborValue): Json {
   return sorted(jsonOf(value))
 }
@@ -55,8 +58,8 @@ function sorted(value: Json | undefined): Json {
 }
 
 /**
- * The whole state of an actor as people read it: `rolling.paused` for a state within a state, and
- * `lifecycle.operating + liveness.alive` for states beside each other.
+ * Formats an actor's state: `rolling.paused` for nested states, and `lifecycle.operating + liveness.alive` for
+ * parallel ones.
  */
 export function actorState(record: ActorRecord): string {
   return paths(valueOf(record)).join(' + ')
@@ -65,13 +68,13 @@ export function actorState(record: ActorRecord): string {
 function paths(value: CborValue): readonly string[] {
   if (typeof value === 'string') return [value]
   if (value === null || typeof value !== 'object') return ['']
-  // In a fixed order: a state out of a checkpoint has its regions in another one.
+  // Sort, because a state restored from a checkpoint has its regions in a different order.
   return Object.entries(value)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([name, inner]) => paths(inner).map(path => (path === '' ? name : `${name}.${path}`)))
 }
 
-/** The data of an event as it may be shown: JSON, with proofs of secrets redacted. */
+/** Returns event data as JSON, with secrets and their digests redacted. */
 export function shownData(
   address: Address,
   data: Readonly<Record<string, CborValue>>,
@@ -83,31 +86,31 @@ export function shownData(
 const REDACTED = '[redacted]'
 
 /**
- * Fields of contexts and inputs that prove the knowledge of a secret. The state holds digests
- * of secrets, but for webhooks; a digest lets its reader test guesses, so they stay where they are needed.
+ * Fields of contexts and inputs to redact. The state stores only digests of secrets, except for webhooks. Digests are
+ * also redacted, because they allow offline guessing.
  */
-const PROOFS: Readonly<Record<string, ReadonlySet<string>>> = {
+const SENSITIVE_FIELDS: Readonly<Record<string, ReadonlySet<string>>> = {
   token: new Set(['secretDigest']),
-  // API keys: their ids and scopes are public, their digests are not.
+  // The IDs and scopes of API keys are public, but their digests are not.
   cluster: new Set(['digest']),
   key: new Set(['digest']),
-  // For many receivers the address of a webhook is its secret.
+  // For many receivers, the webhook URL is the secret.
   namespace: new Set(['url']),
 }
 
-/** A context as it may be shown: a copy in which proofs of secrets are replaced. */
+/** Returns a copy of a context with its sensitive fields redacted. */
 function redactSecrets(address: Address, context: CborValue): CborValue {
-  const proofs = PROOFS[kindOf(address)]
-  return proofs === undefined ? context : redacted(context, proofs)
+  const fields = SENSITIVE_FIELDS[kindOf(address)]
+  return fields === undefined ? context : redacted(context, fields)
 }
 
-function redacted(value: CborValue, proofs: ReadonlySet<string>): CborValue {
+function redacted(value: CborValue, fields: ReadonlySet<string>): CborValue {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return value
-  if (Array.isArray(value)) return (value as readonly CborValue[]).map(item => redacted(item, proofs))
+  if (Array.isArray(value)) return (value as readonly CborValue[]).map(item => redacted(item, fields))
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => [
       key,
-      proofs.has(key) && typeof inner === 'string' ? REDACTED : redacted(inner, proofs),
+      fields.has(key) && typeof inner === 'string' ? REDACTED : redacted(inner, fields),
     ]),
   )
 }

@@ -10,7 +10,7 @@ journalConformance(test, async () => {
   return { journal: new ForkedJournal(disk), reopen: async () => new ForkedJournal(disk) }
 })
 
-test('a fork begins as the original up to its point, goes on by itself, and leaves the original alone', async t => {
+test('a fork matches the base up to the fork point, then diverges without modifying it', async t => {
   const base = new MemoryJournal()
   await fillJournal(base, 10)
   const original = await readAll(base)
@@ -34,7 +34,7 @@ test('a fork begins as the original up to its point, goes on by itself, and leav
   t.deepEqual(await readAll(base), original)
 })
 
-test('there is nothing to continue from beyond the head', async t => {
+test('forking beyond the head is rejected', async t => {
   const base = new MemoryJournal()
   await fillJournal(base, 2)
   await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', ForkedDisk.at(base, 3))

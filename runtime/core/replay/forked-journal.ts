@@ -11,14 +11,14 @@ import {
 } from '../../journal/journal.ts'
 import { chainRecords, GENESIS } from '../../journal/record-hash.ts'
 
-/** What outlives a `ForkedJournal`: hand it to a next one and it goes on, as after a restart. */
+/** The storage of a `ForkedJournal`. Pass it to a new one to simulate a restart. */
 export class ForkedDisk {
   readonly base: Journal
   readonly fork: JournalHead
   readonly records: JournalRecord[] = []
   readonly seqById = new Map<string, number>()
   readonly blobs = new Map<Digest, Uint8Array>()
-  /** In rising order of `seq`. */
+  /** In ascending order of `seq`. */
   checkpoints: readonly Checkpoint[] = []
 
   private constructor(base: Journal, fork: JournalHead) {
@@ -26,7 +26,10 @@ export class ForkedDisk {
     this.fork = fork
   }
 
-  /** Forks after record `seq` (0: an empty journal). Throws `KONOR_REPLAY_BEYOND_HEAD`, or as `Journal.read`. */
+  /**
+   * Forks after record `seq`, or from an empty journal if it is 0. Throws `KONOR_REPLAY_BEYOND_HEAD` or the errors of
+   * `Journal.read`.
+   */
   static async at(base: Journal, seq: number): Promise<ForkedDisk> {
     if (seq === 0) return new ForkedDisk(base, GENESIS)
     for await (const { hash, timeline, epoch, timeMs } of base.read(seq, seq))
@@ -47,9 +50,9 @@ export class ForkedDisk {
 }
 
 /**
- * A journal that begins as another one's records up to a sequence and goes on in memory: what was lies where it is
- * and is only read, what is appended is in the `ForkedDisk`. With it a production journal continues in a simulation
- * from any point, and the original never changes. `close` leaves the original open.
+ * A copy-on-write fork of a journal. It reads records up to the fork point from the base journal, and appends to an
+ * in-memory `ForkedDisk`. A simulation can thus continue a production journal from any point without modifying it.
+ * `close` leaves the base journal open.
  */
 export class ForkedJournal implements Journal {
   readonly #disk: ForkedDisk
@@ -71,7 +74,7 @@ export class ForkedJournal implements Journal {
       if (await this.#isInBase(id))
         throw conflict(`record id ${id} already exists in the journal`, disk.head())
     }
-    // From here to the end is one turn: another append comes before all of it or after.
+    // The rest is synchronous, so it is atomic with respect to other appends.
     const head = disk.head()
     checkAppend(head, { expectedSeq, records, blobs })
     const taken = records.find(({ id }) => disk.seqById.has(id))
@@ -145,7 +148,7 @@ export class ForkedJournal implements Journal {
   }
 }
 
-/** A copy: neither a writer's nor a reader's buffer is the journal's. */
+/** Copies the buffers, so that the journal shares none with writers or readers. */
 function copied(record: JournalRecord): JournalRecord {
   return {
     ...record,

@@ -2,23 +2,23 @@ import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Checkpoint } from '../../journal/journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'
-import { LOOK_AHEAD_RECORDS, namedHashes } from './records-ahead.ts'
+import { READ_AHEAD_RECORDS, recordedHashes } from './records-ahead.ts'
 import { type Pace, Replay, type ReplayedJournal } from './replay.ts'
 import { Registry } from '../leader/registry.ts'
 
 export interface ReplayOptions {
-  /** Fold every record from the first, also where a checkpoint would spare it: verifies all of them. */
+  /** Replays and verifies every record from the first, instead of starting at a checkpoint. */
   readonly fromStart?: boolean
   readonly pace?: Pace
-  /** Refuse (`KONOR_REPLAY_TOO_LONG`) to fold more records than this. Default: no bound. */
+  /** Throws `KONOR_REPLAY_TOO_LONG` if more records would have to be replayed. Default: no limit. */
   readonly recordsMax?: number
 }
 
 /**
- * A replay that stands at the newest checkpoint at or below `seq`, or at nothing; go on with `foldTo` or `steps`. A
- * checkpoint is believed only when its bytes have the hash that a record after it names. Throws
- * `KONOR_REPLAY_BEYOND_HEAD`, `KONOR_REPLAY_TOO_LONG`, `KONOR_KERNEL_FOLD_VERSION`, and the journal's errors:
- * `KONOR_JOURNAL_COMPACTED` for history that was dropped.
+ * Opens a replay at the newest checkpoint at or below `seq`, or at the empty state. Continue with `foldTo` or `steps`.
+ * A checkpoint is trusted only if a later record contains its hash. Throws `KONOR_REPLAY_BEYOND_HEAD`,
+ * `KONOR_REPLAY_TOO_LONG`, `KONOR_KERNEL_FOLD_VERSION` and journal errors, such as `KONOR_JOURNAL_COMPACTED` for
+ * compacted history.
  */
 export async function openReplay(
   registry: Registry,
@@ -28,7 +28,7 @@ export async function openReplay(
 ): Promise<Replay> {
   await refuseBeyondHead(journal, seq)
   const kernel = registry.createKernel()
-  const checkpoint = fromStart ? undefined : await vouchedCheckpoint(journal, seq)
+  const checkpoint = fromStart ? undefined : await attestedCheckpoint(journal, seq)
   const records = seq - (checkpoint?.seq ?? 0)
   if (records > recordsMax) {
     throw new KonorError(
@@ -41,7 +41,7 @@ export async function openReplay(
   return new Replay(kernel, journal, pace)
 }
 
-/** `KONOR_REPLAY_BEYOND_HEAD` for a record that there is not yet. */
+/** Throws `KONOR_REPLAY_BEYOND_HEAD` if record `seq` does not exist yet. */
 export async function refuseBeyondHead(journal: ReplayedJournal, seq: number): Promise<void> {
   const head = await journal.head()
   if (seq <= head.seq) return
@@ -49,7 +49,7 @@ export async function refuseBeyondHead(journal: ReplayedJournal, seq: number): P
   throw new KonorError('KONOR_REPLAY_BEYOND_HEAD', message, { details: { seq, headSeq: head.seq } })
 }
 
-/** A kernel with the state of a journal at `seq`: what a simulation continues from. */
+/** Replays a journal up to `seq`. A simulation can continue from the resulting kernel. */
 export async function stateAt(
   registry: Registry,
   journal: ReplayedJournal,
@@ -61,18 +61,18 @@ export async function stateAt(
   return replay
 }
 
-async function vouchedCheckpoint(journal: ReplayedJournal, seq: number): Promise<Checkpoint | undefined> {
+async function attestedCheckpoint(journal: ReplayedJournal, seq: number): Promise<Checkpoint | undefined> {
   for (let atSeq = seq; ;) {
     const checkpoint = await journal.getCheckpoint(atSeq)
-    if (checkpoint === undefined || (await isVouched(journal, checkpoint))) return checkpoint
+    if (checkpoint === undefined || (await isAttested(journal, checkpoint))) return checkpoint
     atSeq = checkpoint.seq - 1
   }
 }
 
-async function isVouched(journal: ReplayedJournal, { seq, stateHash, state }: Checkpoint): Promise<boolean> {
+async function isAttested(journal: ReplayedJournal, { seq, stateHash, state }: Checkpoint): Promise<boolean> {
   if (digestOfBytes(state) !== stateHash) return false
-  for await (const record of journal.read(seq + 1, seq + LOOK_AHEAD_RECORDS))
-    if (namedHashes(record).some(named => named.seq === seq && named.stateHash === stateHash)) return true
+  for await (const record of journal.read(seq + 1, seq + READ_AHEAD_RECORDS))
+    if (recordedHashes(record).some(named => named.seq === seq && named.stateHash === stateHash)) return true
   return false
 }
 

@@ -2,21 +2,21 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 
-/** How many records after a state the record may stand that names its hash. */
-export const LOOK_AHEAD_RECORDS = 1_024
-/** Bytes of records that wait to be folded; a large one may go beyond by itself. */
-const LOOK_AHEAD_BYTES = 16 * 1024 * 1024
+/** Maximum distance, in records, between a state and the record that contains its hash. */
+export const READ_AHEAD_RECORDS = 1_024
+/** Maximum size of buffered records. One large record may exceed it. */
+const READ_AHEAD_BYTES = 16 * 1024 * 1024
 
-/** A record, and what a later one says that the state hashes to once this one is folded. */
+/** A record, and the state hash after it if a later record contains one. */
 export interface RecordAhead {
   readonly record: JournalRecord
   readonly stateHash: Digest | undefined
 }
 
 /**
- * The records `fromSeq` to `toSeq` in order, read some way ahead of the fold: a checkpoint's record comes after the
- * state it vouches for, and it would be too late to hash that state then. Damage beyond `toSeq` concerns nobody here;
- * damage before it is thrown (as `Journal.read` does) after all that is sound was given.
+ * Yields the records `fromSeq` to `toSeq` in order, reading ahead of the fold. A checkpoint's record follows the state
+ * that it attests, so the replay must know in advance which states to hash. Ignores corruption after `toSeq`. For
+ * earlier corruption, yields all intact records and then throws as `Journal.read` does.
  */
 export async function* recordsAhead(
   journal: Pick<Journal, 'read'>,
@@ -37,14 +37,14 @@ export async function* recordsAhead(
     return { record, stateHash }
   }
   try {
-    for await (const record of journal.read(fromSeq, toSeq + LOOK_AHEAD_RECORDS)) {
+    for await (const record of journal.read(fromSeq, toSeq + READ_AHEAD_RECORDS)) {
       lastSeq = record.seq
-      for (const { seq, stateHash } of namedHashes(record)) if (seq >= fromSeq) hashes.set(seq, stateHash)
+      for (const { seq, stateHash } of recordedHashes(record)) if (seq >= fromSeq) hashes.set(seq, stateHash)
       if (record.seq <= toSeq) {
         waiting.push(record)
         waitingBytes += sizeBytes(record)
       } else if (waiting.length === 0) return
-      const isFull = waiting.length > LOOK_AHEAD_RECORDS || waitingBytes > LOOK_AHEAD_BYTES
+      const isFull = waiting.length > READ_AHEAD_RECORDS || waitingBytes > READ_AHEAD_BYTES
       const first = isFull ? takeFirst() : undefined
       if (first !== undefined) yield first
     }
@@ -59,19 +59,19 @@ function sizeBytes({ payload, outputs }: JournalRecord): number {
   return payload.length + outputs.length
 }
 
-/** The event by which a record says what the state hashed to at an earlier sequence. */
+/** The event that records the state hash at an earlier sequence number. */
 const CHECKPOINT_EVENT = 'journal.checkpoint'
 const MARK = Buffer.from(CHECKPOINT_EVENT)
 
-/** A state hash that the chain vouches for. */
-export interface NamedHash {
+/** A state hash that the hash chain attests. */
+export interface RecordedHash {
   readonly seq: number
   readonly stateHash: Digest
 }
 
-/** The state hashes that a record names: mostly none, and at most a few. */
-export function namedHashes({ outputs }: Pick<JournalRecord, 'outputs'>): readonly NamedHash[] {
-  // Nearly no record names one: a search of its bytes is much cheaper than decoding them.
+/** Returns the state hashes in a record: usually none, and at most a few. */
+export function recordedHashes({ outputs }: Pick<JournalRecord, 'outputs'>): readonly RecordedHash[] {
+  // Few records contain one, and searching the bytes is much cheaper than decoding them.
   if (!Buffer.from(outputs.buffer, outputs.byteOffset, outputs.byteLength).includes(MARK)) return []
   return decodeOutputs(outputs).flatMap(({ type, data }) =>
     type === CHECKPOINT_EVENT ? [{ seq: Number(data['seq']), stateHash: data['stateHash'] as Digest }] : [],

@@ -4,8 +4,8 @@ import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
-import { declare, SYSTEM, TestEngine } from '../leader/engine.test.kit.ts'
-import { PRELUDE, Storyteller, story } from '../leader/story.test.kit.ts'
+import { declare, SYSTEM, TestCore } from '../leader/core.test.kit.ts'
+import { PRELUDE, ScenarioRunner, scenario } from '../leader/scenario.test.kit.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../journal/memory-journal.ts'
 import { chainRecords, GENESIS } from '../../journal/record-hash.ts'
@@ -21,39 +21,39 @@ const RUNS = process.env['KONOR_TEST'] === 'full' ? 300 : 6
 
 const share = fc.double({ min: 0.01, max: 1, noNaN: true })
 
-/** Notes what the live kernel hashes to after each durable record. */
-function watch(engine: TestEngine): Map<number, Digest> {
+/** Records the live kernel's state hash after each durable record. */
+function watch(core: TestCore): Map<number, Digest> {
   const live = new Map<number, Digest>()
-  engine.leader.onFolded(({ seq }) => {
-    if (engine.kernel.position.seq === seq) live.set(seq, digestOfBytes(encodeState(engine.kernel.state)))
+  core.leader.onFolded(({ seq }) => {
+    if (core.kernel.position.seq === seq) live.set(seq, digestOfBytes(encodeState(core.kernel.state)))
   })
   return live
 }
 
-/** Takes a checkpoint as a central does: the bytes beside the chain, their hash in it. */
-async function checkpoint(engine: TestEngine): Promise<number> {
-  const state = encodeState(engine.kernel.state)
-  const { seq } = engine.kernel.position
+/** Takes a checkpoint as central does: stores the bytes outside the chain and their hash in it. */
+async function checkpoint(core: TestCore): Promise<number> {
+  const state = encodeState(core.kernel.state)
+  const { seq } = core.kernel.position
   const stateHash = digestOfBytes(state)
-  await engine.submit(SYSTEM, 'checkpoint', { seq, stateHash })
-  await engine.journal.putCheckpoint({ seq, stateHash, state })
+  await core.submit(SYSTEM, 'checkpoint', { seq, stateHash })
+  await core.journal.putCheckpoint({ seq, stateHash, state })
   return seq
 }
 
-test('wherever the live kernel stood in a random story, the replay has its state; from a checkpoint too', async t => {
+test('replay matches every live state of a random scenario, from the start or from a checkpoint', async t => {
   await fc.assert(
-    fc.asyncProperty(story, fc.boolean(), share, async (batches, fromStart, middle) => {
-      const engine = await TestEngine.start()
-      const live = watch(engine)
-      const teller = new Storyteller(engine)
-      await teller.tell(PRELUDE)
-      const checkpointSeq = await checkpoint(engine)
-      await teller.tell(batches)
-      await engine.stop()
-      const { seq } = await engine.journal.head()
-      const replay = await openReplay(REGISTRY, engine.journal, 1)
+    fc.asyncProperty(scenario, fc.boolean(), share, async (batches, fromStart, middle) => {
+      const core = await TestCore.start()
+      const live = watch(core)
+      const driver = new ScenarioRunner(core)
+      await driver.run(PRELUDE)
+      const checkpointSeq = await checkpoint(core)
+      await driver.run(batches)
+      await core.stop()
+      const { seq } = await core.journal.head()
+      const replay = await openReplay(REGISTRY, core.journal, 1)
       const middleSeq = Math.ceil(middle * seq)
-      const inBetween = digestOfBytes(encodeState((await stateAt(REGISTRY, engine.journal, middleSeq)).state))
+      const inBetween = digestOfBytes(encodeState((await stateAt(REGISTRY, core.journal, middleSeq)).state))
       let compared = 0
       for await (const { record } of replay.steps(seq)) {
         const expected = [live.get(record.seq), record.seq === middleSeq ? inBetween : undefined]
@@ -62,40 +62,40 @@ test('wherever the live kernel stood in a random story, the replay has its state
         for (const one of expected)
           if (one !== undefined && one !== hash) throw new Error(`another state at ${record.seq}`)
       }
-      // The live kernel takes the records of one append together: it never stood between them.
+      // The live kernel applies the records of one append together, so it has no state between them.
       t.is(compared, live.size)
       t.true(compared > 5)
       t.is(replay.checks.stateHashes, 1)
-      const jump = await stateAt(REGISTRY, engine.journal, seq, { fromStart })
+      const jump = await stateAt(REGISTRY, core.journal, seq, { fromStart })
       t.is(jump.checks.fromSeq, fromStart ? 0 : checkpointSeq)
-      t.deepEqual(encodeState(jump.state), encodeState(engine.kernel.state))
+      t.deepEqual(encodeState(jump.state), encodeState(core.kernel.state))
     }),
     { numRuns: RUNS },
   )
 })
 
-test('a replay says where it can not go', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('a'))
-  await engine.quiet()
-  await engine.stop()
-  const { seq } = await engine.journal.head()
-  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', openReplay(REGISTRY, engine.journal, seq + 1))
+test('a replay rejects a target beyond the head or over the record limit', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('a'))
+  await core.quiet()
+  await core.stop()
+  const { seq } = await core.journal.head()
+  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', openReplay(REGISTRY, core.journal, seq + 1))
   await throwsCode(
     t,
     'KONOR_REPLAY_TOO_LONG',
-    openReplay(REGISTRY, engine.journal, seq, { recordsMax: seq - 1 }),
+    openReplay(REGISTRY, core.journal, seq, { recordsMax: seq - 1 }),
   )
 })
 
-/** The journal of a short story, each record made anew by `change`, under a chain that holds. */
+/** Builds the journal of a short scenario, rewrites each record with `change`, and recomputes a valid hash chain. */
 async function rechained(change: (record: JournalRecord) => Partial<JournalRecord>): Promise<MemoryJournal> {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('a'))
-  await engine.quiet()
-  await engine.stop()
+  const core = await TestCore.start()
+  await core.apply(declare('a'))
+  await core.quiet()
+  await core.stop()
   const drafts: JournalRecord[] = []
-  for await (const record of engine.journal.read(1)) drafts.push({ ...record, ...change(record) })
+  for await (const record of core.journal.read(1)) drafts.push({ ...record, ...change(record) })
   const disk = new MemoryDisk()
   disk.records.push(...chainRecords(GENESIS, drafts))
   return new MemoryJournal({ disk })
@@ -111,7 +111,7 @@ async function thrownBy(work: Promise<unknown>): Promise<KonorError> {
   throw new Error('nothing was thrown')
 }
 
-test('a record that was changed under a chain made anew is named, with what differs', async t => {
+test('a tampered record with a recomputed chain is identified, along with the difference', async t => {
   const journal = await rechained(({ seq, outputs }) => {
     if (seq !== 3) return {}
     const [first, ...rest] = decodeOutputs(outputs)
@@ -125,7 +125,7 @@ test('a record that was changed under a chain made anew is named, with what diff
   t.is((await stateAt(REGISTRY, journal, 2)).position.seq, 2)
 })
 
-test('records of a newer program, and bytes that are no inputs, are named', async t => {
+test('errors identify records from a newer version and records with invalid inputs', async t => {
   const newer = await rechained(({ seq, payload }) =>
     seq === 3
       ? { payload: encodeCanonical({ fold: FOLD_VERSION + 1, inputs: decodeInputs(payload) as never }) }
@@ -140,54 +140,54 @@ test('records of a newer program, and bytes that are no inputs, are named', asyn
   t.is(damaged.details['seq'], 3)
 })
 
-test('a flipped bit is found at its record; what is before it can be seen', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('a'))
-  await engine.quiet()
-  await engine.stop()
-  const { disk } = engine.journal as MemoryJournal
+test('a flipped bit is detected at its record, and earlier records stay readable', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('a'))
+  await core.quiet()
+  await core.stop()
+  const { disk } = core.journal as MemoryJournal
   const payload = disk.records[2]?.payload
   if (payload === undefined) throw new Error('no record 3')
   payload[0] = (payload[0] ?? 0) ^ 1
-  t.is((await stateAt(REGISTRY, engine.journal, 2)).position.seq, 2)
-  const thrown = await thrownBy(stateAt(REGISTRY, engine.journal, 3))
+  t.is((await stateAt(REGISTRY, core.journal, 2)).position.seq, 2)
+  const thrown = await thrownBy(stateAt(REGISTRY, core.journal, 3))
   t.is(thrown.code, 'KONOR_JOURNAL_CORRUPT')
   t.is(thrown.details['seq'], 3)
 })
 
-test('a state that the journal names another hash for has diverged', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('a'))
-  await engine.quiet()
-  const { seq } = engine.kernel.position
-  await engine.submit(SYSTEM, 'checkpoint', { seq, stateHash: 'f'.repeat(64) })
-  await engine.stop()
-  const thrown = await thrownBy(stateAt(REGISTRY, engine.journal, seq))
+test('a state that does not match its recorded hash is reported as diverged', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('a'))
+  await core.quiet()
+  const { seq } = core.kernel.position
+  await core.submit(SYSTEM, 'checkpoint', { seq, stateHash: 'f'.repeat(64) })
+  await core.stop()
+  const thrown = await thrownBy(stateAt(REGISTRY, core.journal, seq))
   t.is(thrown.code, 'KONOR_KERNEL_DIVERGED')
   t.like(thrown.details, { seq, recorded: 'f'.repeat(64) })
 })
 
-test('a checkpoint that nothing vouches for is passed over', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(declare('a'))
-  await engine.quiet()
-  const state = encodeState(engine.kernel.state)
-  const { seq } = engine.kernel.position
-  await engine.journal.putCheckpoint({ seq, stateHash: digestOfBytes(state), state })
-  await engine.stop()
-  t.is((await stateAt(REGISTRY, engine.journal, seq)).checks.fromSeq, 0)
+test('a checkpoint whose hash is not in the journal is skipped', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('a'))
+  await core.quiet()
+  const state = encodeState(core.kernel.state)
+  const { seq } = core.kernel.position
+  await core.journal.putCheckpoint({ seq, stateHash: digestOfBytes(state), state })
+  await core.stop()
+  t.is((await stateAt(REGISTRY, core.journal, seq)).checks.fromSeq, 0)
 })
 
-test('a journal continues from any point as another story, and the original stays what it was', async t => {
-  const engine = await TestEngine.start()
-  const first = await engine.apply(declare('a'))
-  await engine.quiet()
-  const { seq } = engine.kernel.position
-  await engine.apply(declare('b'))
-  await engine.quiet()
-  await engine.stop()
-  const head = await engine.journal.head()
-  const again = await TestEngine.start(new ForkedJournal(await ForkedDisk.at(engine.journal, seq)), 'another')
+test('a forked journal continues with a different scenario, and the original is unchanged', async t => {
+  const core = await TestCore.start()
+  const first = await core.apply(declare('a'))
+  await core.quiet()
+  const { seq } = core.kernel.position
+  await core.apply(declare('b'))
+  await core.quiet()
+  await core.stop()
+  const head = await core.journal.head()
+  const again = await TestCore.start(new ForkedJournal(await ForkedDisk.at(core.journal, seq)), 'another')
   t.is(again.kernel.position.epoch, 2)
   t.truthy(again.leader.view.get(jobAddress(first)))
   t.is(again.group('web').committed?.revision, 1)
@@ -195,5 +195,5 @@ test('a journal continues from any point as another story, and the original stay
   await again.quiet()
   t.is(again.group('web').committed?.revision, 2)
   await again.stop()
-  t.deepEqual(await engine.journal.head(), head)
+  t.deepEqual(await core.journal.head(), head)
 })

@@ -12,37 +12,37 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { recordsAhead } from './records-ahead.ts'
 
-/** What a replay reads; it writes nothing. */
+/** The read-only part of a journal that a replay needs. */
 export type ReplayedJournal = Pick<Journal, 'head' | 'read' | 'getCheckpoint'>
 
-/** An actor before and after one record: undefined where it was not there. */
+/** An actor before and after one record. A side is undefined if the actor did not exist. */
 export interface ActorChange {
   readonly address: Address
   readonly before: ActorRecord | undefined
   readonly after: ActorRecord | undefined
 }
 
-/** One record that was folded. */
+/** One replayed record. */
 export interface ReplayStep {
   readonly record: JournalRecord
   readonly changes: readonly ActorChange[]
 }
 
-/** What a replay has verified so far: each record's link, its outputs, and the state hashes that the chain names. */
+/** What a replay has verified so far: each record's chain link and outputs, and the recorded state hashes. */
 export interface ReplayChecks {
-  /** Sequence of the checkpoint it began from; 0: from nothing. */
+  /** Sequence number of the starting checkpoint, or 0 for the empty state. */
   readonly fromSeq: number
   readonly records: number
   readonly stateHashes: number
 }
 
-/** Where the host rests: called after each record, its promise is awaited. A throw ends the replay. */
+/** Called and awaited after each record, so that the caller can yield. Throwing aborts the replay. */
 export type Pace = () => Promise<void> | undefined
 
 /**
- * The state of a journal at one point, and the way onward from it. Folds record by record, so its memory is that of
- * the state and of what is read ahead, however long the journal is. `kernel` and what `steps` yields are real: a
- * simulation that goes on from here takes them as they are.
+ * The state of a journal at one position, which can be advanced record by record. Memory use is the state plus the
+ * read-ahead buffer, regardless of journal length. `kernel` and the results of `steps` are the real objects, so a
+ * simulation can continue from them directly.
  */
 export class Replay {
   readonly kernel: Kernel
@@ -57,7 +57,7 @@ export class Replay {
     this.#checks = { fromSeq: kernel.position.seq, records: 0, stateHashes: 0 }
   }
 
-  /** Another replay that stands where this one does. */
+  /** Returns an independent replay at the same position. */
   fork(pace?: Pace): Replay {
     return new Replay(this.kernel.fork(), this.#journal, pace)
   }
@@ -75,9 +75,9 @@ export class Replay {
   }
 
   /**
-   * Folds on to `toSeq`, and yields each record when the state has it. Throws `KONOR_KERNEL_DIVERGED` with what
-   * differs when a record gives other outputs than it recorded, or a state another hash than the chain names;
-   * `KONOR_KERNEL_FOLD_VERSION` for records of a newer program; the errors of `Journal.read`.
+   * Replays up to `toSeq` and yields each record after applying it. Throws `KONOR_KERNEL_DIVERGED` with the difference
+   * if outputs or a state hash differ from the recorded ones, `KONOR_KERNEL_FOLD_VERSION` for records from a newer
+   * version, and the errors of `Journal.read`.
    */
   async *steps(toSeq: number): AsyncGenerator<ReplayStep> {
     for await (const { record, stateHash } of recordsAhead(this.#journal, this.position.seq + 1, toSeq)) {
@@ -89,7 +89,7 @@ export class Replay {
     }
   }
 
-  /** As `steps`, for a caller that only wants the state. */
+  /** Like `steps`, for a caller that only needs the final state. */
   async foldTo(toSeq: number): Promise<void> {
     for await (const step of this.steps(toSeq)) void step
   }
@@ -122,7 +122,7 @@ export class Replay {
     }
   }
 
-  /** What folding it gives, on a draft that is dropped. */
+  /** Computes a record's outputs on a throwaway draft. */
   #outputsOf({ payload, ...record }: JournalRecord): readonly Output[] {
     const draft = this.kernel.draft()
     const position = { ...record, foldVersion: this.position.foldVersion }
@@ -143,7 +143,7 @@ export class Replay {
   }
 }
 
-/** What differs first between the outputs that a record holds and those that folding it again gives. */
+/** Describes the first difference between a record's stored and replayed outputs. */
 function explainDivergence(
   seq: number,
   recorded: readonly Output[],
@@ -173,7 +173,7 @@ function named(output: Output | undefined): string {
   return output === undefined ? 'nothing' : `${output.type} of ${output.address}`
 }
 
-/** The first field of the data that differs, when it is the same output otherwise. Its values stay where they are. */
+/** Returns the name of the first differing data field, if the outputs otherwise match. Never exposes the values. */
 function differingField(then: Output | undefined, now: Output | undefined): string | undefined {
   if (then === undefined || now === undefined || named(then) !== named(now)) return undefined
   const fields = new Set([...Object.keys(then.data), ...Object.keys(now.data)])
@@ -186,8 +186,8 @@ function same(a: unknown, b: unknown): boolean {
 }
 
 /**
- * What a replay took on trust: it began at a checkpoint whose hash the chain names, and so has seen none of the records
- * below. Undefined when it began at the first.
+ * Describes the records that a replay skipped by starting at an attested checkpoint. Returns `undefined` if it started
+ * at the first record.
  */
 export function unverifiedRecords({ fromSeq }: Pick<ReplayChecks, 'fromSeq'>): string | undefined {
   return fromSeq === 0 ? undefined : `records 1 to ${fromSeq} not verified: use --from-start`

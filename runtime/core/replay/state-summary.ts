@@ -7,7 +7,7 @@ import { encodeState } from '../kernel/state-codec.ts'
 import { actorState, timersOf } from './actor-view.ts'
 import type { Replay, ReplayChecks } from './replay.ts'
 
-/** What a state holds, counted, and what is under way in it. */
+/** Counts of a state's contents and of its work in progress. */
 export interface StateSummary extends Position {
   readonly stateHash: Digest
   readonly checks: ReplayChecks
@@ -27,14 +27,14 @@ export interface StateSummary extends Position {
     readonly token: number
     readonly waiting: readonly string[]
   }[]
-  /** Armed timers, the next one first; `inMs` is journal time from here. */
+  /** Pending timers, earliest first. `inMs` is the remaining journal time. */
   readonly timers: readonly (TimerView & { readonly address: Address; readonly inMs: number })[]
   readonly outbox: readonly { readonly key: string; readonly kind: string; readonly from: Address }[]
-  /** How many of each list there are when a list is cut. */
+  /** The full length of each list before truncation. */
   readonly counts: Readonly<Record<'heads' | 'groups' | 'locks' | 'timers' | 'outbox', number>>
 }
 
-/** Sums a state up; each list holds at most `limit`. Hashes the whole state. */
+/** Summarizes a state, with at most `limit` items per list. Hashes the whole state. */
 export function stateSummary({ state, checks }: Replay, limit: number): StateSummary {
   const { position } = state
   const lists = {

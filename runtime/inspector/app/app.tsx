@@ -3,19 +3,19 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
 import { connection, listen } from '../data/live.ts'
 import { useMoment } from '../data/moment.ts'
-import { Needs, useAskedNeeds } from '../data/needs.ts'
-import { goOnAt, goOnElsewhere, otherCentrals } from '../data/other-centrals.ts'
-import { cameFrom, isCutOff, session } from '../data/session.ts'
+import { Needs, usePolledNeeds } from '../data/needs.ts'
+import { failOverTo, watchForFailover, otherCentrals } from '../data/other-centrals.ts'
+import { failedOverFrom, isSessionExpired, session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
 import { hasUnsent } from '../data/unsent.ts'
 import { useNow } from '../parts/time.tsx'
-import { span } from '../parts/words.ts'
+import { span } from '../parts/format-text.ts'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
 import { listenToKeys } from './keys.tsx'
 import { Navigation } from './navigation.tsx'
 import { pageAt } from './pages.tsx'
 import { labelColours } from './label-colours.ts'
-import { here, useRoute, withQuery } from './route.ts'
+import { currentHref, useRoute, withQuery } from './route.ts'
 
 export function App() {
   const who = useStore(session)
@@ -33,11 +33,11 @@ function Shell() {
   const { path } = useRoute()
   const who = useStore(session)
   useEffect(listen, [])
-  useEffect(goOnElsewhere, [])
+  useEffect(watchForFailover, [])
   useEffect(listenToKeys, [])
-  // Somebody who hears the page is told where they are.
+  // Focus the heading, so that screen readers announce the new page.
   useEffect(() => document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true }), [path])
-  const needs = useAskedNeeds()
+  const needs = usePolledNeeds()
   return (
     <Needs.Provider value={needs}>
       <a class="skip" href="#main">
@@ -50,24 +50,24 @@ function Shell() {
       )}
       <Navigation />
       <div class="page">
-        <CutOff />
+        <SessionExpiredBanner />
         {who?.warning !== undefined && (
           <p class="banner bad" role="status">
             {who.warning}
           </p>
         )}
-        <Away />
-        <Arrived />
-        <Past />
+        <UnreachableBanner />
+        <FailedOverBanner />
+        <HistoricalViewBanner />
         <main id="main">{pageAt(path)}</main>
       </div>
     </Needs.Provider>
   )
 }
 
-/** A page that holds what somebody typed is not taken away from them. */
-function CutOff() {
-  if (!useStore(isCutOff)) return null
+/** A page with unsaved input stays open after the session expires. */
+function SessionExpiredBanner() {
+  if (!useStore(isSessionExpired)) return null
   return (
     <p class="banner bad" role="status">
       Your session has expired. To keep your unsaved changes,{' '}
@@ -79,21 +79,21 @@ function CutOff() {
   )
 }
 
-/** A stream that ends because central takes up another role is open again by then: nobody need be told. */
-const TOLD_AFTER_MS = 1_000
+/** A stream that closes because central changed its role reconnects within this time, so no banner is needed. */
+const BANNER_DELAY_MS = 1_000
 
-/** Central does not answer: how old is what one sees? */
-function Away() {
-  const { state, heardMs } = useStore(connection)
+/** Banner for an unreachable central. Shows the age of the displayed data. */
+function UnreachableBanner() {
+  const { state, lastSeenMs } = useStore(connection)
   const others = useStore(otherCentrals)
   const now = useNow(1_000)
-  const awayMs = useRef(0)
-  const isOut = useStore(isCutOff)
-  if (state !== 'away') awayMs.current = now
-  if (isOut || now - awayMs.current < TOLD_AFTER_MS) return null
+  const disconnectedAtMs = useRef(0)
+  const isOut = useStore(isSessionExpired)
+  if (state !== 'away') disconnectedAtMs.current = now
+  if (isOut || now - disconnectedAtMs.current < BANNER_DELAY_MS) return null
   return (
     <p class="banner bad" role="status">
-      Central is unreachable. This page was last updated {span(now - heardMs)} ago. Retrying automatically.
+      Central is unreachable. This page was last updated {span(now - lastSeenMs)} ago. Retrying automatically.
       {others.length > 0 &&
         (hasUnsent()
           ? ' This page will not fail over, because it has unsaved changes. To discard them, switch to '
@@ -101,42 +101,42 @@ function Away() {
       {others.map((other, at) => (
         <Fragment key={other.url}>
           {at > 0 && (at === others.length - 1 ? ' or ' : ', ')}
-          <Elsewhere central={other} />
+          <FailoverLink central={other} />
         </Fragment>
       ))}
     </p>
   )
 }
 
-/** The same page at another central, which takes over the session of this one. */
-function Elsewhere({ central }: { readonly central: CentralView }) {
+/** Links to the same page on another central, which continues this session. */
+function FailoverLink({ central }: { readonly central: CentralView }) {
   const go = (event: MouseEvent): void => {
     event.preventDefault()
-    goOnAt(central)
+    failOverTo(central)
   }
   return (
-    <a href={`${central.url}${here()}`} onClick={go}>
+    <a href={`${central.url}${currentHref()}`} onClick={go}>
       {central.name}
     </a>
   )
 }
 
-/** Said until somebody has read it. */
-function Arrived() {
-  const from = useStore(cameFrom)
+/** Failover banner. Stays until the user dismisses it. */
+function FailedOverBanner() {
+  const from = useStore(failedOverFrom)
   if (from === undefined) return null
   return (
     <p class="banner" role="status">
       This page failed over to {location.host} because {from} is unreachable.{' '}
-      <button type="button" onClick={() => cameFrom.set(undefined)}>
+      <button type="button" onClick={() => failedOverFrom.set(undefined)}>
         Dismiss
       </button>
     </p>
   )
 }
 
-/** The past looks like the past, and cannot be taken for the present. */
-function Past() {
+/** Marks a historical view, so that it is not mistaken for the current state. */
+function HistoricalViewBanner() {
   const route = useRoute()
   const { seq } = useMoment()
   if (seq === undefined) return null

@@ -1,7 +1,7 @@
 import { INSPECTOR_SECTIONS } from '../../core/contract/inspector-sections.ts'
-import { atThisMoment, go } from './route.ts'
+import { atThisMoment, navigate } from './route.ts'
 
-/** What keys do on every page, besides `g` and a letter, which go to a section. */
+/** Global shortcuts. In addition, `g` and a letter navigate to a section. */
 export const KEYS = [
   {
     key: '/',
@@ -20,7 +20,7 @@ export const KEYS = [
   },
 ] as const
 
-/** Keys that are typed into a field are no shortcuts. */
+/** Ignores keys that are typed into a field. */
 export function listenToKeys(): () => void {
   let isGoing = false
   const press = (event: KeyboardEvent): void => {
@@ -34,7 +34,7 @@ export function listenToKeys(): () => void {
       return
     const section = isGoing ? INSPECTOR_SECTIONS.find(one => one.key === key) : undefined
     isGoing = key === 'g' && !isGoing
-    if (section !== undefined) go(atThisMoment(section.path))
+    if (section !== undefined) navigate(atThisMoment(section.path))
     const known = section === undefined ? KEYS.find(one => one.key === key) : undefined
     if (known === undefined) return
     event.preventDefault()
@@ -44,7 +44,7 @@ export function listenToKeys(): () => void {
   return () => document.removeEventListener('keydown', press)
 }
 
-/** The keys, for those who would rather not use a mouse. */
+/** The dialog that lists the keyboard shortcuts. */
 export function KeysHelp() {
   const all = [
     ...KEYS.map(({ key, does }) => [key, does] as const),

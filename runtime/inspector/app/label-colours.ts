@@ -1,7 +1,7 @@
-/** Above this luminance black has more contrast than white; the better of the two always has 4.5 to 1 (WCAG 2). */
+/** Above this luminance, black has more contrast than white. The better of the two always reaches 4.5:1 (WCAG 2). */
 const LIGHT_FROM = 0.179
 
-/** The colours of the `--label`: the one that was given, made opaque, with black or white on it. */
+/** Returns the `--label` color as an opaque background, with black or white text. */
 export function labelColours(colour: string | undefined): { background?: string; color?: string } {
   const canvas = document.createElement('canvas').getContext('2d')
   if (colour === undefined || canvas === null || !CSS.supports('color', colour)) return {}

@@ -2,9 +2,9 @@ import type { Page } from '../../core/contract/views.ts'
 import { getJson } from '../data/api.ts'
 import { type Resource, type ResourceOptions, useResource } from '../data/resource.ts'
 
-/** The first items of a list: a page shows so many, and says that there are more. */
+/** Maximum number of items that a page lists. The page indicates if there are more. */
 export const LISTED_MAX = 200
-/** Items in one answer when all are read, and answers: beyond it a list is cut, and says so. */
+/** Page size and page limit for reading a full list. A longer list is truncated and marked as such. */
 const PAGE_ITEMS = 1_000
 const PAGES_MAX = 100
 
@@ -16,7 +16,7 @@ export function useList<Item>(
   return useResource<Page<Item>>(limited(path, limit), options)
 }
 
-/** All items of a list. While `next` is not null there are more than these: the others are on their way. */
+/** Loads all items of a list. The list is incomplete while `next` is not null. */
 export function useAll<Item>(
   path: string | undefined,
   options: ResourceOptions<Page<Item>> = {},
@@ -27,11 +27,11 @@ export function useAll<Item>(
 async function readAll<Item>(
   path: string,
   signal: AbortSignal,
-  begun: (part: Page<Item>) => void,
+  onPartial: (part: Page<Item>) => void,
 ): Promise<Page<Item>> {
   let all = await getJson<Page<Item>>(path, signal)
   for (let pages = 1; all.next !== null && pages < PAGES_MAX; pages++) {
-    begun(all)
+    onPartial(all)
     const { items, next } = await getJson<Page<Item>>(
       `${path}&cursor=${encodeURIComponent(all.next)}`,
       signal,

@@ -12,7 +12,7 @@ import { ThemeChoice } from './theme.tsx'
 
 const AREAS = [...new Set(INSPECTOR_SECTIONS.map(({ area }) => area))]
 
-/** A column beside the page. In a narrow window it is one line, and its menu unfolds the rest. */
+/** The sidebar. In a narrow window it collapses to one line with a menu button. */
 export function Navigation() {
   const route = useRoute()
   const who = useStore(session)
@@ -72,7 +72,7 @@ function SectionLink({
   )
 }
 
-/** Beside the link and not in it: the names of the links are fixed. */
+/** Rendered outside the link, so that the link's accessible name stays fixed. */
 function NeedsCount() {
   const items = useNeeds().data?.items ?? []
   const tones = items.map(({ kind }) => NEED_TONES[kind])

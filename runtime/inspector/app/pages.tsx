@@ -11,11 +11,11 @@ import { NodesPage } from '../pages/nodes/nodes-page.tsx'
 import { OverviewPage } from '../pages/overview/overview-page.tsx'
 import { RequestPage, RequestsPage } from '../pages/requests/requests-pages.tsx'
 import { Heading } from '../parts/panel.tsx'
-import { Later } from './later-pages.tsx'
+import { LazyPage } from './lazy-pages.tsx'
 
 interface SectionPages {
   list(): ComponentChild
-  /** The page of one thing, by what stands behind the path; left out where there is none. */
+  /** Renders a resource's page from the rest of the path. Omitted if the section has no such pages. */
   one?(rest: string): ComponentChild
 }
 
@@ -26,39 +26,42 @@ const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   '/config': { list: () => <ConfigListPage />, one: path => <ConfigPage path={`/${path}`} /> },
   '/requests': { list: () => <RequestsPage />, one: id => <RequestPage id={id} /> },
   '/catalog': {
-    list: () => <Later page={({ CatalogPage }) => <CatalogPage />} />,
-    one: name => <Later page={({ OfferPage }) => <OfferPage name={name} />} />,
+    list: () => <LazyPage page={({ CatalogPage }) => <CatalogPage />} />,
+    one: name => <LazyPage page={({ OfferPage }) => <OfferPage name={name} />} />,
   },
   '/deployments': {
-    list: () => <Later page={({ DeploymentsPage }) => <DeploymentsPage />} />,
-    one: path => <Later page={({ DeploymentPage }) => <DeploymentPage key={path} path={`/${path}`} />} />,
+    list: () => <LazyPage page={({ DeploymentsPage }) => <DeploymentsPage />} />,
+    one: path => <LazyPage page={({ DeploymentPage }) => <DeploymentPage key={path} path={`/${path}`} />} />,
   },
   '/dependencies': {
-    list: () => <Later page={({ DependenciesPage }) => <DependenciesPage />} />,
-    one: path => <Later page={({ DependenciesPage }) => <DependenciesPage key={path} path={`/${path}`} />} />,
+    list: () => <LazyPage page={({ DependenciesPage }) => <DependenciesPage />} />,
+    one: path => (
+      <LazyPage page={({ DependenciesPage }) => <DependenciesPage key={path} path={`/${path}`} />} />
+    ),
   },
   '/sources': {
-    list: () => <Later page={({ SourcesPage }) => <SourcesPage />} />,
-    one: name => <Later page={({ SourcePage }) => <SourcePage key={name} name={name} />} />,
+    list: () => <LazyPage page={({ SourcesPage }) => <SourcesPage />} />,
+    one: name => <LazyPage page={({ SourcePage }) => <SourcePage key={name} name={name} />} />,
   },
   '/apps': { list: () => <AppsPage />, one: name => <AppPage name={name} /> },
   '/jobs': { list: () => <JobsPage />, one: id => <JobPage id={id} /> },
   '/policies': {
-    list: () => <Later page={({ PoliciesPage }) => <PoliciesPage />} />,
-    one: name => <Later page={({ PolicyPage }) => <PolicyPage key={name} name={name} />} />,
+    list: () => <LazyPage page={({ PoliciesPage }) => <PoliciesPage />} />,
+    one: name => <LazyPage page={({ PolicyPage }) => <PolicyPage key={name} name={name} />} />,
   },
   '/actors': {
-    list: () => <Later page={({ ActorsPage }) => <ActorsPage />} />,
-    one: address => <Later page={({ ActorPage }) => <ActorPage key={address} address={address} />} />,
+    list: () => <LazyPage page={({ ActorsPage }) => <ActorsPage />} />,
+    one: address => <LazyPage page={({ ActorPage }) => <ActorPage key={address} address={address} />} />,
   },
   '/audit': {
     list: () => <AuditPage />,
-    one: rest => (rest === 'ran' ? <Later page={({ RanPage }) => <RanPage />} /> : undefined),
+    one: rest =>
+      rest === 'ran' ? <LazyPage page={({ PointInTimePage }) => <PointInTimePage />} /> : undefined,
   },
-  '/keys': { list: () => <Later page={({ KeysPage }) => <KeysPage />} /> },
+  '/keys': { list: () => <LazyPage page={({ KeysPage }) => <KeysPage />} /> },
   '/begin': {
-    list: () => <Later page={({ BeginPage }) => <BeginPage />} />,
-    one: step => <Later page={({ StepPage }) => <StepPage key={step} step={step} />} />,
+    list: () => <LazyPage page={({ GetStartedPage }) => <GetStartedPage />} />,
+    one: step => <LazyPage page={({ StepPage }) => <StepPage key={step} step={step} />} />,
   },
 }
 
@@ -77,7 +80,7 @@ export function pageAt(path: string): ComponentChild {
   return page ?? <Heading title="Page not found" />
 }
 
-/** Undefined for what no browser would write. */
+/** Returns undefined for malformed percent-encoding. */
 function decoded(path: string): string | undefined {
   try {
     return path.split('/').map(decodeURIComponent).join('/')

@@ -2,21 +2,21 @@ import { options } from 'preact'
 import { BASE, withoutBase } from '../data/base.ts'
 import { createStore, useStore } from '../data/store.ts'
 
-/** Where the browser is. */
+/** The browser's current location. */
 export interface Route {
   readonly path: string
   readonly query: URLSearchParams
 }
 
-const route = createStore<Route>(typeof location === 'undefined' ? routeOf('/') : routeOf(here()))
+const route = createStore<Route>(typeof location === 'undefined' ? routeOf('/') : routeOf(currentHref()))
 
 function routeOf(href: string): Route {
   const { pathname, searchParams } = new URL(href, 'http://inspector')
   return { path: pathname, query: searchParams }
 }
 
-/** The address of the browser as the code writes it. */
-export function here({ pathname, search }: Pick<URL, 'pathname' | 'search'> = location): string {
+/** Returns the current path and query, without the base path. */
+export function currentHref({ pathname, search }: Pick<URL, 'pathname' | 'search'> = location): string {
   return `${withoutBase(pathname) ?? pathname}${search}`
 }
 
@@ -24,18 +24,18 @@ export function useRoute(): Route {
   return useStore(route)
 }
 
-/** For what happens later than a page is drawn. */
+/** Returns the current route, for code that runs outside rendering. */
 export function currentRoute(): Route {
   return route.get()
 }
 
-/** Goes to another page without loading it anew. `replace`: going back skips the page before. */
-export function go(href: string, { replace = false } = {}): void {
+/** Navigates without a page load. With `replace`, the current history entry is replaced. */
+export function navigate(href: string, { replace = false } = {}): void {
   history[replace ? 'replaceState' : 'pushState'](null, '', href.startsWith('/') ? `${BASE}${href}` : href)
-  arrive()
+  syncRoute()
 }
 
-/** The same page with other parameters; null takes one away. */
+/** Returns the same page with changed query parameters. Null removes a parameter. */
 export function withQuery({ path, query }: Route, changes: Readonly<Record<string, string | null>>): string {
   const next = new URLSearchParams(query)
   for (const [name, value] of Object.entries(changes)) {
@@ -46,21 +46,21 @@ export function withQuery({ path, query }: Route, changes: Readonly<Record<strin
   return text === '' ? path : `${path}?${text}`
 }
 
-/** The same address at the moment that the page shows: links from a page of the past stay in the past. */
+/** Adds the page's `at` parameter to a link, so that links from a historical view stay at that record. */
 export function atThisMoment(href: string): string {
   const at = route.get().query.get('at')
   const { path, query } = routeOf(href)
   return at === null || query.has('at') ? href : withQuery({ path, query }, { at })
 }
 
-/** A link in a picture has no parts of an address, as one in text has. */
+/** Unlike an HTML link, an SVG link has no URL properties such as `pathname`. */
 function anchorOf(link: HTMLAnchorElement | null | undefined): HTMLAnchorElement | null | undefined {
   if (!(link instanceof SVGAElement)) return link
   return Object.assign(document.createElement('a'), { href: link.getAttribute('href') })
 }
 
-/** In one place for all links, so that they also work when they are copied or opened in a new tab. */
-function putLinksBelowBase(): void {
+/** Prefixes all links with the base path, so that they also work when copied or opened in a new tab. */
+function prefixLinksWithBase(): void {
   const { vnode: before } = options
   options.vnode = vnode => {
     const props = vnode.props as { href?: unknown }
@@ -70,17 +70,17 @@ function putLinksBelowBase(): void {
   }
 }
 
-function arrive(): void {
-  route.set(routeOf(here()))
+function syncRoute(): void {
+  route.set(routeOf(currentHref()))
 }
 
 /**
- * Links of the inspector change the page; all others, and those for a new tab, are the browser's business. What leads
- * back from the past has `data-now`.
+ * Handles inspector links with client-side navigation. The browser handles external links and new tabs. A link with
+ * `data-now` leaves the historical view.
  */
 export function followLinks(): void {
-  if (BASE !== '') putLinksBelowBase()
-  window.addEventListener('popstate', arrive)
+  if (BASE !== '') prefixLinksWithBase()
+  window.addEventListener('popstate', syncRoute)
   document.addEventListener('click', event => {
     const link = anchorOf((event.target as Element | null)?.closest('a'))
     const isPlain = event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey
@@ -89,7 +89,7 @@ export function followLinks(): void {
     const path = withoutBase(link.pathname)
     if (path === undefined || path.startsWith('/api/') || link.hash !== '') return
     event.preventDefault()
-    go(link.dataset['now'] === undefined ? atThisMoment(here(link)) : here(link))
+    navigate(link.dataset['now'] === undefined ? atThisMoment(currentHref(link)) : currentHref(link))
     window.scrollTo(0, 0)
   })
 }

@@ -3,12 +3,12 @@ import type { FoundKind, FoundView, SearchView } from '../../core/contract/overv
 import { getJson, Problem, problemOf } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { Status } from '../parts/status.tsx'
-import { addressHref, deploymentHref, offerHref, pathHref } from '../parts/words.ts'
-import { atThisMoment, go } from './route.ts'
+import { addressHref, deploymentHref, offerHref, pathHref } from '../parts/format-text.ts'
+import { atThisMoment, navigate } from './route.ts'
 
-/** Central is asked when the typing rests for so long. */
-const ASKED_AFTER_MS = 150
-/** Of each kind: at first, and when somebody wants more. */
+/** Debounce delay for search requests. */
+const DEBOUNCE_MS = 150
+/** Results per kind: initially, and after "Show more". */
 const [FEW, MANY] = [4, 100]
 
 const KINDS: Readonly<Record<FoundKind, readonly [word: string, href: (found: FoundView) => string]>> = {
@@ -24,39 +24,42 @@ const KINDS: Readonly<Record<FoundKind, readonly [word: string, href: (found: Fo
   job: ['job', ({ name }) => `/jobs/${name}`],
 }
 
-interface Answer {
+interface SearchResult {
   readonly text: string
   readonly found: SearchView | Problem
 }
 
-function useAnswer(text: string, limit: number): Answer | undefined {
-  const [answer, setAnswer] = useState<Answer>()
+function useSearchResult(text: string, limit: number): SearchResult | undefined {
+  const [answer, setAnswer] = useState<SearchResult>()
   const path = useMoment().pathAt(`/search?${new URLSearchParams({ search: text, limit: String(limit) })}`)
   useEffect(() => {
     if (text === '') return setAnswer(undefined)
-    const overtaken = new AbortController()
-    const ask = async (): Promise<void> => {
-      const found = await getJson<SearchView>(path, overtaken.signal).catch(problemOf)
-      if (!overtaken.signal.aborted) setAnswer({ text, found })
+    const superseded = new AbortController()
+    const fetchResults = async (): Promise<void> => {
+      const found = await getJson<SearchView>(path, superseded.signal).catch(problemOf)
+      if (!superseded.signal.aborted) setAnswer({ text, found })
     }
-    const timer = window.setTimeout(() => void ask(), ASKED_AFTER_MS)
+    const timer = window.setTimeout(() => void fetchResults(), DEBOUNCE_MS)
     return () => {
       window.clearTimeout(timer)
-      overtaken.abort()
+      superseded.abort()
     }
   }, [path])
   return answer
 }
 
-/** Finds anything that the reader may see. Enter opens the first, the arrows lead through the others. */
+/**
+ * Searches everything that the user may read. Enter opens the first result, and the arrow keys move through the
+ * others.
+ */
 export function Search() {
   const [typed, setTyped] = useState('')
   const [limit, setLimit] = useState(FEW)
-  // Enter may come before the answer does.
+  // The user may press Enter before the response arrives.
   const [isEntered, setEntered] = useState(false)
   const field = useRef<HTMLInputElement>(null)
   const text = typed.trim()
-  const answer = useAnswer(text, limit)
+  const answer = useSearchResult(text, limit)
   const type = (next: string): void => {
     setTyped(next)
     setLimit(FEW)
@@ -67,7 +70,7 @@ export function Search() {
     if (first === undefined) return
     type('')
     field.current?.blur()
-    go(atThisMoment(first.href))
+    navigate(atThisMoment(first.href))
   }, [isEntered, answer])
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     if (event.key === 'Enter' && event.target === field.current) setEntered(true)
@@ -111,15 +114,15 @@ interface Row extends Omit<FoundView, 'kind'> {
   readonly href: string
 }
 
-function rowsOf({ text, found }: Answer): readonly Row[] {
+function rowsOf({ text, found }: SearchResult): readonly Row[] {
   if (found instanceof Problem) return []
   const rows = found.items.map(one => {
     const [word, hrefOf] = KINDS[one.kind]
-    // Nobody knows a job or a request by its id: what it is about comes first.
+    // Users do not recognize jobs and requests by ID, so the description comes first.
     const isId = one.kind === 'job' || one.kind === 'request'
     return { ...one, word, href: hrefOf(one), ...(isId && { name: one.detail ?? '', detail: one.name }) }
   })
-  // Central has no search of actors: what looks like the address of one leads there.
+  // Central does not search actors, so offer a direct link for text that looks like an address.
   const isAddress = rows.length === 0 && /^[a-z-]+\/\S+$/.test(text)
   return isAddress
     ? [{ word: 'actor', name: text, href: addressHref(text), detail: 'Open this address' }]
@@ -127,7 +130,7 @@ function rowsOf({ text, found }: Answer): readonly Row[] {
 }
 
 interface ResultsProps {
-  readonly answer: Answer
+  readonly answer: SearchResult
   readonly end: () => void
   readonly showMore: (() => void) | undefined
 }
@@ -143,7 +146,7 @@ function Results({ answer, end, showMore }: ResultsProps) {
   const rows = rowsOf(answer)
   const more = Object.values(found.counts).reduce((sum, count) => sum + count, 0) - found.items.length
   return (
-    // Safari gives a link no focus when it is pressed: the list would close before the click.
+    // Safari does not focus a link on mouse down, so the list would close before the click.
     <div class="found" onMouseDown={event => event.preventDefault()}>
       {found.items.length === 0 && (
         <p>

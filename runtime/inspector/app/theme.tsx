@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks'
 
 const THEMES = ['auto', 'light', 'dark'] as const
-const KEPT = 'konor-theme'
+const STORAGE_KEY = 'konor-theme'
 
 export function ThemeChoice() {
-  const [theme, setTheme] = useState(keptTheme())
+  const [theme, setTheme] = useState(storedTheme())
   const choose = (next: string): void => {
-    localStorage.setItem(KEPT, next)
+    localStorage.setItem(STORAGE_KEY, next)
     applyTheme(next)
     setTheme(next)
   }
@@ -24,11 +24,11 @@ export function ThemeChoice() {
   )
 }
 
-function keptTheme(): string {
-  return localStorage.getItem(KEPT) ?? 'auto'
+function storedTheme(): string {
+  return localStorage.getItem(STORAGE_KEY) ?? 'auto'
 }
 
-export function applyTheme(theme = keptTheme()): void {
+export function applyTheme(theme = storedTheme()): void {
   if (theme === 'auto') delete document.documentElement.dataset['theme']
   else document.documentElement.dataset['theme'] = theme
 }

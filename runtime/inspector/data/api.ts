@@ -1,6 +1,6 @@
 import { BASE } from './base.ts'
 
-/** What central says when it does not do what was asked (RFC 9457). */
+/** An error response from central (RFC 9457). */
 export interface ProblemBody {
   readonly title?: string
   readonly detail?: string
@@ -8,13 +8,13 @@ export interface ProblemBody {
   readonly errors?: readonly Fault[]
 }
 
-/** One mistake in what was sent, and where in the document it is. */
+/** One validation error and its location in the request. */
 export interface Fault {
   readonly pointer?: string
   readonly message: string
 }
 
-/** A refusal, or no answer at all: then `status` is 0. */
+/** An error response. `status` is 0 if there was no response. */
 export class Problem extends Error {
   readonly status: number
   readonly code: string
@@ -29,8 +29,8 @@ export class Problem extends Error {
     this.faults = errors
   }
 
-  /** Central is away, not refusing: the same question has an answer later. */
-  get isAway(): boolean {
+  /** Whether central is unavailable, so that the same request may succeed later. */
+  get isUnavailable(): boolean {
     return this.status === 0 || this.status >= 500
   }
 }
@@ -41,35 +41,35 @@ export function problemOf(thrown: unknown): Problem {
 
 const API = `${BASE}/api/v1`
 
-/** Shows that a write comes from this page; central gave it with the session. */
+/** CSRF token for writes. Central issues it with the session. */
 let csrf = ''
 
 export function useCsrf(token: string): void {
   csrf = token
 }
 
-/** What keeps the session of this browser, which other tabs share: they may begin another one, or end it. */
-interface SessionKeeper {
+/** Manages the browser's session. Other tabs share it, and may replace or end it. */
+interface SessionManager {
   /**
-   * Takes up the session that there is by now; throws where this page should not go on with it unasked. The session of
-   * another person is taken up only when somebody pressed a button, and not when the page writes by itself.
+   * Adopts the browser's current session, or throws if the page must not continue with it silently. Another user's
+   * session is adopted only after a user action, never for an automatic write.
    */
-  renew(isByItself: boolean): Promise<void>
-  /** Answers whether this page stays all the same. */
+  renew(isAutomatic: boolean): Promise<void>
+  /** Handles an expired session. Returns whether the page stays open. */
   hasEnded(): boolean
 }
 
-let keeper: SessionKeeper | undefined
+let sessionManager: SessionManager | undefined
 
-export function keepSession(by: SessionKeeper): void {
-  keeper = by
+export function setSessionManager(by: SessionManager): void {
+  sessionManager = by
 }
 
 export async function getJson<Body>(path: string, signal?: AbortSignal): Promise<Body> {
-  return answerOf<Body>(await asked(path, { ...(signal && { signal }) }))
+  return bodyOf<Body>(await fetchApi(path, { ...(signal && { signal }) }))
 }
 
-/** An answer, and the record up to which central knew when it gave it. */
+/** A response, with the journal position that it reflects. */
 export interface Indexed<Body> {
   readonly body: Body
   readonly timeline: number
@@ -77,28 +77,28 @@ export interface Indexed<Body> {
 }
 
 export async function getIndexed<Body>(path: string, signal: AbortSignal): Promise<Indexed<Body>> {
-  const response = await asked(path, { signal })
+  const response = await fetchApi(path, { signal })
   const [timeline = 0, seq = 0] = (response.headers.get('Konor-Index') ?? '').split('-').map(Number)
-  return { body: await answerOf<Body>(response), timeline, seq }
+  return { body: await bodyOf<Body>(response), timeline, seq }
 }
 
 export interface Write {
   readonly body?: unknown
-  /** In place of `body`: a manifest as it was typed, so that mistakes are told with their lines. */
+  /** A manifest as typed, sent instead of `body` so that errors can cite its lines. */
   readonly yaml?: string
-  /** The version or revision that the person saw. */
+  /** The version or revision that the user saw, for compare-and-swap. */
   readonly ifMatch?: string | undefined
-  /** Why, for the job and the audit. */
+  /** The change message for the job and the audit log. */
   readonly message?: string
   readonly signal?: AbortSignal
-  /** The page writes it by itself: nobody pressed anything. */
-  readonly isByItself?: boolean
+  /** Whether the page sends the write without a user action. */
+  readonly isAutomatic?: boolean
 }
 
 export async function send<Body>(
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
   path: string,
-  { body, yaml, ifMatch, message = '', signal, isByItself = false }: Write = {},
+  { body, yaml, ifMatch, message = '', signal, isAutomatic = false }: Write = {},
 ): Promise<Body> {
   const headers: Record<string, string> = {}
   if (body !== undefined) headers['Content-Type'] = 'application/json'
@@ -108,18 +108,18 @@ export async function send<Body>(
   const text = body === undefined ? { body: yaml ?? null } : { body: JSON.stringify(body) }
   const attempt = async (): Promise<Body> => {
     const all = { ...headers, 'X-Konor-CSRF': csrf }
-    return answerOf<Body>(await asked(path, { method, headers: all, ...text, ...(signal && { signal }) }))
+    return bodyOf<Body>(await fetchApi(path, { method, headers: all, ...text, ...(signal && { signal }) }))
   }
   try {
     return await attempt()
   } catch (thrown) {
-    if (!(thrown instanceof Problem) || thrown.code !== 'KONOR_API_CSRF' || !keeper) throw thrown
-    await keeper.renew(isByItself)
+    if (!(thrown instanceof Problem) || thrown.code !== 'KONOR_API_CSRF' || !sessionManager) throw thrown
+    await sessionManager.renew(isAutomatic)
     return attempt()
   }
 }
 
-async function asked(path: string, init: RequestInit): Promise<Response> {
+async function fetchApi(path: string, init: RequestInit): Promise<Response> {
   try {
     return await fetch(`${API}${path}`, { credentials: 'same-origin', ...init })
   } catch (cause) {
@@ -128,11 +128,11 @@ async function asked(path: string, init: RequestInit): Promise<Response> {
   }
 }
 
-async function answerOf<Body>(response: Response): Promise<Body> {
+async function bodyOf<Body>(response: Response): Promise<Body> {
   const text = await response.text()
   const body = parsed(text)
   if (response.ok) return body as Body
-  if (response.status === 401 && keeper?.hasEnded() === true)
+  if (response.status === 401 && sessionManager?.hasEnded() === true)
     throw new Problem(401, {
       detail: 'your session has expired: sign in in another tab, then try again here',
     })

@@ -1,10 +1,10 @@
 /**
- * The path that the inspector stands below behind a proxy, such as `/konor`; mostly empty. Central names it in the
- * addresses of the page's own files. All addresses in the code are written without it.
+ * The inspector's base path behind a proxy, such as `/konor`. Usually empty. It is derived from the asset URLs that
+ * central serves. Paths in the code omit it.
  */
 export const BASE = /^https?:\/\/[^/]+(.*)\/assets\/[^/]+$/.exec(import.meta.url)?.[1] ?? ''
 
-/** A path of the browser as the code writes it; undefined for one of another tool on this host. */
+/** Strips the base path. Returns undefined for a path that belongs to another tool on this host. */
 export function withoutBase(pathname: string): string | undefined {
   return `${pathname}/`.startsWith(`${BASE}/`) ? pathname.slice(BASE.length) || '/' : undefined
 }

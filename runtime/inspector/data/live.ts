@@ -3,44 +3,48 @@ import { BASE } from './base.ts'
 import { createStore } from './store.ts'
 
 /**
- * One stream of events for all tabs of a browser: servers without HTTP/2 give a browser six connections, and a stream
- * keeps one for ever. The tab that holds the lock listens, and passes on what it hears. A hidden tab lets go of it.
+ * All tabs of a browser share one event stream, because browsers allow only six connections per server without HTTP/2
+ * and a stream holds one permanently. The tab with the lock reads the stream and broadcasts its events. A hidden tab
+ * releases the lock.
  */
 
 export interface Connection {
   readonly state: 'connecting' | 'live' | 'away'
-  /** When central was last heard. */
-  readonly heardMs: number
+  /** When central last responded. */
+  readonly lastSeenMs: number
 }
 
-export const connection = createStore<Connection>({ state: 'connecting', heardMs: Date.now() })
+export const connection = createStore<Connection>({ state: 'connecting', lastSeenMs: Date.now() })
 
-/** Central has answered: while its events come as well, what one sees is as new as that, however quiet the hours were. */
-export function heardNow(): void {
+/**
+ * Records a response from central. While the stream is live, the displayed data is current as of that response, even
+ * without recent events.
+ */
+export function markSeen(): void {
   const { state } = connection.get()
-  if (state === 'live') connection.set({ state, heardMs: Date.now() })
+  if (state === 'live') connection.set({ state, lastSeenMs: Date.now() })
 }
 
-type Heard =
+type StreamMessage =
   | { readonly type: 'event'; readonly event: EventView }
   | { readonly type: 'reset' | 'alive' | 'away' }
 
 const listeners = new Set<(event: EventView | undefined) => void>()
-/** Another cluster may stand below another path of this host. */
+/** Another cluster may be served under another path of this host. */
 const LOCK = `konor-events${BASE}`
 const EVENTS_KEPT_MAX = 200
 
-/** The newest events, newest first: what happened while a page was elsewhere. */
+/** Recent events, newest first. They are retained across navigation. */
 export const recentEvents = createStore<readonly EventView[]>([])
 let lastId: string | undefined
-let begin: () => void = () => undefined
+let restart: () => void = () => undefined
 
-/** Opens the stream again: one whose central was lost without a word never ends. */
-export function listenAnew(): void {
-  begin()
+/** Reopens the stream. A stream never closes if its central disappears silently. */
+export function reopenStream(): void {
+  restart()
 }
 
-/** Called with each event, and with nothing when all that is shown should be looked at again. */
+/** Calls the listener with each event, or with undefined if all displayed data should be refetched. */
 export function onEvent(listener: (event: EventView | undefined) => void): () => void {
   listeners.add(listener)
   return () => void listeners.delete(listener)
@@ -48,33 +52,36 @@ export function onEvent(listener: (event: EventView | undefined) => void): () =>
 
 export function listen(): () => void {
   const channel = new BroadcastChannel(LOCK)
-  channel.addEventListener('message', ({ data }: MessageEvent<Heard>) => take(data))
-  const tell = (heard: Heard): void => {
-    take(heard)
-    channel.postMessage(heard)
+  channel.addEventListener('message', ({ data }: MessageEvent<StreamMessage>) => handleMessage(data))
+  const publish = (received: StreamMessage): void => {
+    handleMessage(received)
+    channel.postMessage(received)
   }
   let release: () => void = () => undefined
-  begin = (): void => {
+  restart = (): void => {
     release()
-    release = document.hidden ? () => undefined : holdStream(tell)
-    // Whatever happened while nobody looked.
-    if (!document.hidden) tellAll(undefined)
+    release = document.hidden ? () => undefined : holdStream(publish)
+    // Refetch whatever changed while the tab was hidden.
+    if (!document.hidden) notifyListeners(undefined)
   }
-  document.addEventListener('visibilitychange', listenAnew)
-  begin()
+  document.addEventListener('visibilitychange', reopenStream)
+  restart()
   return () => {
-    document.removeEventListener('visibilitychange', listenAnew)
-    begin = () => undefined
+    document.removeEventListener('visibilitychange', reopenStream)
+    restart = () => undefined
     release()
     channel.close()
   }
 }
 
-/** Opens the stream when no other tab has it; over plain HTTP from another machine there are no locks, and each has one. */
-function holdStream(tell: (heard: Heard) => void): () => void {
+/**
+ * Opens the stream when no other tab has it. Web Locks are unavailable over plain HTTP from another machine, so each
+ * tab then has its own stream.
+ */
+function holdStream(publish: (received: StreamMessage) => void): () => void {
   const ended = new AbortController()
   const hold = (): Promise<void> => {
-    const close = openStream(tell)
+    const close = openStream(publish)
     return new Promise(resolve => {
       ended.signal.addEventListener('abort', () => {
         close()
@@ -88,33 +95,36 @@ function holdStream(tell: (heard: Heard) => void): () => void {
   return () => ended.abort()
 }
 
-function openStream(tell: (heard: Heard) => void): () => void {
+function openStream(publish: (received: StreamMessage) => void): () => void {
   const since = lastId === undefined ? '' : `&since=${encodeURIComponent(lastId)}`
   const source = new EventSource(`${BASE}/api/v1/events?typed=false${since}`)
-  source.addEventListener('open', () => tell({ type: 'alive' }))
-  source.addEventListener('error', () => tell({ type: 'away' }))
-  const hear = (message: MessageEvent<string>): void => {
+  source.addEventListener('open', () => publish({ type: 'alive' }))
+  source.addEventListener('error', () => publish({ type: 'away' }))
+  const onMessage = (message: MessageEvent<string>): void => {
     const event = JSON.parse(message.data) as EventView
-    tell({ type: 'event', event: { ...event, id: message.lastEventId } })
+    publish({ type: 'event', event: { ...event, id: message.lastEventId } })
   }
-  source.addEventListener('message', hear)
-  source.addEventListener('reset', () => tell({ type: 'reset' }))
+  source.addEventListener('message', onMessage)
+  source.addEventListener('reset', () => publish({ type: 'reset' }))
   return () => source.close()
 }
 
-function take(heard: Heard): void {
-  const isAway = heard.type === 'away'
-  const { heardMs } = connection.get()
-  connection.set({ state: isAway ? 'away' : 'live', heardMs: isAway ? heardMs : Date.now() })
-  if (heard.type === 'event') {
-    // After a restart of central the browser asks for what it missed; a second tab may have heard it already.
-    if (recentEvents.get().some(({ id }) => id === heard.event.id)) return
-    lastId = heard.event.id
-    recentEvents.set([heard.event, ...recentEvents.get()].slice(0, EVENTS_KEPT_MAX))
-    tellAll(heard.event)
-  } else if (!isAway) tellAll(undefined)
+function handleMessage(received: StreamMessage): void {
+  const isDisconnected = received.type === 'away'
+  const { lastSeenMs } = connection.get()
+  connection.set({
+    state: isDisconnected ? 'away' : 'live',
+    lastSeenMs: isDisconnected ? lastSeenMs : Date.now(),
+  })
+  if (received.type === 'event') {
+    // After central restarts, the browser requests the missed events. Another tab may have delivered them already.
+    if (recentEvents.get().some(({ id }) => id === received.event.id)) return
+    lastId = received.event.id
+    recentEvents.set([received.event, ...recentEvents.get()].slice(0, EVENTS_KEPT_MAX))
+    notifyListeners(received.event)
+  } else if (!isDisconnected) notifyListeners(undefined)
 }
 
-function tellAll(event: EventView | undefined): void {
+function notifyListeners(event: EventView | undefined): void {
   for (const listener of listeners) listener(event)
 }

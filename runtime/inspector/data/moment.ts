@@ -1,9 +1,9 @@
 import { useRoute } from '../app/route.ts'
 
-/** The moment that a page shows: now, or what central knew after a record of the journal. */
+/** The point in time that a page shows: the present, or the state after a journal record. */
 export interface Moment {
   readonly seq: number | undefined
-  /** The same question about that moment. */
+  /** Returns an API path that queries this point in time. */
   pathAt(path: string): string
 }
 

@@ -3,11 +3,14 @@ import { useContext } from 'preact/hooks'
 import type { NeedsView } from '../../core/contract/overview-views.ts'
 import { type Resource, useResource } from './resource.ts'
 
-/** What needs the reader. The frame asks once for all: its navigation counts it, and the overview lists it. */
+/**
+ * Items that need the user's attention. The shell fetches them once, for the navigation's count and the overview's
+ * list.
+ */
 export const Needs = createContext<Resource<NeedsView>>({ data: undefined, problem: undefined, atMs: 0 })
 
-/** A wave comes to its gate, a node refuses and a source fails without an event: so it is asked again and again. */
-export function useAskedNeeds(): Resource<NeedsView> {
+/** Polls, because no event signals that a wave reached its gate, a node rejected a revision or a source failed. */
+export function usePolledNeeds(): Resource<NeedsView> {
   return useResource<NeedsView>('/needs', { isOpen: () => true })
 }
 

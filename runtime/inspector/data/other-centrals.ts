@@ -1,53 +1,53 @@
-import { here } from '../app/route.ts'
+import { currentHref } from '../app/route.ts'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
 import { Problem, send } from './api.ts'
 import { BASE } from './base.ts'
-import { connection, heardNow, listenAnew } from './live.ts'
+import { connection, markSeen, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
 import { isStillSignedIn } from './session.ts'
 import { hasUnsent } from './unsent.ts'
 
-/** A ticket is good for six times as long. */
-const AGAIN_MS = 30_000
-/** A machine that is gone refuses nothing: it only does not answer. */
-const ANSWER_MS_MAX = 5_000
+/** A ticket is valid for six times this interval. */
+const REFRESH_MS = 30_000
+/** A dead machine does not refuse connections, so requests need a timeout. */
+const RESPONSE_MS_MAX = 5_000
 
-interface Given {
+interface TicketResponse {
   readonly ticket: string
   readonly centrals: readonly CentralView[]
 }
 
-/** The other centrals of this cluster, as this one named them: where a page goes on when this one is gone. */
+/** The other centrals that this central reported. They are the page's failover targets. */
 export const otherCentrals = createStore<readonly CentralView[]>([])
-/** Signs this page in at one of them, once. */
+/** Single-use ticket that signs this page in at another central. */
 let ticket: string | undefined
 
 /**
- * Keeps asking for their addresses, and for a ticket that lets this page in: when this central is gone it is too late. `onSilence`
- * is called when there is no answer. Answers how to stop.
+ * Periodically fetches the other centrals and a sign-in ticket, because both must be known before this central fails.
+ * Calls `onSilence` if there is no response. Returns a function that stops polling.
  */
 function rememberCentrals(onSilence: () => void): () => void {
-  const ask = async (): Promise<void> => {
+  const refresh = async (): Promise<void> => {
     try {
-      const given = await send<Given>('POST', '/session/tickets', {
-        signal: AbortSignal.timeout(ANSWER_MS_MAX),
-        isByItself: true,
+      const given = await send<TicketResponse>('POST', '/session/tickets', {
+        signal: AbortSignal.timeout(RESPONSE_MS_MAX),
+        isAutomatic: true,
       })
-      heardNow()
+      markSeen()
       ticket = given.ticket
-      otherCentrals.set(withThoseBefore(given.centrals))
+      otherCentrals.set(mergedWithKnown(given.centrals))
     } catch (thrown) {
-      // What is known stays: it is needed when this central does not answer.
+      // Retain the known centrals and the ticket. Failover needs them.
       if (!(thrown instanceof Problem) || thrown.status === 0) onSilence()
     }
   }
-  void ask()
-  const timer = window.setInterval(() => void ask(), AGAIN_MS)
+  void refresh()
+  const timer = window.setInterval(() => void refresh(), REFRESH_MS)
   return () => window.clearInterval(timer)
 }
 
-/** One that is away now may be the one that is there later. */
-function withThoseBefore(named: readonly CentralView[]): readonly CentralView[] {
+/** Retains earlier centrals, because one that is unreachable now may be available later. */
+function mergedWithKnown(named: readonly CentralView[]): readonly CentralView[] {
   const byUrl = new Map([...otherCentrals.get(), ...named].map(central => [central.url, central]))
   return [...byUrl.values()]
     .filter(({ url }) => new URL(url).host !== location.host)
@@ -55,65 +55,66 @@ function withThoseBefore(named: readonly CentralView[]): readonly CentralView[] 
 }
 
 /**
- * Leaves for the same page there. The ticket stands behind the `#`, which a browser sends to nobody, and the other page
- * takes it away at once. A ticket that is too old leads to the sign-in page, unless this browser was there before.
+ * Navigates to the same page on another central. The ticket is in the URL fragment, which browsers never send, and the
+ * target page removes it at once. An expired ticket leads to the sign-in page, unless the browser already has a
+ * session there.
  */
-export function goOnAt({ url }: CentralView): void {
+export function failOverTo({ url }: CentralView): void {
   const hash = ticket === undefined ? '' : `#ticket=${ticket}`
   ticket = undefined
-  location.replace(`${url}${here()}${hash}`)
+  location.replace(`${url}${currentHref()}${hash}`)
 }
 
-/** A central that was only started again is back by then. */
+/** A central that only restarted responds again within this time. */
 const GONE_AFTER_MS = 2_000
-const LOOK_EVERY_MS = 500
-const OWN_ANSWER_MS_MAX = 3_000
-/** A browser needs so long to open a stream again, at most. */
+const POLL_MS = 500
+const HEALTH_TIMEOUT_MS = 3_000
+/** Maximum time that a browser needs to reopen a stream. */
 const STREAM_MS_MAX = 3_000
 
-/** When this central is gone the page goes on at another one by itself, unless it holds what nobody has yet. */
-export function goOnElsewhere(): () => void {
-  let isLooking = false
+/** Fails over to another central when this one is unreachable, unless the page has unsaved changes. */
+export function watchForFailover(): () => void {
+  let isProbing = false
   let isOver = false
-  const look = async (): Promise<void> => {
-    if (isLooking || isOver) return
-    isLooking = true
-    const { heardMs } = connection.get()
-    connection.set({ state: 'away', heardMs })
-    for (let unheardMs = Date.now(); !isOver && connection.get().state === 'away';) {
-      if (await answers(`${location.origin}${BASE}`)) {
-        // Central refuses the stream of a session that has ended, and the browser does not ask for it again.
+  const probe = async (): Promise<void> => {
+    if (isProbing || isOver) return
+    isProbing = true
+    const { lastSeenMs } = connection.get()
+    connection.set({ state: 'away', lastSeenMs: lastSeenMs })
+    for (let silentSinceMs = Date.now(); !isOver && connection.get().state === 'away';) {
+      if (await isReachable(`${location.origin}${BASE}`)) {
+        // Central rejects the stream of an expired session, and the browser does not retry it.
         if (!(await isStillSignedIn())) break
-        listenAnew()
-        await heardWithin(STREAM_MS_MAX)
-        unheardMs = Date.now()
-      } else if (Date.now() - unheardMs >= GONE_AFTER_MS && !hasUnsent()) {
-        const next = await firstThatAnswers(otherCentrals.get())
-        if (next !== undefined && !hasUnsent()) return goOnAt(next)
+        reopenStream()
+        await waitUntilLive(STREAM_MS_MAX)
+        silentSinceMs = Date.now()
+      } else if (Date.now() - silentSinceMs >= GONE_AFTER_MS && !hasUnsent()) {
+        const next = await firstReachable(otherCentrals.get())
+        if (next !== undefined && !hasUnsent()) return failOverTo(next)
       }
-      if (connection.get().state === 'away') await pause(LOOK_EVERY_MS)
+      if (connection.get().state === 'away') await pause(POLL_MS)
     }
-    isLooking = false
+    isProbing = false
   }
-  const forget = rememberCentrals(() => void look())
-  const deafen = connection.subscribe(() => connection.get().state === 'away' && void look())
+  const forget = rememberCentrals(() => void probe())
+  const unsubscribe = connection.subscribe(() => connection.get().state === 'away' && void probe())
   return () => {
     isOver = true
     forget()
-    deafen()
+    unsubscribe()
   }
 }
 
-/** In their order, so that the tabs of a browser meet at the same one. */
-async function firstThatAnswers(centrals: readonly CentralView[]): Promise<CentralView | undefined> {
-  for (const central of centrals) if (await answers(central.url)) return central
+/** Tries the centrals in order, so that all tabs of a browser choose the same one. */
+async function firstReachable(centrals: readonly CentralView[]): Promise<CentralView | undefined> {
+  for (const central of centrals) if (await isReachable(central.url)) return central
   return undefined
 }
 
-/** Whether somebody is there; of another central a page may know no more. */
-async function answers(url: string): Promise<boolean> {
+/** Whether a server responds. For another origin, the page cannot learn more than that. */
+async function isReachable(url: string): Promise<boolean> {
   try {
-    const signal = AbortSignal.timeout(OWN_ANSWER_MS_MAX)
+    const signal = AbortSignal.timeout(HEALTH_TIMEOUT_MS)
     const { type, ok } = await fetch(`${url}/health`, {
       mode: new URL(url).origin === location.origin ? 'same-origin' : 'no-cors',
       credentials: 'omit',
@@ -126,16 +127,16 @@ async function answers(url: string): Promise<boolean> {
   }
 }
 
-/** Resolves as soon as the stream is open again, and after that time in any case. */
-function heardWithin(ms: number): Promise<void> {
+/** Resolves when the stream is live again, or after `ms` at the latest. */
+function waitUntilLive(ms: number): Promise<void> {
   return new Promise(resolve => {
     const settle = (): void => {
       window.clearTimeout(timer)
-      deafen()
+      unsubscribe()
       resolve()
     }
     const timer = window.setTimeout(settle, ms)
-    const deafen = connection.subscribe(() => connection.get().state === 'live' && settle())
+    const unsubscribe = connection.subscribe(() => connection.get().state === 'live' && settle())
   })
 }
 

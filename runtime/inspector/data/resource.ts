@@ -3,40 +3,43 @@ import { getJson, Problem } from './api.ts'
 import { onEvent } from './live.ts'
 import { useMoment } from './moment.ts'
 
-/** What a page asked central for. What was there stays while it is asked again: nothing flickers. */
+/** Data fetched from central. The previous data stays during a refetch, to avoid flicker. */
 export interface Resource<Body> {
   readonly data: Body | undefined
   readonly problem: Problem | undefined
-  /** When the data was current. */
+  /** When the data was fetched. */
   readonly atMs: number
 }
 
-/** Events come in crowds: looked at again at most so often. */
-const AGAIN_MS = 400
-/** What moves without events, such as how many nodes have applied a candidate. */
+/** Minimum interval between refetches, because events arrive in bursts. */
+const REFETCH_MS_MIN = 400
+/** Poll interval for data that changes without events, such as the number of nodes that applied a candidate. */
 const MOVING_MS = 1_000
-/** What ends some time, and tells nobody: slow nodes go on after their rollout has. */
+/** Poll interval for work that finishes without an event, such as slow nodes after their rollout. */
 const OPEN_MS = 5_000
-/** Asking takes at most a fifth of the time: large lists are looked at less often. */
-const REST_PER_ASKING = 4
+/**
+ * Idle time per unit of request time. Requests take at most a fifth of the time, so large lists are polled less often.
+ */
+const IDLE_PER_REQUEST = 4
 
 export interface ResourceOptions<Body> {
-  /** True while it changes by itself. */
+  /** True while the data changes continuously. */
   readonly isMoving?: (data: Body) => boolean
-  /** True while it shows something that is not at its end, or has none, and changes without an event. */
+  /** True while the data shows unfinished or open-ended work that changes without events. */
   readonly isOpen?: (data: Body) => boolean
-  /** The path names its own moment, whatever the page shows. */
+  /** The path specifies its own point in time, regardless of the page's. */
   readonly isAtItsOwnTime?: boolean
-  /** It tells of all times, whatever the page shows. */
+  /** The data spans all of history, regardless of the page's point in time. */
   readonly isOfAllTimes?: boolean
-  /** How the path is read, when that is not one question; `begun` shows a first part while there is nothing else. */
+  /** Custom reader for data that needs several requests. Its callback shows partial data during the first load. */
   readonly read?: Read<Body>
 }
 
-export type Read<Body> = (path: string, signal: AbortSignal, begun: (part: Body) => void) => Promise<Body>
+export type Read<Body> = (path: string, signal: AbortSignal, onPartial: (part: Body) => void) => Promise<Body>
 
 /**
- * Asks for a path, and again when something happened. Undefined: nothing to ask for. A page that shows the past asks once.
+ * Fetches a path, and refetches it after events. An undefined path fetches nothing. A historical view fetches only
+ * once.
  */
 export function useResource<Body>(
   path: string | undefined,
@@ -44,20 +47,20 @@ export function useResource<Body>(
 ): Resource<Body> {
   const { isAtItsOwnTime = false, isOfAllTimes = false } = options
   const moment = useMoment()
-  const asked = path === undefined || isAtItsOwnTime || isOfAllTimes ? path : moment.pathAt(path)
+  const fetchedPath = path === undefined || isAtItsOwnTime || isOfAllTimes ? path : moment.pathAt(path)
   const isLive = moment.seq === undefined && !isAtItsOwnTime
-  // Whether something moves may follow from what the page learned since.
+  // The options may depend on data that the page received later.
   const latest = useRef(options)
   latest.current = options
   const [resource, setResource] = useState<Resource<Body> & { readonly of?: string }>(EMPTY)
   useEffect(() => {
-    if (asked === undefined) return undefined
-    const watch = watchPath<Body>(asked, isLive, latest, found =>
-      setResource(before => ({ ...(before.of === asked ? before : EMPTY), ...found, of: asked })),
+    if (fetchedPath === undefined) return undefined
+    const watch = watchPath<Body>(fetchedPath, isLive, latest, found =>
+      setResource(before => ({ ...(before.of === fetchedPath ? before : EMPTY), ...found, of: fetchedPath })),
     )
     return watch
-  }, [asked, isLive])
-  return resource.of === asked ? resource : EMPTY
+  }, [fetchedPath, isLive])
+  return resource.of === fetchedPath ? resource : EMPTY
 }
 
 const EMPTY = { data: undefined, problem: undefined, atMs: 0 } as const
@@ -68,61 +71,62 @@ function watchPath<Body>(
   path: string,
   isLive: boolean,
   options: { readonly current: ResourceOptions<Body> },
-  tell: (found: Found<Body>) => void,
+  update: (found: Found<Body>) => void,
 ): () => void {
   const { read = getJson } = options.current
   const ended = new AbortController()
   let timer: number | undefined
   let dueMs = Infinity
-  let askedMs = 0
+  let requestedMs = 0
   let tookMs = 0
-  let isAsking = false
-  let isThere = false
+  let isFetching = false
+  let hasData = false
   let isDue = false
-  /** The past does not change: one answer is enough. */
+  /** Historical data is immutable, so one response is enough. */
   let isSettled = false
   const again = (inMs: number): void => {
     const atMs = Date.now() + inMs
     if (isSettled || document.hidden || dueMs <= atMs) return
     window.clearTimeout(timer)
     dueMs = atMs
-    timer = window.setTimeout(() => void ask(), inMs)
+    timer = window.setTimeout(() => void load(), inMs)
   }
   const againSoon = (): void =>
-    again(Math.max(0, askedMs + Math.max(AGAIN_MS, tookMs * (1 + REST_PER_ASKING)) - Date.now()))
-  const show = (data: Body): void => tell({ data, problem: undefined, atMs: Date.now() })
-  const ask = async (): Promise<void> => {
+    again(Math.max(0, requestedMs + Math.max(REFETCH_MS_MIN, tookMs * (1 + IDLE_PER_REQUEST)) - Date.now()))
+  const show = (data: Body): void => update({ data, problem: undefined, atMs: Date.now() })
+  const load = async (): Promise<void> => {
     dueMs = Infinity
-    askedMs = Date.now()
-    isAsking = true
+    requestedMs = Date.now()
+    isFetching = true
     isDue = false
     try {
-      const data = await read(path, ended.signal, part => !isThere && show(part))
-      isThere = true
+      const data = await read(path, ended.signal, part => !hasData && show(part))
+      hasData = true
       isSettled = !isLive
       show(data)
-      tookMs = Date.now() - askedMs
+      tookMs = Date.now() - requestedMs
       const { isMoving, isOpen } = options.current
       const restMs = isMoving?.(data) === true ? MOVING_MS : isOpen?.(data) === true ? OPEN_MS : undefined
-      if (restMs !== undefined) again(Math.max(restMs, tookMs * REST_PER_ASKING))
+      if (restMs !== undefined) again(Math.max(restMs, tookMs * IDLE_PER_REQUEST))
     } catch (thrown) {
       if (ended.signal.aborted) return
-      if (thrown instanceof Problem) tell({ problem: thrown })
-      if (!(thrown instanceof Problem) || thrown.isAway) again(MOVING_MS)
+      if (thrown instanceof Problem) update({ problem: thrown })
+      if (!(thrown instanceof Problem) || thrown.isUnavailable) again(MOVING_MS)
       else isSettled = !isLive
     } finally {
-      isAsking = false
+      isFetching = false
       if (isDue && !ended.signal.aborted) againSoon()
     }
   }
-  void ask()
-  const deafen = onEvent(event => {
-    // Without an event all is to be looked at again: then the question itself may hang at a central that is lost.
-    if (event !== undefined && isAsking) isDue = true
+  void load()
+  const unsubscribe = onEvent(event => {
+    // A call without an event means "refetch everything". The pending request may then be stuck on a lost central, so
+    // do not wait for it.
+    if (event !== undefined && isFetching) isDue = true
     else againSoon()
   })
   return () => {
-    deafen()
+    unsubscribe()
     window.clearTimeout(timer)
     ended.abort()
   }

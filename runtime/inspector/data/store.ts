@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 
-/** One value that several parts of the page show. */
+/** An observable value that several components share. */
 export interface Store<Value> {
   get(): Value
   set(value: Value): void
@@ -24,7 +24,7 @@ export function createStore<Value>(initial: Value): Store<Value> {
   }
 }
 
-/** The value as it is, and again whenever it changes. */
+/** Returns the store's value and re-renders when it changes. */
 export function useStore<Value>(store: Store<Value>): Value {
   const [value, setValue] = useState(store.get())
   useEffect(() => {

@@ -2,7 +2,7 @@ import { useEffect } from 'preact/hooks'
 
 let held = 0
 
-/** While `isHeld`, the page holds something that somebody typed and nobody has: it goes nowhere by itself. */
+/** While `isHeld` is true, the page has unsaved input and does not navigate away automatically. */
 export function useUnsent(isHeld: boolean): void {
   useEffect(() => {
     if (!isHeld) return undefined
@@ -11,7 +11,7 @@ export function useUnsent(isHeld: boolean): void {
   }, [isHeld])
 }
 
-/** Also a question that is open, and a form with something in it. */
+/** An open dialog or a non-empty form also counts as unsaved input. */
 export function hasUnsent(): boolean {
   const isTyped = [...document.querySelectorAll<HTMLInputElement>('main form input')].some(
     ({ value }) => value !== '',

@@ -5,43 +5,43 @@ import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
 import { ProblemNotice } from './panel.tsx'
-import { capital } from './words.ts'
+import { capital } from './format-text.ts'
 
 export interface ActionProps {
-  /** The verb, as the command line has it. */
+  /** The action's name, as in the CLI. */
   readonly verb: string
-  /** What it is done to. */
+  /** The action's target. */
   readonly object: string
-  /** What stands on the button; left out, the verb. */
+  /** The button's text. Defaults to the verb. */
   readonly label?: string | undefined
-  /** What comes of it, with numbers. */
+  /** The action's effect, with numbers. */
   readonly effect: ComponentChildren
-  /** The same on the command line, where one command does it. */
+  /** The equivalent CLI command, if there is one. */
   readonly command?: string | undefined
-  /** Why it cannot be done now. */
+  /** Why the action is unavailable. */
   readonly unless?: string | undefined
   readonly isGrave?: boolean
-  /** Where the effect is read after the question opens: nobody can agree before it is shown. */
+  /** For an effect that loads after the dialog opens. The user cannot confirm until it is shown. */
   readonly isShown?: Store<boolean>
   readonly act: () => Promise<unknown>
 }
 
 /**
- * A button that says what it is about to do before it does it. Where it cannot be pressed it says why: a disabled button
- * cannot be reached by keyboard, so it stays enabled and explains itself.
+ * A button that opens a confirmation dialog with the action's effect. An unavailable action stays enabled and shows
+ * the reason, because a disabled button is not reachable by keyboard.
  */
 export function Action(props: ActionProps) {
   const { verb, object, label = capital(verb), isGrave = false } = props
-  const why = useHindrance(props.unless)
+  const why = useBlocker(props.unless)
   const button = useRef<HTMLButtonElement>(null)
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => () => leaveFocus(button.current), [])
-  // The page goes on changing behind the question: what is agreed to is what was read.
-  const [asked, setAsked] = useState<ActionProps>()
-  const [isTold, setTold] = useState(false)
+  // Snapshot the props, because the page keeps updating behind the dialog and the user must confirm what they read.
+  const [confirming, setConfirming] = useState<ActionProps>()
+  const [isReasonShown, setReasonShown] = useState(false)
   const open = (): void => {
-    if (why !== undefined) return setTold(true)
-    setAsked(props)
+    if (why !== undefined) return setReasonShown(true)
+    setConfirming(props)
     queueMicrotask(() => dialog.current?.showModal())
   }
   return (
@@ -57,28 +57,31 @@ export function Action(props: ActionProps) {
         {label}
         {why !== undefined && <span class="unseen">: unavailable, {why}</span>}
       </button>
-      {isTold && why !== undefined && (
+      {isReasonShown && why !== undefined && (
         <span class="quiet" role="status">
           Unavailable: {why}.
         </span>
       )}
-      {asked !== undefined && (
-        <dialog ref={dialog} onClose={() => setAsked(undefined)} aria-label={`${verb} ${object}`}>
-          <Confirmation {...asked} close={() => dialog.current?.close()} />
+      {confirming !== undefined && (
+        <dialog ref={dialog} onClose={() => setConfirming(undefined)} aria-label={`${verb} ${object}`}>
+          <Confirmation {...confirming} close={() => dialog.current?.close()} />
         </dialog>
       )}
     </>
   )
 }
 
-/** What is done can often not be done again, and its button goes: without a mouse one would begin at the top anew. */
+/**
+ * A button often disappears after its action. Move the focus, so that keyboard users do not restart at the top of the
+ * document.
+ */
 function leaveFocus(button: HTMLElement | null): void {
   if (document.activeElement === button)
     document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true })
 }
 
-/** The past cannot be changed, and not everybody may change the present. */
-export function useHindrance(unless: string | undefined): string | undefined {
+/** Returns why a write is unavailable: a historical view, a read-only key, or `unless`. */
+export function useBlocker(unless: string | undefined): string | undefined {
   const moment = useMoment()
   const who = useStore(session)
   if (moment.seq !== undefined) return 'you are viewing a past state'
@@ -136,7 +139,7 @@ function Confirmation({
   )
 }
 
-/** A command, an id or a document, with a button that copies it. */
+/** A command, ID or document with a copy button. */
 export function Copyable({ text, name = text }: { readonly text: string; readonly name?: string }) {
   const [copied, setCopied] = useState<string>()
   const copy = async (): Promise<void> => {
@@ -144,7 +147,7 @@ export function Copyable({ text, name = text }: { readonly text: string; readonl
       await navigator.clipboard.writeText(text)
       setCopied(text)
     } catch {
-      // Over plain HTTP from another machine browsers have no clipboard: the text can be selected.
+      // The clipboard API is unavailable over plain HTTP from another machine. The user can still select the text.
     }
   }
   return (
@@ -158,12 +161,12 @@ export function Copyable({ text, name = text }: { readonly text: string; readonl
 }
 
 interface OnlyNowProps {
-  /** What it is about, as the beginning of a sentence; left out, a page of the past says nothing of it. */
+  /** The subject of the notice in a historical view. If omitted, there is no notice. */
   readonly what?: string
   readonly children: ComponentChildren
 }
 
-/** What is in no journal: a page of the past cannot show how it was. */
+/** Wraps content that is not journaled, which a historical view cannot show. */
 export function OnlyNow({ what, children }: OnlyNowProps) {
   const { seq } = useMoment()
   if (seq === undefined) return <>{children}</>

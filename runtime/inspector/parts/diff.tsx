@@ -4,28 +4,28 @@ import { diffValues } from '../../core/diff/diff-values.ts'
 import type { DiffBounds, DiffPart } from '../../core/diff/value-diff.ts'
 import { plainText } from '../../core/diff/value-pair.ts'
 import type { EntryDiff } from '../../core/contract/views.ts'
-import { looksSecret } from '../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { treeLines } from '../../core/diff/tree-lines.ts'
-import { ShowButton } from './covered.tsx'
+import { ShowButton } from './redacted.tsx'
 import { TextLines } from './text-lines.tsx'
-import { byName, namesText } from './words.ts'
+import { byName, namesText } from './format-text.ts'
 
 const MARKS = { added: '+', changed: '~', removed: '−' } as const
-/** More would freeze the page, and nobody reads them. */
+/** More changes would freeze the page. */
 const SHOWN_MAX = 500
-/** What of a value is shown at first, and what on demand. All of a text that is new are its beginning and its length. */
+/** Limits for a value's diff, initially and after "Show more". New text shows only its start and its length. */
 const FIRST: DiffBounds = { lengthMax: 200, widthMax: 400, linesMax: 60 }
 const NEW: DiffBounds = { ...FIRST, linesMax: 10 }
 const MORE: DiffBounds = { ...FIRST, linesMax: 2_000 }
 
 interface EntryChangesProps {
   readonly changes: readonly EntryDiff[]
-  /** Keys whose values nobody should read over a shoulder. What central has sealed is never shown. */
+  /** Keys whose values must be hidden. Sealed values are never shown. */
   readonly isSecret?: (key: string) => boolean
 }
 
-/** What changes, key by key: before and after side by side, and of long values what differs in them. */
+/** Shows the changes by key, with the old and new value side by side. Long values show a diff. */
 export function EntryChanges({ changes, isSecret = () => false }: EntryChangesProps) {
   if (changes.length === 0) return <p class="quiet">No changes.</p>
   return (
@@ -50,16 +50,16 @@ interface ChangedProps {
 
 function Changed({ change, isHidden }: ChangedProps) {
   const [bounds, setBounds] = useState(change.op === 'changed' ? FIRST : NEW)
-  const [isUncovered, setUncovered] = useState(false)
+  const [isRevealed, setRevealed] = useState(false)
   const { key, before, after, resealed } = change
-  const isCovered = useMemo(
-    () => !isHidden && [before, after].some(value => looksSecret(key, value)),
+  const isRedacted = useMemo(
+    () => !isHidden && [before, after].some(value => isLikelySecret(key, value)),
     [key, before, after, isHidden],
   )
-  const isShown = !isHidden && (isUncovered || !isCovered) && ![before, after].some(isSealed)
+  const isShown = !isHidden && (isRevealed || !isRedacted) && ![before, after].some(isSealed)
   const { parts, unshown, whole } = useMemo(() => {
-    // What looks like a secret is left out, unless it is said to be shown.
-    const shown = isHidden ? { isHidden } : isUncovered ? { isHidden: false } : {}
+    // Possible secrets are omitted unless the user reveals them.
+    const shown = isHidden ? { isHidden } : isRevealed ? { isHidden: false } : {}
     const found = diffValues(
       { key, before, after, ...shown, ...(resealed === undefined ? {} : { resealed }) },
       bounds,
@@ -69,7 +69,7 @@ function Changed({ change, isHidden }: ChangedProps) {
       return { ...found, whole: isShown && typeof after === 'string' ? after : undefined }
     const part: DiffPart = { path: key, op: 'changed', text: tree.text, note: namesText(tree.members, 3) }
     return { parts: [part], unshown: 0, whole: tree.whole }
-  }, [key, before, after, resealed, isHidden, isUncovered, isShown, bounds])
+  }, [key, before, after, resealed, isHidden, isRevealed, isShown, bounds])
   const isCut = unshown > 0 || parts.some(({ text }) => text !== undefined && text.unshown > 0)
   const hasFolds =
     whole !== undefined &&
@@ -88,8 +88,8 @@ function Changed({ change, isHidden }: ChangedProps) {
           <span class="unseen">{part.op}</span>
           <code>{part.path}</code>
           <Part {...part} />
-          {isCovered && at === parts.length - 1 && (
-            <ShowButton name={key} isShown={isUncovered} show={setUncovered} />
+          {isRedacted && at === parts.length - 1 && (
+            <ShowButton name={key} isShown={isRevealed} show={setRevealed} />
           )}
           {part.text !== undefined && (
             <TextLines text={part.text} whole={hasFolds && part.path === key ? whole : undefined} />
@@ -127,7 +127,7 @@ function Part({ before, after, note, text }: DiffPart) {
   )
 }
 
-/** Both values as they are. */
+/** Shows both values in full. */
 function Whole({ before, after }: { readonly before: unknown; readonly after: unknown }) {
   const [isOpen, setOpen] = useState(false)
   return (

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useState } from 'preact/hooks'
 import { type Problem, problemOf } from '../data/api.ts'
-import { useHindrance } from './action.tsx'
-import { ShowButton } from './covered.tsx'
+import { useBlocker } from './action.tsx'
+import { ShowButton } from './redacted.tsx'
 import { ProblemNotice } from './panel.tsx'
 import '../styles/forms.css'
 
@@ -12,11 +12,11 @@ interface FieldProps {
   readonly value: string
   readonly set: (value: string) => void
   readonly example?: string | undefined
-  /** Value and text of each choice; left out, anything can be typed. */
+  /** The value and label of each option. If omitted, the field is a text input. */
   readonly choices?: readonly (readonly [string, string])[] | undefined
 }
 
-/** A line to type or a choice, with its name above it and a hint below. */
+/** A text input or select, with a label above and a hint below. */
 export function Field({ label, hint, value, set, example, choices }: FieldProps) {
   const id = useId()
   const common = { id, value, 'aria-describedby': hint === undefined ? undefined : `${id}-hint` }
@@ -47,11 +47,11 @@ export function Field({ label, hint, value, set, example, choices }: FieldProps)
 }
 
 interface FormProps {
-  /** What stands on its button. */
+  /** The button's text. */
   readonly label: string
-  /** Why the reader may not send it: said at once, so that nobody fills it in for nothing. */
+  /** Why the user may not submit the form. Shown immediately, so that the user does not fill it in needlessly. */
   readonly denied?: string | undefined
-  /** What is missing in it: said when the button is pressed. */
+  /** What is missing from the form. Shown on submit. */
   readonly lacks?: string | undefined
   /** Whether the next step is another button. */
   readonly isDone?: boolean
@@ -59,9 +59,9 @@ interface FormProps {
   readonly children: ComponentChildren
 }
 
-/** Fields and one button. What central has against them stands above the button. */
+/** A form with one submit button. Errors from central appear above the button. */
 export function Form({ label, denied, lacks, isDone = false, act, children }: FormProps) {
-  const why = useHindrance(denied)
+  const why = useBlocker(denied)
   const [problem, setProblem] = useState<Problem>()
   const [isTried, setTried] = useState(false)
   const [isUnderWay, setUnderWay] = useState(false)
@@ -74,7 +74,7 @@ export function Form({ label, denied, lacks, isDone = false, act, children }: Fo
     await act().catch((thrown: unknown) => setProblem(problemOf(thrown)))
     setUnderWay(false)
   }
-  const told = why ?? (isTried ? lacks : undefined)
+  const blocker = why ?? (isTried ? lacks : undefined)
   return (
     <form class="form" onSubmit={submit}>
       {children}
@@ -88,7 +88,7 @@ export function Form({ label, denied, lacks, isDone = false, act, children }: Fo
           {label}
         </button>
         <span class="quiet" role="status">
-          {isUnderWay ? 'Submitting…' : told !== undefined && `Cannot continue: ${told}.`}
+          {isUnderWay ? 'Submitting…' : blocker !== undefined && `Cannot continue: ${blocker}.`}
         </span>
       </div>
     </form>
@@ -98,12 +98,12 @@ export function Form({ label, denied, lacks, isDone = false, act, children }: Fo
 interface SecretTextProps {
   readonly name: string
   readonly text: string
-  /** The same without the secret. */
-  readonly covered: string
+  /** The same text with the secret redacted. */
+  readonly redacted: string
 }
 
-/** A text with a secret in it. It can be copied while it is covered. */
-export function SecretText({ name, text, covered }: SecretTextProps) {
+/** Text that contains a secret. It can be copied while it is redacted. */
+export function SecretText({ name, text, redacted }: SecretTextProps) {
   const [isShown, setShown] = useState(false)
   const [copied, setCopied] = useState<string>()
   const [isRefused, setRefused] = useState(false)
@@ -118,9 +118,9 @@ export function SecretText({ name, text, covered }: SecretTextProps) {
   return (
     <>
       <div class="secret-text">
-        <code>{isShown ? text : covered}</code>
+        <code>{isShown ? text : redacted}</code>
         <span>
-          {covered !== text && <ShowButton name={name} isShown={isShown} show={setShown} />}
+          {redacted !== text && <ShowButton name={name} isShown={isShown} show={setShown} />}
           <button type="button" onClick={copy} aria-label={`Copy ${name}`}>
             {copied === text ? 'Copied' : 'Copy'}
           </button>
@@ -136,11 +136,14 @@ export function SecretText({ name, text, covered }: SecretTextProps) {
   )
 }
 
-/** What stands in place of a secret. */
+/** The placeholder for a secret. */
 export const DOTS = '••••••••••••'
 
-/** State for a secret that central tells once. A browser may keep a page that is left: it is forgotten then. */
-export function useToldOnce<Value>(): readonly [Value | undefined, (value: Value | undefined) => void] {
+/**
+ * State for a secret that central returns only once. It is cleared on `pagehide`, because the browser may cache the
+ * page.
+ */
+export function useOneTimeSecret<Value>(): readonly [Value | undefined, (value: Value | undefined) => void] {
   const [value, set] = useState<Value>()
   useEffect(() => {
     const forget = (): void => set(undefined)
@@ -150,7 +153,7 @@ export function useToldOnce<Value>(): readonly [Value | undefined, (value: Value
   return [value, set]
 }
 
-/** The words of a field that takes several, with commas or blanks between them. */
+/** Splits a field's text at commas and whitespace. */
 export function wordsIn(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter(word => word !== '')
 }

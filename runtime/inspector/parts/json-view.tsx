@@ -1,18 +1,18 @@
 import { useState } from 'preact/hooks'
-import { Value } from './covered.tsx'
-import { byName, plural } from './words.ts'
+import { Value } from './redacted.tsx'
+import { byName, plural } from './format-text.ts'
 
-/** Members shown of one thing at first: contexts of actors can be large, and a page must not freeze on them. */
+/** Number of members shown initially. Actor contexts can be large enough to freeze the page. */
 const MEMBERS_MAX = 100
 
-/** Any JSON as a tree that opens as far as one looks. */
+/** Shows any JSON value as a tree that renders lazily as it is expanded. */
 export function JsonView({ value, depth = 2 }: { readonly value: unknown; readonly depth?: number }) {
   if (value === null || typeof value !== 'object') return <Value name="" value={value} lengthMax={2_000} />
   return <Members within="" value={value} depth={depth} />
 }
 
 interface MembersProps {
-  /** What the whole is called: the items of `passwords` are secrets, too. */
+  /** The container's name, so that the items of `passwords` also count as secrets. */
   readonly within: string
   readonly value: object
   readonly depth: number
@@ -46,7 +46,7 @@ function Members({ within, value, depth }: MembersProps) {
   )
 }
 
-/** What a value is called: in `{ key: DB_PASSWORD, after: … }` that stands beside it. */
+/** Returns the name that describes a value. In `{ key: DB_PASSWORD, after: … }`, it is in a sibling field. */
 function nameBeside(members: object, name: string): string {
   const { key, name: named } = members as Readonly<Record<string, unknown>>
   const beside = ['value', 'before', 'after'].includes(name) ? (key ?? named) : name
@@ -55,7 +55,7 @@ function nameBeside(members: object, name: string): string {
 
 interface MemberProps {
   readonly name: string
-  /** What tells whether it is a secret. */
+  /** The name used to detect secrets. */
   readonly about: string
   readonly value: unknown
   readonly depth: number

@@ -1,15 +1,15 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { Resource } from '../data/resource.ts'
-import { span } from './words.ts'
+import { span } from './format-text.ts'
 
 interface PanelProps {
   readonly title: string
-  /** Beside the title: what can be done with all of it. */
+  /** Actions for the whole panel, shown next to the title. */
   readonly aside?: ComponentChildren
-  /** `main` is what the page was opened for, and stands on a card; `minor` is there to be looked up. */
+  /** `main` is the page's primary content and appears on a card. `minor` is reference information. */
   readonly weight?: 'main' | 'minor' | undefined
-  /** Marks the edge of a section that holds trouble or waits for a person. Its words must say so too. */
+  /** Colors the edge of a section that has a problem or waits for a user. Its text must convey the same. */
   readonly tone?: 'waits' | 'warn' | 'bad' | undefined
   readonly children: ComponentChildren
 }
@@ -28,11 +28,11 @@ export function Panel({ title, aside, weight, tone, children }: PanelProps) {
 
 interface LoadedProps<Body> {
   readonly of: Resource<Body>
-  /** What is said where there is nothing. */
+  /** Renders the loaded data. */
   readonly children: (data: Body) => ComponentChildren
 }
 
-/** What was asked for once it is there; a refusal in its own words; what is old says so and stays. */
+/** Renders a resource once it has loaded, or its error. Stale data stays visible with a warning. */
 export function Loaded<Body>({ of: { data, problem, atMs }, children }: LoadedProps<Body>) {
   if (data === undefined)
     return problem === undefined ? <p class="quiet">Loading…</p> : <ProblemNotice problem={problem} />
@@ -69,15 +69,15 @@ export function ProblemNotice({
 }
 
 interface HeadingProps {
-  /** The object that the page is about. */
+  /** The name of the page's resource. */
   readonly title: string
-  /** What it is; left out for lists. */
+  /** The resource's kind. Omitted for lists. */
   readonly kind?: string
   readonly aside?: ComponentChildren
   readonly children?: ComponentChildren
 }
 
-/** Names the object of a page, also in the title of the window. */
+/** The page's heading. It also sets the window title. */
 export function Heading({ title, kind, aside, children }: HeadingProps) {
   useEffect(() => {
     document.title = `${title} · Konorkestra`

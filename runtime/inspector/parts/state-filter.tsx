@@ -6,18 +6,18 @@ import { Shape, type Tone, toneOf } from './status.tsx'
 interface StateFilterProps<Row> {
   readonly rows: readonly Row[]
   readonly statesOf: (row: Row) => readonly string[]
-  /** What its parameters in the address begin with. */
+  /** Prefix of its URL parameters. */
   readonly prefix: string
 }
 
 const TROUBLE_FIRST: readonly Tone[] = ['bad', 'waits', 'warn', 'busy', 'good', 'quiet']
 
-/** The states that rows are in, counted; each is a link to the list of those rows alone. */
+/** Shows the row count per state. Each count links to a list of only those rows. */
 export function StateFilter<Row>({ rows, statesOf, prefix }: StateFilterProps<Row>) {
   const route = useRoute()
   const chosen = route.query.get(`${prefix}state`)
   const counts = useMemo(() => {
-    // The chosen state stays in sight when its last row has left it.
+    // The selected state stays visible even if it has no rows.
     const found = new Map<string, number>(chosen === null ? [] : [[chosen, 0]])
     for (const row of rows) for (const state of statesOf(row)) found.set(state, (found.get(state) ?? 0) + 1)
     const rank = (state: string): number => TROUBLE_FIRST.indexOf(toneOf(state))

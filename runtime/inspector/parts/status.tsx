@@ -1,8 +1,8 @@
-/** How something is: shape, word and colour, each of which is enough by itself. */
+/** A status has a shape, a label and a color. Each identifies it independently. */
 
 import { displayName } from '../../core/contract/display-name.ts'
 
-/** `busy` goes on by itself; `waits` does not until a person acts. Each is also a class that sets the colour. */
+/** `busy` proceeds automatically, and `waits` needs a user's action. Each tone is also the CSS class for its color. */
 export type Tone = 'good' | 'busy' | 'waits' | 'warn' | 'bad' | 'quiet'
 
 const TONES: Readonly<Record<string, Tone>> = {
@@ -82,7 +82,7 @@ export function toneOf(word: string): Tone {
 interface StatusProps {
   readonly is: string
   readonly detail?: string | undefined
-  /** For a word that weighs more here than elsewhere. */
+  /** Overrides the status's default tone. */
   readonly tone?: Tone | undefined
 }
 
@@ -95,7 +95,7 @@ export function Status({ is, detail, tone = toneOf(is) }: StatusProps) {
   )
 }
 
-/** The shape of a tone alone, for beside words that say the same. */
+/** Only the shape of a tone, for use next to text with the same meaning. */
 export function Shape({ tone }: { readonly tone: Tone }) {
   return (
     <svg class={`shape ${tone}`} viewBox="0 0 16 16" aria-hidden="true">
@@ -108,7 +108,7 @@ const JOB = /(?<=\bjob )([0-9a-z]{26})\b/
 const COMMAND =
   /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor job cancel [0-9a-z]{26}(?: --abort)?|konor thaw)/
 
-/** Why something is as it is. Job ids become links. The text can quote a program, so it never produces a button. */
+/** Shows a reason, with job IDs as links. The text can quote a process, so it never produces a button. */
 export function Reason({ text = '' }: { readonly text?: string | undefined }) {
   return (
     <span class="reason">

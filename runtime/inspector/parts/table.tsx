@@ -1,14 +1,14 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { currentRoute, go, useRoute, withQuery } from '../app/route.ts'
+import { currentRoute, navigate, useRoute, withQuery } from '../app/route.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 import { StateFilter } from './state-filter.tsx'
-import { plural } from './words.ts'
+import { plural } from './format-text.ts'
 
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** Numbers stand under one another. */
+  /** Aligns the column as numbers. */
   readonly isNumber?: boolean
 }
 
@@ -17,11 +17,11 @@ export interface TableProps<Row> {
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
-  /** What is said when there are none. */
+  /** Shown if there are no rows. */
   readonly empty: ComponentChildren
 }
 
-/** On a narrow screen each row becomes a card: the titles then stand before the cells. */
+/** On a narrow screen, each row becomes a card with the column titles before the cells. */
 export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<Row>) {
   if (rows.length === 0) return <p class="quiet">{empty}</p>
   return (
@@ -53,27 +53,27 @@ export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<
   )
 }
 
-/** Rows drawn at once: with many more, a key press would be seen late. */
+/** Rows rendered at once. Many more would delay keyboard input. */
 const PAGE_ROWS = 50
-/** So few rows are read faster than they are searched. */
+/** A table with this few rows needs no filter. */
 const FEW_ROWS = 10
 
 interface LongTableProps<Row> extends TableProps<Row> {
-  /** All that a row is found by. */
+  /** The searchable text of a row. */
   readonly wordsOf: (row: Row) => string
-  /** The states that a row is in: the list is narrowed to one of them by a click, and by `?state=`. */
+  /** A row's states. A click or `?state=` filters the list by one of them. */
   readonly statesOf?: (row: Row) => readonly string[]
-  /** Whether these are all rows there are; otherwise the others are on their way, or too many. */
+  /** Whether the rows are complete. Otherwise the rest are loading or exceed the limit. */
   readonly isAll: boolean
-  /** What its parameters in the address begin with, where a page has several such tables. */
+  /** Prefix of its URL parameters, for a page with several tables. */
   readonly prefix?: string
-  /** Rows of one page, where others wait below the table. */
+  /** Rows per page, for a table with other content below it. */
   readonly pageRows?: number
-  /** Shows the rows as a whole, above the first ones of the table, while nothing is looked for. */
+  /** An overview of all rows. Shown above the first page if no filter is set. */
   readonly whole?: ComponentChildren
 }
 
-/** A table of any length: each row is found by its state and by parts of its words, and all are there, page by page. */
+/** A paginated table of any length, with filters for state and text. */
 export function LongTable<Row>(props: LongTableProps<Row>) {
   const { rows, statesOf, prefix = '', empty, whole } = props
   const state = useRoute().query.get(`${prefix}state`)
@@ -105,7 +105,7 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
   const wanted = text.toLowerCase().split(/\s+/)
   const found = text === '' ? rows : rows.filter((_, at) => wanted.every(part => words[at]?.includes(part)))
   const pages = Math.max(1, Math.ceil(found.length / pageRows))
-  // The page in the address is one of what was found before, until the text is there too.
+  // The URL's page number belongs to the previous filter until the URL has the new text.
   const isInAddress = text === (route.query.get(`${prefix}find`) ?? '')
   const wantedPage = isInAddress ? Math.trunc(Number(route.query.get(`${prefix}page`))) : 1
   const page = Math.min(pages, Math.max(1, wantedPage || 1))
@@ -113,11 +113,11 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
   const first = (page - 1) * pageRows
   const last = Math.min(found.length, first + pageRows)
   const shown = `${(first + 1).toLocaleString()} to ${last.toLocaleString()}`
-  // A large picture of what is not looked at would hold up each key press.
+  // Do not re-render a hidden overview, because a large one would delay each key press.
   const isWhole = text === '' && page === 1
   const shownWhole = useRef(whole)
   if (isWhole) shownWhole.current = whole
-  const turning = pages > 1 && (
+  const pagination = pages > 1 && (
     <span class="turning">
       <PageLink to={page - 1} {...{ pages, prefix }}>
         Previous
@@ -146,7 +146,7 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
             {text === '' && `${pages === 1 ? '' : `${shown} of `}${total}`}
             {text !== '' && pages > 1 && `: ${shown}`}
           </span>
-          {turning}
+          {pagination}
         </p>
       )}
       {whole !== undefined && <div hidden={!isWhole && 'until-found'}>{shownWhole.current}</div>}
@@ -155,7 +155,7 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
         rows={found.slice(first, last)}
         empty={rows.length === 0 ? empty : `No rows match “${text}”.`}
       />
-      {pages > 1 && <p class="fields">{turning}</p>}
+      {pages > 1 && <p class="fields">{pagination}</p>}
     </>
   )
 }
@@ -178,12 +178,12 @@ function PageLink({ to, pages, prefix, children }: PageLinkProps) {
   return <a href={withQuery(route, { [`${prefix}page`]: to === 1 ? null : String(to) })}>{children}</a>
 }
 
-/** Browsers refuse a page that changes its address with each key press. */
+/** Browsers throttle a page that changes its URL on every key press. */
 const WRITTEN_AFTER_MS = 300
 
 /**
- * A text that somebody types, kept in the address, so that going back and links find it again. `others`: parameters
- * that change with it.
+ * Text input that is stored in the URL, so that history navigation and links restore it. `others` are parameters that
+ * change with it.
  */
 export function useAddressText(
   name: string,
@@ -192,14 +192,14 @@ export function useAddressText(
   const inAddress = useRoute().query.get(name) ?? ''
   const [text, setText] = useState(inAddress)
   const timer = useRef<number | undefined>(undefined)
-  // At once, before the next key press: it would be lost.
+  // Sync before the next key press, which would otherwise be lost.
   useLayoutEffect(() => setText(inAddress), [inAddress])
   useEffect(() => () => window.clearTimeout(timer.current), [])
   const change = (next: string): void => {
     setText(next)
     window.clearTimeout(timer.current)
     timer.current = window.setTimeout(
-      () => go(withQuery(currentRoute(), { ...others, [name]: next }), { replace: true }),
+      () => navigate(withQuery(currentRoute(), { ...others, [name]: next }), { replace: true }),
       WRITTEN_AFTER_MS,
     )
   }

@@ -3,21 +3,21 @@ import { useMemo, useState } from 'preact/hooks'
 import { linesOf, type TextDiff } from '../../core/diff/diff-text.ts'
 import type { Hunk, HunkLine } from '../../core/diff/hunks-of.ts'
 import { cutText } from '../../core/diff/text-pair.ts'
-import { plural } from './words.ts'
+import { plural } from './format-text.ts'
 import '../styles/changes.css'
 
 const LINE_MARKS = { same: ' ', removed: '-', added: '+' } as const
-/** Lines that one click unfolds, and the characters of each. */
+/** Number of lines that one click expands, and the maximum length of each. */
 const UNFOLDED_MAX = 200
 const WIDTH_MAX = 2_000
 
 interface TextLinesProps {
   readonly text: TextDiff
-  /** The new text, where all of it may be shown: then folds can be opened. */
+  /** The new text, if it may be shown in full. Collapsed sections can then be expanded. */
   readonly whole?: string | undefined
 }
 
-/** The lines of a text that differ, with some around them, each with its number. What lies between is folded. */
+/** Shows a text diff with context and line numbers. Unchanged sections are collapsed. */
 export function TextLines({ text: { hunks, unshown }, whole }: TextLinesProps) {
   const lines = useMemo(() => (whole === undefined ? undefined : linesOf(whole).lines), [whole])
   if (hunks.length === 0) return null
@@ -38,13 +38,13 @@ export function TextLines({ text: { hunks, unshown }, whole }: TextLinesProps) {
   )
 }
 
-/** The number of the first line behind a hunk, in the new text. */
+/** Returns the number of the first line after a hunk, in the new text. */
 function endOf({ youngStart, lines }: Hunk): number {
   return lines.reduce((at, { op, count = 1 }) => (op === 'removed' ? at : at + count), youngStart)
 }
 
 interface FoldProps {
-  /** Numbers of lines; `to` is the first that is not in it. */
+  /** Line numbers. `to` is exclusive. */
   readonly from: number
   readonly to: number
   readonly lines: readonly string[] | undefined
@@ -58,7 +58,7 @@ function Fold({ from, to, lines }: FoldProps) {
   const shown = lines.slice(from - 1, Math.min(from + opened, to) - 1)
   return (
     <>
-      {/* The button stays, so that the keyboard keeps its place. */}
+      {/* The button stays mounted, so that it keeps the keyboard focus. */}
       <button
         type="button"
         class="fold"
@@ -78,7 +78,7 @@ function Fold({ from, to, lines }: FoldProps) {
   )
 }
 
-/** Each line with its number: in the old text where it went, in the new one otherwise. */
+/** Numbers each line: removed lines by the old text, and all others by the new text. */
 function numbered({ oldStart, youngStart, lines }: Hunk): readonly (readonly [number, HunkLine])[] {
   let [old, young] = [oldStart, youngStart]
   return lines.map(line => {

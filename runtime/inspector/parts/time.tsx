@@ -1,14 +1,14 @@
 import { useEffect, useState } from 'preact/hooks'
 import { useMoment } from '../data/moment.ts'
-import { clockTime, fullText, span } from './words.ts'
+import { clockTime, fullText, span } from './format-text.ts'
 
-/** A moment as a time of day, and how long ago: one alone is never enough. */
+/** Shows both the time of day and the relative time. */
 export function Time({ at }: { readonly at: string | undefined }) {
   const now = useNow(10_000)
   const { seq } = useMoment()
   if (at === undefined) return <span class="quiet">never</span>
   const ms = now - Date.parse(at)
-  // What a page of the past awaited may be over by now: only the time of day is true of it.
+  // In a historical view, a future time may have passed by now, so show only the time of day.
   const distance = ms >= 0 ? `(${span(ms)} ago)` : seq === undefined ? `(in ${span(ms)})` : ''
   return (
     <time dateTime={at} title={fullText(at)}>
@@ -29,7 +29,7 @@ export function Age({ at }: { readonly at: string | undefined }) {
   )
 }
 
-/** The wall clock, again every so often; a hidden tab does not look at it. */
+/** Returns the current time and re-renders periodically, except in a hidden tab. */
 export function useNow(everyMs: number): number {
   const [, setSeen] = useState(0)
   useEffect(() => {
@@ -38,6 +38,6 @@ export function useNow(everyMs: number): number {
     }, everyMs)
     return () => window.clearInterval(timer)
   }, [everyMs])
-  // What is new was drawn since the last look, and is no future.
+  // Read the clock on every render, so that data newer than the last tick does not appear to be in the future.
   return Date.now()
 }

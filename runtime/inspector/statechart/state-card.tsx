@@ -1,16 +1,16 @@
-import { refText } from '../../../actors/vocabulary/chart-parts.ts'
-import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
-import { type Options, stateAt, type Way } from '../../core/drawing/chart-ways.ts'
+import { refText } from '../../../actors/vocabulary/statechart-parts.ts'
+import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import { type Options, stateAt, type Arc } from '../../core/drawing/statechart-arcs.ts'
 
 interface StateCardProps {
   readonly chart: StateConfig
-  /** Empty for the root; undefined while no state is pointed at. */
+  /** Empty for the root. Undefined if no state is hovered or focused. */
   readonly path: string | undefined
-  readonly out: readonly Way[]
+  readonly out: readonly Arc[]
   readonly options: Options | undefined
 }
 
-/** One state in words: what it is for, what it does, and every way out of it. */
+/** Describes one state: its purpose, entry actions and outgoing transitions. */
 export function StateCard({ chart, path, out, options }: StateCardProps) {
   const state = path === undefined ? undefined : stateAt(chart, path)
   const does = [state?.entry ?? []].flat().map(refText)
@@ -46,7 +46,7 @@ export function StateCard({ chart, path, out, options }: StateCardProps) {
   )
 }
 
-/** `after bake` with what the option says: `after bake (10m)`. */
+/** Appends the option's value to a delay: `after bake` becomes `after bake (10m)`. */
 function withLength(text: string, options: Options = {}): string {
   return text.replace(/^after (\S+)/, (whole, name: string) =>
     typeof options[name] === 'string' ? `${whole} (${options[name]})` : whole,

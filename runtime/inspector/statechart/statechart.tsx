@@ -1,31 +1,34 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import ELK from 'elkjs/lib/elk-api.js'
-import type { StateConfig } from '../../../actors/vocabulary/chart.ts'
-import { type ChartDrawing, drawingOf, type Placed } from '../../core/drawing/chart-drawing.ts'
-import { ANY_STATE, type GraphNode, graphOf } from '../../core/drawing/chart-graph.ts'
-import { type Options, switchedOff, waysOf } from '../../core/drawing/chart-ways.ts'
+import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import { type StatechartDrawing, drawingOf, type Placed } from '../../core/drawing/statechart-drawing.ts'
+import { ANY_STATE, type GraphNode, graphOf } from '../../core/drawing/statechart-graph.ts'
+import { type Options, disabledStates, arcsOf } from '../../core/drawing/statechart-arcs.ts'
 import { BASE } from '../data/base.ts'
-import { plural } from '../parts/words.ts'
-import { ChartPicture } from './chart-picture.tsx'
+import { plural } from '../parts/format-text.ts'
+import { StatechartPicture } from './statechart-picture.tsx'
 import { StateCard } from './state-card.tsx'
-import './chart.css'
+import './statechart.css'
 
 interface StatechartProps {
   readonly chart: StateConfig
-  /** Those of a policy. */
+  /** The policy's options. */
   readonly options?: Options
-  /** Paths of the states that are lit. */
+  /** Paths of the active states. */
   readonly lit?: readonly string[] | undefined
-  /** Those that were lit a step ago: the way from there is lit, too. */
+  /** The states that were active one step ago. Transitions from them are also highlighted. */
   readonly litBefore?: readonly string[] | undefined
-  /** Somebody steps through a story: the lit state is kept in view. */
+  /** Keeps the active state in view while the user steps through a trace. */
   readonly follows?: boolean
-  /** What stands beside the drawing. */
+  /** Content shown next to the drawing. */
   readonly children?: ComponentChildren
 }
 
-/** A machine from its own definition, always at full size. A state that is pointed at or focused shows its ways out. */
+/**
+ * Draws a statechart from its definition, always at full size. A hovered or focused state shows its outgoing
+ * transitions.
+ */
 export function Statechart({
   chart,
   options,
@@ -36,17 +39,17 @@ export function Statechart({
 }: StatechartProps) {
   const key = JSON.stringify([chart, options])
   const [isWhole, setWhole] = useState(false)
-  const off = useMemo(() => (options === undefined ? [] : switchedOff(chart, options)), [key])
-  // A rollout that began with other options may be in such a state.
+  const off = useMemo(() => (options === undefined ? [] : disabledStates(chart, options)), [key])
+  // A rollout that started with other options may be in a disabled state.
   const without = isWhole || lit.some(one => off.includes(one)) ? [] : off
   const graph = useMemo(() => graphOf(chart, { options, without }), [key, without.length])
-  const ways = useMemo(() => waysOf(chart, options), [key]).filter(({ to }) => !without.includes(to))
+  const transitions = useMemo(() => arcsOf(chart, options), [key]).filter(({ to }) => !without.includes(to))
   const drawn = usePlaced(graph)
   const [pointed, setPointed] = useState<string>()
   const [chosen, setChosen] = useState<string>()
   const shown = pointed ?? chosen
   const path = shown === ANY_STATE ? '' : shown
-  const out = ways.filter(({ from }) => from === path)
+  const out = transitions.filter(({ from }) => from === path)
   const frame = useRef<HTMLDivElement>(null)
   const followed = follows ? lit.at(-1) : undefined
   useEffect(() => keepInView(frame.current), [drawn, followed])
@@ -64,10 +67,10 @@ export function Statechart({
           {drawn === undefined && <p class="quiet">Drawing the statechart…</p>}
           {drawn === 'failed' && <p role="alert">The statechart could not be drawn.</p>}
           {typeof drawn === 'object' && (
-            <ChartPicture
+            <StatechartPicture
               drawing={drawn}
               lit={lit}
-              taken={ways.filter(
+              taken={transitions.filter(
                 ({ from, to }) =>
                   from !== to && litBefore.includes(from) && lit.includes(to) && !litBefore.includes(to),
               )}
@@ -84,7 +87,7 @@ export function Statechart({
   )
 }
 
-/** Scrolls the frame, never the page, when the lit state is out of sight; without one, when the usual way is. */
+/** Scrolls the frame, never the page, to show the active state, or else the normal path. */
 export function keepInView(frame: HTMLElement | null): void {
   const state = frame?.querySelector('.lit.state') ?? frame?.querySelector('.usual.state')
   if (!frame || !state) return
@@ -97,9 +100,9 @@ export function keepInView(frame: HTMLElement | null): void {
   })
 }
 
-/** Places a graph in a worker. The drawing before stays until the next is there, so typing does not flicker. */
-export function usePlaced(graph: GraphNode): ChartDrawing | 'failed' | undefined {
-  const [drawn, setDrawn] = useState<ChartDrawing | 'failed'>()
+/** Lays out a graph in a worker. The previous drawing stays until the next is ready, to avoid flicker during typing. */
+export function usePlaced(graph: GraphNode): StatechartDrawing | 'failed' | undefined {
+  const [drawn, setDrawn] = useState<StatechartDrawing | 'failed'>()
   useEffect(() => {
     let isGone = false
     void placeInWorker(graph)

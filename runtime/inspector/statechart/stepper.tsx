@@ -1,10 +1,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 
 interface StepperProps {
-  /** What a step is called: `step`, `message`. */
+  /** The name of a step, such as `step` or `message`. */
   readonly noun: string
   readonly count: number
-  /** Counted from 0. */
+  /** Zero-based index. */
   readonly at: number
   readonly onStep: (at: number) => void
 }
@@ -12,7 +12,7 @@ interface StepperProps {
 /** Slow enough to read a line. */
 const STEP_MS = 1_200
 
-/** Goes through something step by step, by hand or by itself. It never begins to play unasked. */
+/** Controls for stepping through a sequence, manually or with playback. Playback never starts automatically. */
 export function Stepper({ noun, count, at, onStep }: StepperProps) {
   const [isPlaying, setPlaying] = useState(false)
   const isAtEnd = at >= count - 1
@@ -55,7 +55,7 @@ interface StepListProps {
   readonly onStep: (at: number) => void
 }
 
-/** The steps in words. Each leads to its step, and the present one is read out. */
+/** Lists the steps as buttons. Screen readers announce the current step. */
 export function StepList({ label, lines, at, onStep }: StepListProps) {
   const list = useRef<HTMLOListElement>(null)
   useEffect(() => {
@@ -66,7 +66,7 @@ export function StepList({ label, lines, at, onStep }: StepListProps) {
     <>
       <ol class="step-list" aria-label={label} ref={list}>
         {lines.map((line, index) => (
-          // The same may happen twice.
+          // Lines can repeat, so the key is the index.
           <li key={index} aria-current={index === at ? 'step' : undefined}>
             <button type="button" tabIndex={index === at ? 0 : -1} onClick={() => onStep(index)}>
               {line}

@@ -10,7 +10,7 @@ import { logStatusOf } from './log-watch.ts'
 
 const MEBIBYTE = 1024 * 1024
 
-test('servers that have lost what they acknowledged are refused by their version', async t => {
+test('rejects server versions that are known to lose acknowledged writes', async t => {
   for (const version of ['2.9.10', '2.11.9', '2.12.2', '', '1.99.99'])
     await throwsCode(
       t,
@@ -26,7 +26,7 @@ test('servers that have lost what they acknowledged are refused by their version
   )
 })
 
-test('a stream that may lose what it took is described by what is wrong with it', t => {
+test('lists the settings with which a stream could lose data', t => {
   const wanted = logStream(logNames('x'))
   const good = { ...wanted, num_replicas: 3 } as StreamConfig
   t.deepEqual(faultsOf(good, wanted), [])
@@ -35,7 +35,7 @@ test('a stream that may lose what it took is described by what is wrong with it'
   t.deepEqual(faultsOf({ ...good, deny_purge: true }, wanted), [], 'as earlier versions made it')
 })
 
-test('what became of a publication is never guessed', t => {
+test('classifies publish errors and reports unrecognized ones as unknown', t => {
   const refused = (err_code: number, description: string) =>
     publishFailure(new JetStreamApiError({ code: 400, err_code, description }))
   t.deepEqual(refused(10_071, 'wrong last sequence: 17'), { kind: 'wrong-last', lastSeq: 17 })
@@ -46,22 +46,25 @@ test('what became of a publication is never guessed', t => {
   t.is(publishFailure(new Error('timeout')).kind, 'unknown')
 })
 
-test('a server that is silent counts as away long before it is called offline', t => {
-  const heard = (activeMs: number) => ({ name: `n${activeMs}`, current: true, active: activeMs * 1e6 })
-  const standing = (leader: string | undefined, ...ages: readonly number[]) =>
-    logStatusOf(3, { ...(leader === undefined ? {} : { leader }), replicas: ages.map(heard) } as ClusterInfo)
-  t.like(standing('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 replicas are online' })
-  t.like(standing('n', 5, 9_000), {
+test('a silent server counts as unreachable long before NATS marks it offline', t => {
+  const replica = (activeMs: number) => ({ name: `n${activeMs}`, current: true, active: activeMs * 1e6 })
+  const status = (leader: string | undefined, ...ages: readonly number[]) =>
+    logStatusOf(3, {
+      ...(leader === undefined ? {} : { leader }),
+      replicas: ages.map(replica),
+    } as ClusterInfo)
+  t.like(status('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 replicas are online' })
+  t.like(status('n', 5, 9_000), {
     hasQuorum: true,
     detail: '2 of 3 replicas are online; unavailable: n9000',
   })
-  t.deepEqual(standing('n', 5, 9_000).servers, { there: 2, away: 1 })
-  t.false(standing('n', 9_000, 9_001).hasQuorum)
-  t.is(standing(undefined, 5, 6, 7).hasQuorum, undefined, 'they are choosing')
+  t.deepEqual(status('n', 5, 9_000).servers, { there: 2, away: 1 })
+  t.false(status('n', 9_000, 9_001).hasQuorum)
+  t.is(status(undefined, 5, 6, 7).hasQuorum, undefined, 'they are choosing')
   t.true(logStatusOf(1, undefined).hasQuorum)
 })
 
-test('the servers of a log are read from its URL', async t => {
+test('parses the servers of a log from its URL', async t => {
   const { servers, name } = natsAddressOf('nats://a:1,nats://[::1]:2, b', { name: undefined })
   t.deepEqual([servers, name], [['a:1', '[::1]:2', 'b:4222'], 'konor'])
   for (const [url, given] of [

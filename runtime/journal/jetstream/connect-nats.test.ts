@@ -12,14 +12,14 @@ import { connectNats } from './connect-nats.ts'
 import { JetStreamLogService } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
 import { natsAddressOf } from './nats-address.ts'
-import { tellRefusals } from './open-jetstream.ts'
+import { logRejections } from './open-jetstream.ts'
 
 const REFUSAL = "-ERR 'Authorization Violation'\r\n"
 
-/** A server that lets in and refuses clients as it is told, and keeps the names that they gave. */
-class Doorkeeper {
+/** A fake server that accepts or rejects clients on demand and records their tokens. */
+class FakeNatsServer {
   readonly tokens: unknown[] = []
-  /** The clients that are let in no more. */
+  /** The token to reject. */
   revoked: string | undefined
   #inside: Socket | undefined
 
@@ -29,7 +29,7 @@ class Doorkeeper {
       socket.write(
         'INFO {"server_id":"x","version":"2.15.3","nonce":"n","headers":true,"max_payload":1048576}\r\n',
       )
-      socket.on('data', bytes => this.#hear(socket, bytes.toString('utf8')))
+      socket.on('data', bytes => this.#onData(socket, bytes.toString('utf8')))
     })
     await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
     t.teardown(() => {
@@ -44,12 +44,12 @@ class Doorkeeper {
     this.#inside?.end(REFUSAL)
   }
 
-  #hear(socket: Socket, said: string): void {
-    const [, options] = /^CONNECT (.*)\r\n/.exec(said) ?? []
+  #onData(socket: Socket, messages: string): void {
+    const [, options] = /^CONNECT (.*)\r\n/.exec(messages) ?? []
     if (options !== undefined) this.tokens.push(JSON.parse(options).jwt)
     if (this.revoked !== undefined && this.tokens.at(-1) === this.revoked) return void socket.end(REFUSAL)
     this.#inside = socket
-    if (said.includes('PING')) socket.write('PONG\r\n')
+    if (messages.includes('PING')) socket.write('PONG\r\n')
   }
 }
 
@@ -60,43 +60,43 @@ function credentials(token: string): string {
   return part('NATS USER JWT', token) + part('USER NKEY SEED', seed)
 }
 
-test('a client that was refused twice comes back with the credentials that were renewed', async t => {
+test('a client that was rejected twice reconnects with renewed credentials', async t => {
   const credsFile = join(tempDir(t), 'central.creds')
   writeFileSync(credsFile, credentials('first'))
-  const door = new Doorkeeper()
-  const address = natsAddressOf(await door.listen(t), { name: undefined, credsFile })
+  const fake = new FakeNatsServer()
+  const address = natsAddressOf(await fake.listen(t), { name: undefined, credsFile })
   const connection = await connectNats(address, 'test')
   t.teardown(() => connection.close())
-  const said: string[] = []
-  const say = (_: object, message: string) => void said.push(message)
-  const logger: Logger = { ...silentLogger, error: say, info: say }
-  const told = tellRefusals(connection, logger)
+  const messages: string[] = []
+  const log = (_: object, message: string) => void messages.push(message)
+  const logger: Logger = { ...silentLogger, error: log, info: log }
+  const reported = logRejections(connection, logger)
 
-  door.revoked = 'first'
-  door.throwOut()
-  await pollUntil('it asks again and is refused', () => door.tokens.length > 1)
+  fake.revoked = 'first'
+  fake.throwOut()
+  await pollUntil('it asks again and is refused', () => fake.tokens.length > 1)
   writeFileSync(credsFile, 'half of a fi')
-  await pollUntil('it asks with what it had', () => door.tokens.length > 2)
+  await pollUntil('it asks with what it had', () => fake.tokens.length > 2)
   writeFileSync(credsFile, credentials('second'))
-  await pollUntil('it is let in', () => said.length > 1)
+  await pollUntil('it is let in', () => messages.length > 1)
 
-  t.deepEqual([...new Set(door.tokens)], ['first', 'second'])
-  t.regex(said[0] ?? '', /rejected this client/)
-  t.regex(said[1] ?? '', /accepted this client again/)
+  t.deepEqual([...new Set(fake.tokens)], ['first', 'second'])
+  t.regex(messages[0] ?? '', /rejected this client/)
+  t.regex(messages[1] ?? '', /accepted this client again/)
   await connection.close()
-  await told
+  await reported
 })
 
-test('credentials that are none are refused before any server is asked', async t => {
+test('rejects malformed credentials before contacting any server', async t => {
   const credsFile = join(tempDir(t), 'central.creds')
   writeFileSync(credsFile, 'no credentials')
   const address = natsAddressOf('nats://127.0.0.1:1', { name: undefined, credsFile })
   await throwsCode(t, 'KONOR_JOURNAL_DENIED', connectNats(address, 'test'))
 })
 
-test('a connection that ends for good is told, unless the service was closed', async t => {
-  const door = new Doorkeeper()
-  const address = natsAddressOf(await door.listen(t), { name: undefined })
+test('reports a permanently lost connection, unless the service was closed', async t => {
+  const fake = new FakeNatsServer()
+  const address = natsAddressOf(await fake.listen(t), { name: undefined })
   const losses: string[] = []
   const open = async () => {
     const connection = await connectNats(address, 'test')

@@ -2,18 +2,18 @@ import { AuthorizationError, connect, credsAuthenticator, type NatsConnection } 
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { unreachable } from '../stream/service-error.ts'
 import type { NatsAddress } from './nats-address.ts'
-import { lastGood, readAuthority, readCredentials } from './nats-files.ts'
+import { lastGood, readCaCertificate, readCredentials } from './nats-files.ts'
 
-/** A server that answers no ping for two of these is given up for another: a cut network says nothing by itself. */
+/** The client switches servers after two unanswered pings, because a network partition produces no error. */
 const PING_EVERY_MS = 2_000
 const RECONNECT_AFTER_MS = 250
 const CONNECT_TIMEOUT_MS = 3_000
 
-/** Connects to any of the servers, and from then on by itself to another one whenever that is lost. */
+/** Connects to any of the servers, and reconnects to another one whenever the connection is lost. */
 export async function connectNats(address: NatsAddress, clientName: string): Promise<NatsConnection> {
   const { servers, credsFile, tlsCaFile } = address
   const credentials = credsFile === undefined ? undefined : lastGood(() => readCredentials(credsFile))
-  const authority = tlsCaFile === undefined ? undefined : lastGood(() => readAuthority(tlsCaFile))
+  const authority = tlsCaFile === undefined ? undefined : lastGood(() => readCaCertificate(tlsCaFile))
   try {
     return await connect({
       servers: [...servers],
@@ -23,13 +23,13 @@ export async function connectNats(address: NatsAddress, clientName: string): Pro
       maxPingOut: 2,
       maxReconnectAttempts: -1,
       reconnectTimeWait: RECONNECT_AFTER_MS,
-      // Otherwise the second refusal since the start ends the connection for good, however long ago the first one was.
+      // Otherwise a second authentication failure closes the connection permanently, however long ago the first was.
       ignoreAuthErrorAbort: true,
       noAsyncTraces: true,
       ...(credentials === undefined
         ? {}
         : { authenticator: nonce => credsAuthenticator(credentials())(nonce) }),
-      // The client looks at `ca` for each connection.
+      // The client reads `ca` for each connection.
       ...(authority === undefined
         ? {}
         : {
@@ -43,7 +43,7 @@ export async function connectNats(address: NatsAddress, clientName: string): Pro
   } catch (cause) {
     const at = servers.join(', ')
     const reason = cause instanceof Error ? cause.message : String(cause)
-    // A server that is too slow to look at the credentials has refused nothing.
+    // An authentication timeout on the server is not a rejection.
     if (cause instanceof AuthorizationError && !/timeout/i.test(reason))
       throw new KonorError('KONOR_JOURNAL_DENIED', `NATS at ${at} rejected this client: ${reason}`, { cause })
     throw unreachable(`no NATS server is reachable at ${at}: ${reason}`, cause)

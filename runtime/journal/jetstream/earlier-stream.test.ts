@@ -11,7 +11,7 @@ import { logStream } from './log-streams.ts'
 const testWithNats = await testWith('nats-server')
 
 testWithNats(
-  'a stream that forbids purging is named as why history cannot be dropped',
+  'the error names deny_purge as the reason that history cannot be dropped',
   async (t, program) => {
     const { url } = await startNats(t, program, 1)
     const connection = await connect({ servers: url })

@@ -11,15 +11,15 @@ import { awaitJetStream } from './open-jetstream.ts'
 import { natsAddressOf } from './nats-address.ts'
 
 const ROUNDS = process.env['KONOR_TEST'] === 'full' ? 10 : 1
-/** More than one, since the first answer after a fault may have been on its way before it. */
-const APPENDS_A_PHASE = 3
-/** An election takes NATS up to nine seconds, and may have to be held again. */
+/** More than one, because the first response after a fault may already have been in flight. */
+const APPENDS_PER_PHASE = 3
+/** A NATS election takes up to nine seconds and may need to be repeated. */
 const ELECTIONS = { timeoutMs: 120_000 }
 
 const testWithNats = await testWith('nats-server')
 
 testWithNats(
-  'what three servers acknowledged stays, whichever is killed or stands still',
+  'three servers retain acknowledged records when any one is killed or paused',
   async (t, path) => {
     t.timeout(10 * 60_000)
     const { servers, url } = await startNats(t, path, 3)
@@ -32,10 +32,10 @@ testWithNats(
       return journal
     }
     const writer = await open('writer')
-    const heard: string[] = []
+    const received: string[] = []
     const follower = await open('follower')
     follower.follow(1, {
-      onRecord: ({ id }) => void heard.push(id),
+      onRecord: ({ id }) => void received.push(id),
       onBeat() {},
       onBroken: error => t.fail(error.message),
     })
@@ -43,36 +43,36 @@ testWithNats(
     t.teardown(() => stopping.abort())
     const acknowledged: string[] = []
     const appending = appendUntil(writer, acknowledged, stopping.signal)
-    const goesOn = (when: string): Promise<unknown> => {
-      const enough = acknowledged.length + APPENDS_A_PHASE
+    const awaitProgress = (when: string): Promise<unknown> => {
+      const enough = acknowledged.length + APPENDS_PER_PHASE
       const taken = pollUntil(`appends are taken ${when}`, () => acknowledged.length >= enough, ELECTIONS)
       return Promise.race([taken, appending])
     }
-    await goesOn('by all three')
+    await awaitProgress('by all three')
     for (let round = 0; round < ROUNDS; round++)
-      for (const server of servers) await trouble(server, round, goesOn)
+      for (const server of servers) await disrupt(server, round, awaitProgress)
     stopping.abort()
     await appending
     const there = (await readAll(await open('reader'))).map(({ id }) => id)
     t.deepEqual(there, acknowledged)
-    await pollUntil('the follower has heard all', () => heard.length >= there.length, ELECTIONS)
-    t.deepEqual(heard, there)
+    await pollUntil('the follower has heard all', () => received.length >= there.length, ELECTIONS)
+    t.deepEqual(received, there)
   },
 )
 
-/** Killed or stopped until the other two have taken appends without it, and then back. */
-async function trouble(server: NatsServer, round: number, goesOn: (when: string) => Promise<unknown>) {
+/** Kills or pauses a server until the other two have accepted appends without it, then restores it. */
+async function disrupt(server: NatsServer, round: number, awaitProgress: (when: string) => Promise<unknown>) {
   if (round % 2 === 0) await server.child.kill()
   else server.child.signal('SIGSTOP')
-  await goesOn(`without the server at ${server.port}`)
+  await awaitProgress(`without the server at ${server.port}`)
   if (round % 2 === 0) {
     server.start()
     await server.child.waitForOutput(/Server is ready/)
   } else server.child.signal('SIGCONT')
-  await goesOn('when it is back')
+  await awaitProgress('when it is back')
 }
 
-/** Appends one record after the other, and adds to `ids` those that are known to be there. */
+/** Appends records sequentially, and adds the IDs of confirmed ones to `ids`. */
 async function appendUntil(journal: StreamJournal, ids: string[], signal: AbortSignal): Promise<void> {
   for (let n = 1; !signal.aborted; n++) {
     const draft = sampleDraft(n)

@@ -12,18 +12,20 @@ import { StreamJournal } from '../stream/stream-journal.ts'
 import { natsAddressOf } from './nats-address.ts'
 import { openJetStream } from './open-jetstream.ts'
 
-/** What may not exist is looked for until a server that was cut off knows it: here none is. */
-const HASTE = 8
+/**
+ * Speeds up retries for missing data, which wait for a partitioned server to catch up. No server is partitioned here.
+ */
+const SPEEDUP = 8
 
-const hastyClock: Clock = {
-  monotonicMs: () => nodeClock.monotonicMs() * HASTE,
+const fastClock: Clock = {
+  monotonicMs: () => nodeClock.monotonicMs() * SPEEDUP,
   wallMs: () => nodeClock.wallMs(),
-  startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs / HASTE, fire),
+  startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs / SPEEDUP, fire),
 }
 
 const program = await needSystemProgram('nats-server')
 
-if (program.path === undefined) testWithout(program.missing)('the journal on a real server', () => {})
+if (program.path === undefined) testWithout(program.missing)('the journal works on a real server', () => {})
 else {
   const { path } = program
   const ends: (() => void | Promise<void>)[] = []
@@ -37,13 +39,13 @@ else {
     const name = `j${++journals}`
     const open = async (): Promise<StreamJournal> => {
       const service = await openJetStream(natsAddressOf(url, { name }), 'test', silentLogger)
-      const journal = new StreamJournal({ service, clock: hastyClock, random: new SeededRandom(name) })
+      const journal = new StreamJournal({ service, clock: fastClock, random: new SeededRandom(name) })
       t.teardown(() => journal.close().catch(() => {}))
       return journal
     }
     return { journal: await open(), reopen: open }
   }
-  // One at a time: beside the largest appends, on a busy machine, the hasty clock would run out.
+  // Run serially. Next to the largest appends on a busy machine, the fast clock would cause timeouts.
   journalConformance(test.serial, makeJournal)
   historyConformance(test.serial, async t => {
     const { journal, reopen } = await makeJournal(t)

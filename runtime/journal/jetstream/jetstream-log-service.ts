@@ -17,18 +17,18 @@ import type {
   PutOutcome,
 } from '../stream/log-service.ts'
 import { unreachable } from '../stream/service-error.ts'
-import { LastingSubscriptions } from './lasting-subscriptions.ts'
-import { type Fill, readFills } from './log-storage.ts'
+import { RenewableSubscriptions } from './renewable-subscriptions.ts'
+import { type StorageUsage, readUsage } from './log-storage.ts'
 import { type LogStatus, logStatusOf } from './log-watch.ts'
 import type { LogNames } from './log-names.ts'
-import { deniedIn, lackOf, violationIn } from './nats-permissions.ts'
+import { deniedIn, describeMissing, violationIn } from './nats-permissions.ts'
 import { PermissionWatch, type PermissionWatchOptions } from './permission-watch.ts'
 
 type DirectMsg = NonNullable<Awaited<ReturnType<DirectStreamAPI['getMessage']>>>
 
-/** How long an acknowledgement is waited for. What comes later is settled by the next try. */
+/** Timeout for an acknowledgement. The next attempt resolves a publish that completes later. */
 export const PUBLISH_TIMEOUT_MS = 3_000
-/** Messages asked for at one time by a follower that catches up. */
+/** Messages per request while a follower catches up. */
 const CATCH_UP_MESSAGES = 64
 
 export interface JetStreamParts {
@@ -41,9 +41,9 @@ export interface JetStreamParts {
 }
 
 /**
- * A log service on JetStream. It makes one try of everything; the journal above repeats. The log and the values are a
- * stream each; a follower hears the repetition that the server sends of each committed message, and reads what was
- * there before.
+ * A log service on JetStream. It attempts each operation once and leaves retries to the journal. The log and the
+ * values are separate streams. A follower receives the server's republished copy of each committed message, and reads
+ * earlier messages directly.
  */
 export class JetStreamLogService implements LogService {
   readonly payloadBytesMax: number
@@ -52,7 +52,7 @@ export class JetStreamLogService implements LogService {
   readonly #manager: JetStreamManager
   readonly #client: JetStreamClient
   readonly #names: LogNames
-  readonly #subscriptions: LastingSubscriptions
+  readonly #subscriptions: RenewableSubscriptions
   #untaken: 'full' | 'unanswered' | undefined
   #isClosing = false
 
@@ -61,13 +61,13 @@ export class JetStreamLogService implements LogService {
     this.#connection = connection
     this.#manager = manager
     this.#names = names
-    this.#subscriptions = new LastingSubscriptions(connection)
+    this.#subscriptions = new RenewableSubscriptions(connection)
     this.#client = jetstream(connection, { timeout: PUBLISH_TIMEOUT_MS })
     this.payloadBytesMax = connection.info?.max_payload ?? 1024 * 1024
   }
 
-  /** Why the servers did not take a write, when nothing was seen to be stored since. */
-  get untaken(): 'full' | 'unanswered' | undefined {
+  /** Why the servers did not accept a write, if no message has been seen stored since. */
+  get writeFailure(): 'full' | 'unanswered' | undefined {
     return this.#untaken
   }
 
@@ -84,8 +84,8 @@ export class JetStreamLogService implements LogService {
     }
   }
 
-  read(fromSeq: number, most: number): Promise<readonly LogMessage[]> {
-    return readBatch(this.#connection, this.#names.log, fromSeq, most)
+  read(fromSeq: number, limit: number): Promise<readonly LogMessage[]> {
+    return readBatch(this.#connection, this.#names.log, fromSeq, limit)
   }
 
   async last(): Promise<LogMessage | undefined> {
@@ -98,9 +98,9 @@ export class JetStreamLogService implements LogService {
     let isStopped = false
     const unsubscribe = this.#subscriptions.add(this.#names.storedSubject, stored => {
       this.#untaken = undefined
-      if (!isStopped) onMessage(repeated(stored))
+      if (!isStopped) onMessage(republishedMessage(stored))
     })
-    // What comes twice is dropped by the listener, and what is missed is noticed there, too.
+    // The listener drops duplicates and detects gaps.
     void this.#catchUp(fromSeq, message => {
       if (!isStopped) onMessage(message)
       return !isStopped
@@ -112,7 +112,7 @@ export class JetStreamLogService implements LogService {
   }
 
   async cut(firstSeq: number): Promise<void> {
-    // To the server a sequence of 0 means everything.
+    // The server treats sequence 0 as "purge everything".
     if (firstSeq > 1) await this.#purge(this.#names.log, { seq: firstSeq })
   }
 
@@ -138,9 +138,9 @@ export class JetStreamLogService implements LogService {
     return found === undefined ? undefined : { revision: found.seq, bytes: found.data }
   }
 
-  async readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]> {
+  async readValues(fromRevision: number, limit: number): Promise<readonly KeyedValue[]> {
     const begin = this.#subjectOf('').length
-    const found = await readBatch(this.#connection, this.#names.values, fromRevision, most)
+    const found = await readBatch(this.#connection, this.#names.values, fromRevision, limit)
     return found.map(({ subject, seq, bytes }) => ({ key: subject.slice(begin), revision: seq, bytes }))
   }
 
@@ -148,19 +148,19 @@ export class JetStreamLogService implements LogService {
     return this.#purge(this.#names.values, { filter: this.#subjectOf(key), seq: upToRevision + 1 })
   }
 
-  async tell(word: Uint8Array): Promise<void> {
+  async broadcast(message: Uint8Array): Promise<void> {
     try {
-      this.#connection.publish(this.#names.wordSubject, word)
+      this.#connection.publish(this.#names.broadcastSubject, message)
     } catch (cause) {
       throw unreachable('the connection to NATS is closed', cause)
     }
   }
 
-  listen(onWord: (word: Uint8Array) => void): () => void {
-    return this.#subscriptions.add(this.#names.wordSubject, ({ data }) => onWord(data))
+  listen(onMessage: (message: Uint8Array) => void): () => void {
+    return this.#subscriptions.add(this.#names.broadcastSubject, ({ data }) => onMessage(data))
   }
 
-  /** What follows `PREFIX.` in the keys of all values that begin so. */
+  /** Returns the rest of each key that starts with `PREFIX.`. */
   async keys(prefix: string): Promise<readonly string[]> {
     const filter = { subjects_filter: this.#subjectOf(`${prefix}.>`) }
     const info = await this.#ask(this.#manager.streams.info(this.#names.values, filter))
@@ -168,7 +168,7 @@ export class JetStreamLogService implements LogService {
     return Object.keys(info?.state.subjects ?? {}).map(subject => subject.slice(begin))
   }
 
-  /** Whether enough servers hold the log; never throws. */
+  /** Reports whether the log has a quorum. Never throws. */
   async status(): Promise<LogStatus> {
     try {
       const { config, cluster } = await this.#manager.streams.info(this.#names.log)
@@ -178,18 +178,18 @@ export class JetStreamLogService implements LogService {
     }
   }
 
-  /** As `readFills`. */
-  fills(serverBytesMax: number | undefined): Promise<readonly Fill[] | undefined> {
-    return readFills(this.#manager, this.#names, serverBytesMax)
+  /** See `readUsage`. */
+  usage(serverBytesMax: number | undefined): Promise<readonly StorageUsage[] | undefined> {
+    return readUsage(this.#manager, this.#names, serverBytesMax)
   }
 
-  /** The caller stops it. */
+  /** The caller must stop the returned watch. */
   watchPermissions(options: Pick<PermissionWatchOptions, 'clock' | 'logger' | 'onLost'>): PermissionWatch {
     const resubscribe = (): void => this.#subscriptions.renew()
     return new PermissionWatch({ ...options, connection: this.#connection, names: this.#names, resubscribe })
   }
 
-  /** Calls `onLost` when the connection ended for good though nobody closed it: no later try can succeed. */
+  /** Calls `onLost` if the connection closes permanently without a call to `close`. No retry can succeed after that. */
   watchLoss(onLost: (cause: KonorError) => void): void {
     void this.#connection.closed().then(cause => {
       if (!this.#isClosing) onLost(unreachable('the NATS client stopped reconnecting', cause))
@@ -229,13 +229,13 @@ export class JetStreamLogService implements LogService {
     return `${this.#names.valuesPrefix}.${key}`
   }
 
-  async #ask<T>(asking: Promise<T | null>): Promise<T | undefined> {
+  async #ask<T>(request: Promise<T | null>): Promise<T | undefined> {
     try {
-      return (await asking) ?? undefined
+      return (await request) ?? undefined
     } catch (cause) {
-      // Not `KONOR_JOURNAL_DENIED`, which would end a central: a permission may be given back while it runs.
+      // Avoid `KONOR_JOURNAL_DENIED`, which stops central. The permission may be restored while it runs.
       const denied = deniedIn(cause, this.#names)
-      throw unreachable(denied === undefined ? 'NATS is not responding' : lackOf([denied]), cause)
+      throw unreachable(denied === undefined ? 'NATS is not responding' : describeMissing([denied]), cause)
     }
   }
 }
@@ -244,13 +244,13 @@ function messageOf({ seq, header, data }: DirectMsg): LogMessage {
   return { seq, messageId: header.get('Nats-Msg-Id'), bytes: data }
 }
 
-function repeated({ headers, data }: Msg): LogMessage {
+function republishedMessage({ headers, data }: Msg): LogMessage {
   const seq = Number(headers?.get('Nats-Sequence'))
   return { seq, messageId: headers?.get('Nats-Msg-Id') ?? '', bytes: data }
 }
 
 const READ_TIMEOUT_MS = 5_000
-/** What a server sends at once: well below what makes it take a client for too slow. */
+/** Maximum batch size, well below the server's slow consumer limit. */
 const READ_BYTES_MAX = 8 * 1024 * 1024
 const NOT_FOUND = 404
 
@@ -258,14 +258,14 @@ export interface StoredMessage extends LogMessage {
   readonly subject: string
 }
 
-/** Messages from `fromSeq` on, of whichever replica answers. Those that were removed are passed over. */
+/** Reads messages from `fromSeq` on any replica, skipping removed ones. */
 async function readBatch(
   connection: NatsConnection,
   stream: string,
   fromSeq: number,
-  most: number,
+  limit: number,
 ): Promise<readonly StoredMessage[]> {
-  const request = JSON.stringify({ seq: fromSeq, next_by_subj: '>', batch: most, max_bytes: READ_BYTES_MAX })
+  const request = JSON.stringify({ seq: fromSeq, next_by_subj: '>', batch: limit, max_bytes: READ_BYTES_MAX })
   const messages: StoredMessage[] = []
   try {
     const answers = await connection.requestMany(`$JS.API.DIRECT.GET.${stream}`, request, {
@@ -273,7 +273,7 @@ async function readBatch(
       maxWait: READ_TIMEOUT_MS,
     })
     for await (const { data, headers } of answers) {
-      // The end of the batch, and every refusal, has no content; a message of ours has.
+      // The end-of-batch marker and errors have an empty body. Journal messages never do.
       if (data.length === 0) {
         if (headers?.code === NOT_FOUND || messages.length > 0) return messages
         throw new Error(`${headers?.code} ${headers?.description}`)
@@ -292,7 +292,7 @@ async function readBatch(
   throw unreachable(`no NATS replica returned message ${fromSeq} in time`)
 }
 
-/** What a publication came to that was not acknowledged. */
+/** The outcome of an unacknowledged publish. */
 export type PublishFailure =
   | { readonly kind: 'wrong-last'; readonly lastSeq: number }
   | { readonly kind: 'in-flight' }
@@ -301,16 +301,16 @@ export type PublishFailure =
   | { readonly kind: 'unknown' }
 
 const WRONG_LAST = 10_071
-/** Another one with the same expectation, or the same id, is on its way in; or the server does not know yet. */
+/** Another publish with the same expected sequence or ID is in flight, or the server does not know the outcome yet. */
 const IN_FLIGHT: ReadonlySet<number> = new Set([10_164, 10_158, 10_163])
 /** Limits of the account, the storage and the memory. */
-const NO_ROOM: ReadonlySet<number> = new Set([10_002, 10_023, 10_028, 10_047])
+const LIMIT_EXCEEDED: ReadonlySet<number> = new Set([10_002, 10_023, 10_028, 10_047])
 const STORE_FAILED = 10_077
 
-/** Sorts an error of the client. What is not known to have stored nothing is `unknown`. */
+/** Classifies a client error. The result is `unknown` unless it is certain that nothing was stored. */
 export function publishFailure(thrown: unknown): PublishFailure {
-  // Refused answers are another matter: the message itself may be stored.
-  if (isUnheard(thrown) || violationIn(thrown)?.operation === 'publish') return { kind: 'nobody' }
+  // A denied reply subscription is different, because the message may still have been stored.
+  if (hasNoResponders(thrown) || violationIn(thrown)?.operation === 'publish') return { kind: 'nobody' }
   if (!(thrown instanceof JetStreamApiError)) return { kind: 'unknown' }
   const { code, message } = thrown
   if (code === WRONG_LAST) {
@@ -318,13 +318,13 @@ export function publishFailure(thrown: unknown): PublishFailure {
     return seq === undefined ? { kind: 'in-flight' } : { kind: 'wrong-last', lastSeq: Number(seq) }
   }
   if (IN_FLIGHT.has(code)) return { kind: 'in-flight' }
-  if (NO_ROOM.has(code) || (code === STORE_FAILED && /maximum|no space/.test(message)))
+  if (LIMIT_EXCEEDED.has(code) || (code === STORE_FAILED && /maximum|no space/.test(message)))
     return { kind: 'full' }
   return { kind: 'unknown' }
 }
 
-/** Nobody listens where the stream should: it has no leader now. */
-function isUnheard(thrown: unknown): boolean {
+/** The stream has no responders, so it currently has no leader. */
+function hasNoResponders(thrown: unknown): boolean {
   const cause = thrown instanceof Error ? thrown.cause : undefined
   return cause instanceof errors.RequestError && cause.isNoResponders()
 }

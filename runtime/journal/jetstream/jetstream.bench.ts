@@ -15,30 +15,30 @@ import { openJetStream } from './open-jetstream.ts'
 
 const PAYLOAD_BYTES = 900
 
-/** Writes that were acknowledged in a second. */
+/** Acknowledged writes per second. */
 export interface Rates {
   readonly what: string
   readonly journal: number
   readonly bare: number
 }
 
-/** The two take turns, since a machine that others use is not as fast at one time as at another. */
-interface Turns {
+/** The two variants run interleaved, because the speed of a shared machine varies over time. */
+interface Workload {
   readonly rounds: number
   readonly writers: number
-  /** Of each writer, in a round. */
+  /** Per writer and round. */
   readonly writes: number
 }
 
-const ALONE: Turns = { rounds: 600, writers: 1, writes: 1 }
-const CROWD: Turns = { rounds: 20, writers: 64, writes: 16 }
+const SINGLE_WRITER: Workload = { rounds: 600, writers: 1, writes: 1 }
+const MANY_WRITERS: Workload = { rounds: 20, writers: 64, writes: 16 }
 
-/** One write of one writer; resolves when the servers have acknowledged it. */
+/** One write by one writer. Resolves when the servers acknowledge it. */
 type Write = () => Promise<unknown>
 
 /**
- * Appends beside what the client of NATS publishes by itself: messages of the same size and number of replicas, to a
- * stream of the same settings, each with an id and acknowledged before its writer goes on.
+ * Compares journal appends with plain NATS publishes. Both use the same message size, replica count and stream
+ * settings, set a message ID, and wait for each acknowledgement.
  */
 export async function benchJetStream(url: string, replicas: number): Promise<readonly Rates[]> {
   const connection = await connect({ servers: url.replaceAll('nats://', '').split(',') })
@@ -47,7 +47,7 @@ export async function benchJetStream(url: string, replicas: number): Promise<rea
   const client = jetstream(connection)
   const service = await openJetStream(natsAddressOf(url, { name: 'own' }), 'bench', silentLogger)
   const journal = new StreamJournal({ service, clock: nodeClock, random: nodeRandom })
-  const gathering = new Gathering(journal)
+  const committer = new GroupCommitter(journal)
   let written = 0
   const draft = (): RecordDraft => sampleDraft(++written, { payload })
   let lastSequence = 0
@@ -55,16 +55,18 @@ export async function benchJetStream(url: string, replicas: number): Promise<rea
     const options = { msgID: `${++written}`, expect }
     ;({ seq: lastSequence } = await client.publish(names.logSubject, bytes, options))
   }
-  /** One writer can name what must be last, as the journal does; of many, all but one would be refused. */
+  /**
+   * A single writer can set the expected last sequence, as the journal does. With many, all but one would be rejected.
+   */
   const publishNext = (bytes: Uint8Array): Promise<void> => publish(bytes, { lastSequence })
-  const append = (): Promise<void> => gathering.append([draft()])
-  const appendMany = (): Promise<void> => gathering.append(Array.from({ length: 64 }, draft))
+  const append = (): Promise<void> => committer.append([draft()])
+  const appendMany = (): Promise<void> => committer.append(Array.from({ length: 64 }, draft))
   const [one, many] = [await messageOf(1), await messageOf(64)]
   try {
     return [
-      await inTurns('1 writer', ALONE, append, () => publishNext(one)),
-      await inTurns('64 writers', CROWD, append, () => publish(one, {})),
-      await inTurns('64 records at once', ALONE, appendMany, () => publishNext(many)),
+      await interleave('1 writer', SINGLE_WRITER, append, () => publishNext(one)),
+      await interleave('64 writers', MANY_WRITERS, append, () => publish(one, {})),
+      await interleave('64 records at once', SINGLE_WRITER, appendMany, () => publishNext(many)),
     ]
   } finally {
     await journal.close()
@@ -72,10 +74,10 @@ export async function benchJetStream(url: string, replicas: number): Promise<rea
   }
 }
 
-/** Nothing that a server could press together. */
+/** Random bytes, so that a server cannot compress them. */
 const payload = nodeRandom.bytes(PAYLOAD_BYTES)
 
-/** What the journal publishes for an append of so many records. */
+/** Returns the message that the journal publishes for an append of `records` records. */
 async function messageOf(records: number): Promise<Uint8Array> {
   const service = new MemoryLogService()
   const journal = new StreamJournal({ service, clock: nodeClock, random: nodeRandom })
@@ -84,18 +86,18 @@ async function messageOf(records: number): Promise<Uint8Array> {
   return service.log.messages[0]?.bytes ?? new Uint8Array()
 }
 
-async function inTurns(what: string, turns: Turns, own: Write, publish: Write): Promise<Rates> {
-  const { rounds, writers, writes } = turns
+async function interleave(what: string, workload: Workload, own: Write, publish: Write): Promise<Rates> {
+  const { rounds, writers, writes } = workload
   let [journalMs, bareMs] = [0, 0]
   for (let round = 0; round < rounds; round++) {
-    journalMs += await timed(turns, own)
-    bareMs += await timed(turns, publish)
+    journalMs += await timed(workload, own)
+    bareMs += await timed(workload, publish)
   }
   const all = rounds * writers * writes * 1_000
   return { what, journal: all / journalMs, bare: all / bareMs }
 }
 
-async function timed({ writers, writes }: Turns, write: Write): Promise<number> {
+async function timed({ writers, writes }: Workload, write: Write): Promise<number> {
   const startMs = performance.now()
   const runWriter = async (): Promise<void> => {
     for (let count = 0; count < writes; count++) await write()
@@ -104,8 +106,8 @@ async function timed({ writers, writes }: Turns, write: Write): Promise<number> 
   return performance.now() - startMs
 }
 
-/** Many writers of one journal, as a leader has them: what comes during one append goes together into the next. */
-class Gathering {
+/** Group commit, as in the leader: writes that arrive during one append are batched into the next. */
+class GroupCommitter {
   readonly #journal: Journal
   #records: RecordDraft[] = []
   #next: Promise<void> | undefined

@@ -1,12 +1,12 @@
-/** What one log is called at its servers. */
+/** The stream and subject names of one log. */
 export interface LogNames {
   readonly log: string
   readonly logSubject: string
-  /** Where the server repeats each message once it is committed. */
+  /** The subject on which the server republishes each committed message. */
   readonly storedSubject: string
   readonly values: string
   readonly valuesPrefix: string
-  readonly wordSubject: string
+  readonly broadcastSubject: string
 }
 
 export function logNames(name: string): LogNames {
@@ -16,6 +16,6 @@ export function logNames(name: string): LogNames {
     storedSubject: `konor.${name}.stored`,
     values: `KONOR-${name}-values`,
     valuesPrefix: `konor.${name}.value`,
-    wordSubject: `konor.${name}.word`,
+    broadcastSubject: `konor.${name}.word`,
   }
 }

@@ -2,27 +2,27 @@ import type { JetStreamManager } from '@nats-io/jetstream'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { LogNames } from './log-names.ts'
 
-/** How much is stored, against one bound. */
-export interface Fill {
+/** Storage usage against one limit. */
+export interface StorageUsage {
   /** `server`: this journal on each server. `account`: all streams of the account, on all servers together. */
   readonly of: 'server' | 'account'
   readonly usedBytes: number
-  /** Undefined where no bound is known. */
+  /** Undefined if no limit is known. */
   readonly maxBytes: number | undefined
 }
 
-/** As a server reads them: `G` is a power of ten, `GB` and `GiB` are powers of two. */
+/** Same units as the NATS server: `G` is a power of ten, `GB` and `GiB` are powers of two. */
 const SIZE = /^(\d+)(?:([kmgt])(b|i|ib)?)?$/i
 
 /**
- * What the servers have stored; undefined while they do not answer. They tell the limit of an account, but neither
- * their own `max_file_store` nor how full their disks are: that bound is `serverBytesMax`, which an admin gave.
+ * Returns the servers' storage usage, or undefined if they do not respond. Servers report the account limit, but not
+ * their `max_file_store` or disk usage, so an admin supplies that limit as `serverBytesMax`.
  */
-export async function readFills(
+export async function readUsage(
   manager: JetStreamManager,
   names: LogNames,
   serverBytesMax: number | undefined,
-): Promise<readonly Fill[] | undefined> {
+): Promise<readonly StorageUsage[] | undefined> {
   const answers = await Promise.all([
     manager.streams.info(names.log),
     manager.streams.info(names.values),
@@ -30,19 +30,19 @@ export async function readFills(
   ]).catch(() => undefined)
   if (answers === undefined) return undefined
   const [log, values, account] = answers
-  const server: Fill = {
+  const server: StorageUsage = {
     of: 'server',
     usedBytes: log.state.bytes + values.state.bytes,
     maxBytes: serverBytesMax,
   }
   const replicas = log.config.num_replicas
   const tier = account.tiers?.[`R${replicas}` as 'R1']
-  // The limit of a tier holds for each replica, that of a whole account for all of them together.
+  // A tier's limit applies per replica. An account's limit applies to all replicas together.
   const maxBytes = tier === undefined ? account.limits.max_storage : tier.limits.max_storage * replicas
   return maxBytes > 0 ? [server, { of: 'account', usedBytes: (tier ?? account).storage, maxBytes }] : [server]
 }
 
-/** Reads the value of `--nats-max-file-store`. Throws `KONOR_CLI_USAGE`. */
+/** Parses the value of `--nats-max-file-store`. Throws `KONOR_CLI_USAGE`. */
 export function natsSizeBytes(text: string): number {
   const [, digits, unit = '', binary] = SIZE.exec(text) ?? []
   const power = unit === '' ? 0 : 'kmgt'.indexOf(unit.toLowerCase()) + 1

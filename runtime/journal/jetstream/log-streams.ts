@@ -13,32 +13,32 @@ import { unreachable } from '../stream/service-error.ts'
 import type { LogNames } from './log-names.ts'
 
 const REPLICAS = 3
-/** No more than one replica exists without a cluster of servers. */
+/** Error code for requesting more than one replica from a standalone server. */
 const NOT_CLUSTERED = 10_074
 
-/** What a stream must be so that what it took stays, and keeps its place. */
+/** The stream settings that durability and ordering require. */
 type StreamSettings = Partial<StreamConfig> & { readonly name: string; readonly subjects: string[] }
 
 /**
- * The log: one subject, whose messages are repeated to followers. No single message can be removed. Purging is
- * allowed: old history is dropped by it, and NATS never lifts `deny_purge` from a stream that has it.
+ * The log stream has one subject and republishes its messages to followers. Deleting single messages is denied.
+ * Purging is allowed, because it drops old history and NATS can never remove `deny_purge` from a stream.
  */
 export function logStream({ log, logSubject, storedSubject }: LogNames): StreamSettings {
   return {
     name: log,
     subjects: [logSubject],
-    ...kept(),
+    ...durableSettings(),
     deny_delete: true,
     republish: { src: logSubject, dest: storedSubject },
   }
 }
 
-/** Values by key: the newest of each. */
+/** The value stream retains the newest value of each key. */
 export function valueStream({ values, valuesPrefix }: LogNames): StreamSettings {
-  return { name: values, subjects: [`${valuesPrefix}.>`], ...kept(), max_msgs_per_subject: 1 }
+  return { name: values, subjects: [`${valuesPrefix}.>`], ...durableSettings(), max_msgs_per_subject: 1 }
 }
 
-function kept(): Partial<StreamConfig> {
+function durableSettings(): Partial<StreamConfig> {
   return {
     storage: StorageType.File,
     retention: RetentionPolicy.Limits,
@@ -51,8 +51,8 @@ function kept(): Partial<StreamConfig> {
 }
 
 /**
- * The stream as it is, made when it is not there: with three replicas, or with one where the server is alone. Throws
- * `KONOR_JOURNAL_UNSAFE` when it is there and might lose what it took.
+ * Returns the stream, and creates it if necessary, with three replicas or with one on a standalone server. Throws
+ * `KONOR_JOURNAL_UNSAFE` if an existing stream could lose data.
  */
 export async function openStream(manager: JetStreamManager, wanted: StreamSettings): Promise<StreamInfo> {
   const info = await findOrAdd(manager, wanted)
@@ -61,7 +61,7 @@ export async function openStream(manager: JetStreamManager, wanted: StreamSettin
   throw new KonorError('KONOR_JOURNAL_UNSAFE', `the stream ${wanted.name} has ${faults.join(', ')}`)
 }
 
-/** What of a stream is not as it must be, in words. */
+/** Describes each setting of a stream that differs from the required one. */
 export function faultsOf(config: StreamConfig, wanted: StreamSettings): string[] {
   const must: readonly (keyof StreamConfig)[] = [
     'storage',

@@ -1,37 +1,38 @@
 import type { ClusterInfo } from '@nats-io/jetstream'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 
-const LOOK_EVERY_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 /**
- * Servers that have lost their leader begin an election within 9 s (nats-server, `maxElectionTimeoutDefault`). The rest
- * is for the election itself, and for the new leader to take up the stream.
+ * Servers start an election within 9 s of losing their leader (nats-server, `maxElectionTimeoutDefault`). The rest
+ * allows for the election and for the new leader to take over the stream.
  */
 const LEADERLESS_MS_MAX = 12_000
-/** A leader that was just elected has not heard of the other servers yet: one look without a quorum proves nothing. */
-const LOOKS_WITHOUT_QUORUM = 2
+/**
+ * A newly elected leader has had no contact with the other servers yet, so one poll without a quorum is inconclusive.
+ */
+const POLLS_WITHOUT_QUORUM = 2
 
-/** How the servers of a log stand. */
 export interface LogStatus {
-  /** Undefined while none of them leads, as when they choose another one. */
+  /** Undefined while there is no leader, for example during an election. */
   readonly hasQuorum: boolean | undefined
   readonly detail: string
-  /** Left out where no server that leads has told it. */
+  /** Omitted unless a stream leader reported it. */
   readonly servers?: { readonly there: number; readonly away: number }
 }
 
-/** The log service, as far as the watch asks it. It never throws. */
+/** The part of the log service that the watch uses. `status` never throws. */
 interface LogStatusSource {
   status(): Promise<LogStatus>
 }
 
-/** Looks from time to time whether enough servers hold the log for it to take anything. */
+/** Polls whether the log has a quorum of servers to accept writes. */
 export class LogWatch {
   readonly #service: LogStatusSource
   readonly #clock: Clock
   readonly #onChange: () => void
   #cancel: CancelTimer = () => {}
   #isStopped = false
-  /** The looks in a row that found no quorum: when the first one began, and how many a leader answered. */
+  /** Consecutive polls without a quorum: when the first started, and how many a leader responded to. */
   #trouble: { readonly sinceMs: number; answered: number } | undefined
   #isLost = false
   status: LogStatus = { hasQuorum: true, detail: 'stream opened' }
@@ -41,10 +42,10 @@ export class LogWatch {
     this.#onChange = onChange
     this.#service = service
     this.#clock = clock
-    void this.#look()
+    void this.#poll()
   }
 
-  /** Nothing will be taken until somebody brings servers back: to wait is of no use. */
+  /** Whether the log will accept no writes until servers are restored, so that waiting is pointless. */
   get isLost(): boolean {
     return this.#isLost
   }
@@ -54,17 +55,17 @@ export class LogWatch {
     this.#cancel()
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const beganMs = this.#clock.monotonicMs()
     this.status = await this.#service.status()
     if (this.#isStopped) return
     const wasLost = this.#isLost
     this.#isLost = this.#judge(beganMs)
     if (this.#isLost !== wasLost) this.#onChange()
-    this.#cancel = this.#clock.startTimer(LOOK_EVERY_MS, () => void this.#look())
+    this.#cancel = this.#clock.startTimer(POLL_INTERVAL_MS, () => void this.#poll())
   }
 
-  /** A look tells how things stood when it began: one that waits for a dead server ends seconds after an election. */
+  /** Uses the poll's start time, because a poll that waits for a dead server ends seconds after an election. */
   #judge(beganMs: number): boolean {
     const { hasQuorum } = this.status
     if (hasQuorum === true) {
@@ -73,14 +74,14 @@ export class LogWatch {
     }
     const trouble = (this.#trouble ??= { sinceMs: beganMs, answered: 0 })
     if (hasQuorum === false) trouble.answered++
-    return trouble.answered >= LOOKS_WITHOUT_QUORUM || beganMs - trouble.sinceMs >= LEADERLESS_MS_MAX
+    return trouble.answered >= POLLS_WITHOUT_QUORUM || beganMs - trouble.sinceMs >= LEADERLESS_MS_MAX
   }
 }
 
-/** The server that leads a log hears of the others each second. It calls them offline only after minutes. */
+/** The stream leader has contact with the other servers every second, but marks them offline only after minutes. */
 const SILENT_NS = 4_000_000_000
 
-/** How many of the servers of a log are there, by what the one that answered has heard of the others. */
+/** Derives the log's status from the responding server's view of the other replicas. */
 export function logStatusOf(count: number, cluster: ClusterInfo | undefined): LogStatus {
   if (cluster !== undefined && count > 1 && cluster.leader === undefined)
     return { hasQuorum: undefined, detail: `none of the stream's ${count} servers is its leader` }

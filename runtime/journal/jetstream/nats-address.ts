@@ -1,31 +1,33 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** How one log is found: its servers, and its name among the logs that they keep. */
+/** The address of one log: its servers, and its name among their logs. */
 export interface NatsAddress {
-  /** `host:port` each; any of them leads to all. */
+  /** Each is `host:port`. The client discovers the whole cluster from any one. */
   readonly servers: readonly string[]
-  /** Lower-case letters, digits and `-`: parts clusters that share servers. */
+  /** Lower-case letters, digits and `-`. Separates clusters that share servers. */
   readonly name: string
-  /** A credentials file of NATS. */
+  /** A NATS credentials file. */
   readonly credsFile?: string
-  /** The authority that must have signed the certificates of the servers; with it, only TLS is spoken. */
+  /** The CA that must have signed the server certificates. Setting it enforces TLS. */
   readonly tlsCaFile?: string
 }
 
-/** Whether a journal's URL names servers of NATS. */
 export function isNatsUrl(url: string): boolean {
   return url.startsWith('nats://')
 }
 
-/** What else is known of a log; what is undefined is left out. */
-interface Given {
+/** Further address options. Undefined ones are omitted. */
+interface AddressOptions {
   readonly name: string | undefined
   readonly credsFile?: string | undefined
   readonly tlsCaFile?: string | undefined
 }
 
-/** Reads `nats://H:P[,nats://H:P…]`; the scheme may be left out after the first. Throws `KONOR_CLI_USAGE`. */
-export function natsAddressOf(url: string, { name = 'konor', credsFile, tlsCaFile }: Given): NatsAddress {
+/** Parses `nats://H:P[,nats://H:P…]`. The scheme is optional after the first server. Throws `KONOR_CLI_USAGE`. */
+export function natsAddressOf(
+  url: string,
+  { name = 'konor', credsFile, tlsCaFile }: AddressOptions,
+): NatsAddress {
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) {
     const expected = 'a journal name must be at most 63 lowercase letters, digits and hyphens'
     throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(name)}`)

@@ -4,9 +4,9 @@ import { credsAuthenticator } from '@nats-io/transport-node'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 
-/** The credentials in a file, checked. Throws `KONOR_JOURNAL_DENIED`, `KONOR_CLI_FILE_UNREADABLE`. */
+/** Reads and validates a credentials file. Throws `KONOR_JOURNAL_DENIED` or `KONOR_CLI_FILE_UNREADABLE`. */
 export function readCredentials(file: string): Buffer {
-  const credentials = readGiven(file)
+  const credentials = readUserFile(file)
   try {
     credsAuthenticator(credentials)()
   } catch (cause) {
@@ -15,9 +15,9 @@ export function readCredentials(file: string): Buffer {
   return credentials
 }
 
-/** The certificates that those of the servers must be signed by, checked. Throws `KONOR_CLI_FILE_UNREADABLE`. */
-export function readAuthority(file: string): string {
-  const pem = readGiven(file).toString('utf8')
+/** Reads and validates the CA certificates for the servers. Throws `KONOR_CLI_FILE_UNREADABLE`. */
+export function readCaCertificate(file: string): string {
+  const pem = readUserFile(file).toString('utf8')
   try {
     void new X509Certificate(pem)
   } catch (cause) {
@@ -27,8 +27,8 @@ export function readAuthority(file: string): string {
 }
 
 /**
- * Reads now, and throws; then anew for each connection, since such files are renewed. One that is half written then
- * leaves the last good content.
+ * Calls `read` now and throws on failure. The returned function rereads for each connection, because these files are
+ * rotated. It falls back to the last good content if the file is half written.
  */
 export function lastGood<Content>(read: () => Content): () => Content {
   let last = read()
@@ -42,7 +42,7 @@ export function lastGood<Content>(read: () => Content): () => Content {
   }
 }
 
-function readGiven(file: string): Buffer {
+function readUserFile(file: string): Buffer {
   try {
     return readFileSync(file)
   } catch (cause) {

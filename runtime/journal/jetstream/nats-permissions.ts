@@ -9,21 +9,20 @@ export interface Permission {
   readonly subject: string
 }
 
-/** A permission that a central uses. */
 export interface UsedPermission extends Permission {
   /**
-   * A central neither starts nor leads without it. These are tried out beforehand, so trying one must change nothing.
-   * The others are missed when they are used.
+   * Central neither starts nor leads without it. Vital permissions are probed in advance, so a probe must have no
+   * effect. Other permissions are found missing on use.
    */
   readonly isVital: boolean
 }
 
-/** Causes of an error that are looked through for a refusal. */
+/** Maximum depth at which an error's causes are searched for a permission violation. */
 const CAUSES_MAX = 4
 
-/** Everything that a central publishes and subscribes to. The guide to several centrals lists the same. */
+/** Lists every subject that central publishes or subscribes to. The high availability guide has the same list. */
 export function permissionsOf(names: LogNames): readonly UsedPermission[] {
-  const { log, values, logSubject, valuesPrefix, storedSubject, wordSubject } = names
+  const { log, values, logSubject, valuesPrefix, storedSubject, broadcastSubject: wordSubject } = names
   const each = (operation: Permission['operation'], isVital: boolean, subjects: readonly string[]) =>
     subjects.map(subject => ({ operation, subject, isVital }))
   return [
@@ -50,7 +49,7 @@ export function permissionsOf(names: LogNames): readonly UsedPermission[] {
   ]
 }
 
-/** The permission whose lack an error of the client tells of; undefined for every other error. */
+/** Returns the missing permission that caused a client error, or undefined for any other error. */
 export function deniedIn(thrown: unknown, names: LogNames): UsedPermission | undefined {
   const violation = violationIn(thrown)
   if (violation === undefined) return undefined
@@ -61,7 +60,7 @@ export function deniedIn(thrown: unknown, names: LogNames): UsedPermission | und
   return used ?? { operation, subject: violation.subject, isVital: false }
 }
 
-/** Whether a server refused a message or a subscription for want of a permission. */
+/** Returns the permission violation among an error's causes, if any. */
 export function violationIn(
   thrown: unknown,
 ): InstanceType<typeof errors.PermissionViolationError> | undefined {
@@ -71,14 +70,14 @@ export function violationIn(
   return undefined
 }
 
-/** For logs, readiness and errors. */
-export function lackOf(permissions: readonly Permission[]): string {
+/** Describes missing permissions for logs, readiness and errors. */
+export function describeMissing(permissions: readonly Permission[]): string {
   const list = permissions.map(({ operation, subject }) => `${operation} to ${subject}`).join(', ')
   return `the NATS user lacks permission to ${list}`
 }
 
 export function permissionsMissing(permissions: readonly Permission[], cause?: unknown): KonorError {
-  return new KonorError('KONOR_JOURNAL_DENIED', lackOf(permissions), {
+  return new KonorError('KONOR_JOURNAL_DENIED', describeMissing(permissions), {
     help: 'Add it to the `permissions` of that user. The high availability guide lists all subjects that central needs.',
     details: { missing: permissions.map(({ operation, subject }) => ({ operation, subject })) },
     ...(cause === undefined ? {} : { cause }),

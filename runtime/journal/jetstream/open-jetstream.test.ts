@@ -14,25 +14,25 @@ const testWithNats = await testWith('nats-server')
 
 const ports = (logger: Logger) => ({ clock: nodeClock, random: new SeededRandom('await'), logger })
 
-testWithNats('a log whose servers start later is waited for, and that is said', async (t, path) => {
+testWithNats('waits for servers that start later, and logs the wait once', async (t, path) => {
   const { servers, url } = await startNats(t, path, 1)
   const [server] = servers
   await server?.child.kill()
-  const said: string[] = []
-  const logger = { ...silentLogger, warn: (_: object, message: string) => void said.push(message) }
+  const messages: string[] = []
+  const logger = { ...silentLogger, warn: (_: object, message: string) => void messages.push(message) }
   const opening = awaitJetStream(natsAddressOf(url, { name: undefined }), 'test', ports(logger))
-  await pollUntil('the wait is said', () => said.length > 0)
-  t.regex(said[0] ?? '', /no NATS server is reachable at .*: .*refused; retrying for 30 s/)
+  await pollUntil('the wait is said', () => messages.length > 0)
+  t.regex(messages[0] ?? '', /no NATS server is reachable at .*: .*refused; retrying for 30 s/)
   server?.start()
   const service = await opening
   await service.close()
-  t.is(said.filter(message => message.includes('retrying for')).length, 1)
+  t.is(messages.filter(message => message.includes('retrying for')).length, 1)
 })
 
-test('a log that refuses the credentials is not asked again', async t => {
-  let asked = 0
+test('does not retry after the server rejects the credentials', async t => {
+  let connections = 0
   const server = createServer(socket => {
-    asked++
+    connections++
     socket.on('error', () => {})
     socket.write('INFO {"server_id":"x","version":"2.15.3","auth_required":true,"max_payload":1048576}\r\n')
     socket.once('data', () => socket.end("-ERR 'Authorization Violation'\r\n"))
@@ -47,5 +47,5 @@ test('a log that refuses the credentials is not asked again', async t => {
     ports(silentLogger),
   )
   await throwsCode(t, 'KONOR_JOURNAL_DENIED', refused)
-  t.is(asked, 1)
+  t.is(connections, 1)
 })

@@ -6,11 +6,11 @@ import {
 } from '@nats-io/transport-node'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
-import { PAYLOAD_BYTES_LEAST } from '../stream/log-service.ts'
-import { insist, unreachable } from '../stream/service-error.ts'
+import { PAYLOAD_BYTES_MIN } from '../stream/log-service.ts'
+import { retryWhileUnreachable, unreachable } from '../stream/service-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Random } from '../../lib/ports/random.ts'
-import { PATIENCE_MS, Waits } from '../stream/patience.ts'
+import { RETRY_BUDGET_MS, Waits } from '../stream/retry-budget.ts'
 import { connectNats } from './connect-nats.ts'
 import { JetStreamLogService, PUBLISH_TIMEOUT_MS } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
@@ -18,13 +18,13 @@ import { logStream, openStream, valueStream } from './log-streams.ts'
 import type { NatsAddress } from './nats-address.ts'
 import { deniedIn, permissionsMissing } from './nats-permissions.ts'
 
-/** Earlier servers have lost acknowledged messages when the membership of their cluster changed. */
+/** Earlier versions can lose acknowledged messages when the cluster membership changes. */
 const OLDEST_SERVER = [2, 12, 3] as const
 
 /**
- * Connects to the servers of a log, makes its streams when they are not there, and looks whether they can be trusted:
- * throws `KONOR_JOURNAL_UNSAFE` when not, `…_DENIED` for a permission that it lacks, and `…_UNREACHABLE` when they
- * cannot be asked now.
+ * Connects to the servers of a log, creates missing streams and checks that they are safe. Throws
+ * `KONOR_JOURNAL_UNSAFE` if they are not, `…_DENIED` for a missing permission, and `…_UNREACHABLE` if the servers do
+ * not respond.
  */
 export async function openJetStream(
   address: NatsAddress,
@@ -33,7 +33,7 @@ export async function openJetStream(
 ): Promise<JetStreamLogService> {
   const connection = await connectNats(address, clientName)
   const names = logNames(address.name)
-  void tellRefusals(connection, logger)
+  void logRejections(connection, logger)
   try {
     checkServer(connection.info?.version ?? '', connection.info?.max_payload ?? 0)
     const manager = await jetstreamManager(connection, { timeout: PUBLISH_TIMEOUT_MS })
@@ -59,7 +59,7 @@ export async function openJetStream(
   }
 }
 
-/** Refuses servers that are known to lose messages, or that cannot carry ours. */
+/** Rejects servers that are known to lose messages or whose maximum payload is too small. */
 export function checkServer(version: string, payloadBytesMax: number): void {
   const parts = version.split(/[.-]/, 3).map(Number)
   const at = OLDEST_SERVER.findIndex((least, index) => parts[index] !== least)
@@ -68,8 +68,8 @@ export function checkServer(version: string, payloadBytesMax: number): void {
     throw unsafe(
       `nats-server ${version} can lose acknowledged writes: use ${OLDEST_SERVER.join('.')} or later`,
     )
-  if (payloadBytesMax < PAYLOAD_BYTES_LEAST)
-    throw unsafe(`max_payload is ${payloadBytesMax}, but the journal needs at least ${PAYLOAD_BYTES_LEAST}`)
+  if (payloadBytesMax < PAYLOAD_BYTES_MIN)
+    throw unsafe(`max_payload is ${payloadBytesMax}, but the journal needs at least ${PAYLOAD_BYTES_MIN}`)
 }
 
 function unsafe(message: string): KonorError {
@@ -83,8 +83,8 @@ interface Ports {
 }
 
 /**
- * As `openJetStream`, but goes on asking for half a minute: after a power cut all machines start at once, and the
- * servers of the log elect their leader first.
+ * Like `openJetStream`, but retries for 30 s. After a power failure all machines start at once, and the log's servers
+ * must elect a leader first.
  */
 export function awaitJetStream(
   address: NatsAddress,
@@ -92,20 +92,20 @@ export function awaitJetStream(
   { clock, random, logger }: Ports,
 ): Promise<JetStreamLogService> {
   let isLogged = false
-  return insist(new Waits(clock, random).begin(), async () => {
+  return retryWhileUnreachable(new Waits(clock, random).begin(), async () => {
     try {
       return await openJetStream(address, clientName, logger)
     } catch (thrown) {
       if (!isLogged && isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'))
-        logger.warn({}, `${thrown.message}; retrying for ${PATIENCE_MS / 1_000} s`)
+        logger.warn({}, `${thrown.message}; retrying for ${RETRY_BUDGET_MS / 1_000} s`)
       isLogged = true
       throw thrown
     }
   })
 }
 
-/** Says once why the servers let this client in no more, though it goes on asking. Ends with the connection. */
-export async function tellRefusals(connection: NatsConnection, logger: Logger): Promise<void> {
+/** Logs once why the servers reject this client, which keeps retrying. Resolves when the connection closes. */
+export async function logRejections(connection: NatsConnection, logger: Logger): Promise<void> {
   let isRefused = false
   for await (const event of connection.status()) {
     if (event.type === 'reconnect' && isRefused) {

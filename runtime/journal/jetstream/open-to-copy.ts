@@ -11,7 +11,7 @@ import { StreamJournal } from '../stream/stream-journal.ts'
 import { awaitJetStream } from './open-jetstream.ts'
 import type { NatsAddress } from './nats-address.ts'
 
-/** Leaders beat every two seconds. */
+/** Leaders send a heartbeat every two seconds. */
 const LISTEN_MS = 5_000
 
 interface Ports {
@@ -20,22 +20,22 @@ interface Ports {
   readonly logger: Logger
 }
 
-/** The journal of several centrals, which may go on meanwhile. Throws `KONOR_JOURNAL_UNFINISHED_COPY`. */
+/** Opens a shared journal as a copy source. Its centrals may keep running. Throws `KONOR_JOURNAL_UNFINISHED_COPY`. */
 export async function openStreamToCopy(address: NatsAddress, ports: Ports): Promise<CopySource> {
   const { service, source, isUnfinished } = await openStream(address, ports)
   if (isUnfinished) {
     await source.journal.close()
     throw unfinishedCopy('on NATS')
   }
-  const isLed = hearLeader(service, ports.clock)
-  return { ...source, isLed: () => isLed }
+  const isLed = detectLeader(service, ports.clock)
+  return { ...source, hasLeader: () => isLed }
 }
 
-/** A journal for the copy of another one: `KONOR_JOURNAL_LOCKED` when a central leads on it. */
+/** Opens a shared journal as a copy target. Throws `KONOR_JOURNAL_LOCKED` if it has an active leader. */
 export async function openStreamToFill(address: NatsAddress, ports: Ports): Promise<CopySource> {
   const { service, source: target, isUnfinished, isEmpty } = await openStream(address, ports)
-  // A leader has written its claim, and none leads on an unfinished copy.
-  if (isEmpty || isUnfinished || !(await hearLeader(service, ports.clock))) return target
+  // A leader has always written its claim, and an unfinished copy has no leader.
+  if (isEmpty || isUnfinished || !(await detectLeader(service, ports.clock))) return target
   await target.journal.close()
   throw new KonorError('KONOR_JOURNAL_LOCKED', 'the target journal has an active leader', {
     help: 'Stop all centrals that use that journal, or choose another journal with `--journal-name`.',
@@ -60,15 +60,15 @@ async function openStream(address: NatsAddress, ports: Ports) {
   }
 }
 
-/** Whether a leader beats within the time in which it would. */
-function hearLeader(service: LogService, clock: Clock): Promise<boolean> {
+/** Resolves to whether a leader heartbeat arrives within `LISTEN_MS`. */
+function detectLeader(service: LogService, clock: Clock): Promise<boolean> {
   return new Promise<boolean>(resolve => {
     const end = (outcome: boolean): void => {
       cancel()
       stop()
       resolve(outcome)
     }
-    const stop = service.listen(word => void (decodeBeat(word) !== undefined && end(true)))
+    const stop = service.listen(message => void (decodeBeat(message) !== undefined && end(true)))
     const cancel = clock.startTimer(LISTEN_MS, () => end(false))
   })
 }

@@ -20,14 +20,14 @@ const USED = permissionsOf(logNames('konor'))
 async function open(t: ExecutionContext, program: string, permissions: string) {
   const { url, servers } = await startNats(t, program, 1, { others: onlyUser(permissions) })
   const service = await openJetStream(natsAddressOf(url, { name: undefined }), 'test', silentLogger)
-  const said: string[] = []
-  const logger = { ...silentLogger, error: (_: object, message: string) => void said.push(message) }
+  const messages: string[] = []
+  const logger = { ...silentLogger, error: (_: object, message: string) => void messages.push(message) }
   const watch = service.watchPermissions({ clock: new VirtualClock(), logger, onLost() {} })
   t.teardown(() => service.close())
-  return { servers, service, watch, said }
+  return { servers, service, watch, said: messages }
 }
 
-test('the guide lists the very subjects that a central uses', t => {
+test('the guide lists exactly the subjects that central uses', t => {
   const [publish = '', subscribe = ''] = permissionsOfGuide().split('subscribe:')
   const listed = Object.entries({ publish, subscribe }).flatMap(([operation, text]) =>
     [...text.matchAll(/"(.+?)"/g)].map(([, subject]) => `${operation} ${subject}`),
@@ -35,35 +35,32 @@ test('the guide lists the very subjects that a central uses', t => {
   t.deepEqual(listed.toSorted(), USED.map(({ operation, subject }) => `${operation} ${subject}`).toSorted())
 })
 
-testWithNats(
-  'each vital permission is named once while it is away, and trying it stores nothing',
-  async (t, program) => {
-    const { servers, service, watch, said } = await open(t, program, permissionsOfGuide())
-    const heard: number[] = []
-    service.listen(word => heard.push(word.length))
-    const until = (count: number) =>
-      pollUntil(`${count} are missing`, () => watch.tryOut().then(() => watch.missing.length === count))
-    const vital = USED.filter(({ isVital }) => isVital)
-    for (const permission of vital) {
-      let before = ''
-      servers[0]?.reconfigure(all =>
-        withoutPermission((before = all), permission.operation, permission.subject),
-      )
-      await until(1)
-      await watch.tryOut()
-      t.deepEqual(watch.missing, [permission])
-      servers[0]?.reconfigure(() => before)
-      await until(0)
-    }
-    const lacks = vital.map(one => `the NATS user lacks permission to ${one.operation} to ${one.subject}`)
-    t.deepEqual(said, lacks)
-    await service.tell(Uint8Array.of(1, 2, 3))
-    await pollUntil('a subscription that was taken away hears again', () => heard.includes(3))
-    t.like((await service.fills(undefined))?.[0], { usedBytes: 0 })
-  },
-)
+testWithNats('reports each missing vital permission once, and probing stores nothing', async (t, program) => {
+  const { servers, service, watch, said: messages } = await open(t, program, permissionsOfGuide())
+  const received: number[] = []
+  service.listen(broadcast => received.push(broadcast.length))
+  const until = (count: number) =>
+    pollUntil(`${count} are missing`, () => watch.probe().then(() => watch.missing.length === count))
+  const vital = USED.filter(({ isVital }) => isVital)
+  for (const permission of vital) {
+    let before = ''
+    servers[0]?.reconfigure(all =>
+      withoutPermission((before = all), permission.operation, permission.subject),
+    )
+    await until(1)
+    await watch.probe()
+    t.deepEqual(watch.missing, [permission])
+    servers[0]?.reconfigure(() => before)
+    await until(0)
+  }
+  const lacks = vital.map(one => `the NATS user lacks permission to ${one.operation} to ${one.subject}`)
+  t.deepEqual(messages, lacks)
+  await service.broadcast(Uint8Array.of(1, 2, 3))
+  await pollUntil('a subscription that was taken away hears again', () => received.includes(3))
+  t.like((await service.usage(undefined))?.[0], { usedBytes: 0 })
+})
 
-testWithNats('a permission that opening needs is named in the error', async (t, program) => {
+testWithNats('the error names a missing permission that opening requires', async (t, program) => {
   for (const [operation, subject] of [
     ['publish', '$JS.API.STREAM.CREATE.KONOR-konor-values'],
     ['subscribe', '_INBOX.>'],

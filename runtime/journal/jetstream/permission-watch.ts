@@ -2,38 +2,44 @@ import { createInbox, headers, type NatsConnection } from '@nats-io/transport-no
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { LogNames } from './log-names.ts'
-import { deniedIn, lackOf, type Permission, permissionsOf, type UsedPermission } from './nats-permissions.ts'
+import {
+  deniedIn,
+  describeMissing,
+  type Permission,
+  permissionsOf,
+  type UsedPermission,
+} from './nats-permissions.ts'
 
-/** How often permissions are tried out again while one is missing. */
-const TRY_EVERY_MS = 3_000
-/** A permission that cannot be tried out counts as missing for so long after it was last refused. */
-const REMEMBERED_MS = 10 * 60_000
+/** Interval between probes while a permission is missing. */
+const PROBE_INTERVAL_MS = 3_000
+/** How long a permission that cannot be probed counts as missing after its last denial. */
+const DENIAL_TTL_MS = 10 * 60_000
 
 export interface PermissionWatchOptions {
   readonly connection: NatsConnection
   readonly names: LogNames
   readonly clock: Clock
   readonly logger: Logger
-  /** Subscribes again to what a server has refused or taken away. */
+  /** Renews the subscriptions that a server denied or revoked. */
   resubscribe(): void
-  /** A vital permission is found missing. */
+  /** Called when a vital permission is found missing. */
   onLost(): void
 }
 
-interface Refused {
+interface Denial {
   readonly permission: UsedPermission
   readonly atMs: number
   readonly round: number
 }
 
 /**
- * Knows which permissions the servers refuse this central. A server drops what it refuses and says so apart from the
- * message, so without this a central would only see that nothing comes back.
+ * Tracks the permissions that the servers deny this central. A server drops a denied message and reports the error out
+ * of band, so central would otherwise see only timeouts.
  */
 export class PermissionWatch {
   readonly #options: PermissionWatchOptions
-  readonly #refused = new Map<string, Refused>()
-  /** Counts the times that the vital permissions were tried out. */
+  readonly #refused = new Map<string, Denial>()
+  /** Number of probe rounds so far. */
   #round = 0
   #cancel: CancelTimer | undefined
   #isStopped = false
@@ -43,22 +49,24 @@ export class PermissionWatch {
     void this.#listen()
   }
 
-  /** What was refused, and not seen to work since. */
+  /** Permissions that were denied and have not been seen to work since. */
   get missing(): readonly UsedPermission[] {
-    const sinceMs = this.#options.clock.monotonicMs() - REMEMBERED_MS
+    const sinceMs = this.#options.clock.monotonicMs() - DENIAL_TTL_MS
     for (const [key, { permission, atMs }] of this.#refused)
       if (!permission.isVital && atMs < sinceMs) this.#refused.delete(key)
     return [...this.#refused.values()].map(({ permission }) => permission)
   }
 
-  /** Uses each vital permission once, to no effect. Never throws: without a server `missing` stays as it is. */
-  async tryOut(): Promise<void> {
+  /**
+   * Probes each vital permission once, without side effects. Never throws. Without a server, `missing` is unchanged.
+   */
+  async probe(): Promise<void> {
     const { connection, names, resubscribe, logger } = this.#options
     const round = ++this.#round
     try {
       resubscribe()
       for (const permission of permissionsOf(names)) if (permission.isVital) this.#use(permission)
-      // A server refuses before it answers a ping. The second ping gives `#listen` its turn.
+      // A server sends denials before it responds to a ping. The second ping lets `#listen` process them.
       await connection.flush()
       await connection.flush()
     } catch (err) {
@@ -83,17 +91,17 @@ export class PermissionWatch {
       return connection
         .subscribe(subject === '_INBOX.>' ? `${createInbox()}.*` : subject, { callback() {} })
         .unsubscribe()
-    // No stream stores a message that expects another one, and listeners ignore an empty word.
+    // A stream does not store a message that expects a different stream, and listeners ignore an empty broadcast.
     const unstorable = headers()
     unstorable.set('Nats-Expected-Stream', 'none')
     connection.publish(subject.replace(/>$/, 'none'), '', { headers: unstorable })
   }
 
-  /** Ends with the connection. */
+  /** Resolves when the connection closes. */
   async #listen(): Promise<void> {
     const { connection, names } = this.#options
     for await (const event of connection.status()) {
-      // Another server, or renewed credentials, may allow something else.
+      // A different server or renewed credentials may have different permissions.
       if (event.type === 'reconnect') this.#tryLater()
       const permission = event.type === 'error' ? deniedIn(event.error, names) : undefined
       if (permission !== undefined && !this.#isStopped) this.#note(permission)
@@ -106,7 +114,7 @@ export class PermissionWatch {
     const key = `${operation} ${subject}`
     const isNew = !this.#refused.has(key)
     this.#refused.set(key, { permission, atMs: clock.monotonicMs(), round: this.#round })
-    if (isNew) logger.error({ operation, subject }, lackOf([permission]))
+    if (isNew) logger.error({ operation, subject }, describeMissing([permission]))
     if (!isVital) return
     this.#tryLater()
     if (isNew) onLost()
@@ -114,9 +122,9 @@ export class PermissionWatch {
 
   #tryLater(): void {
     if (this.#isStopped) return
-    this.#cancel ??= this.#options.clock.startTimer(TRY_EVERY_MS, () => {
+    this.#cancel ??= this.#options.clock.startTimer(PROBE_INTERVAL_MS, () => {
       this.#cancel = undefined
-      void this.tryOut()
+      void this.probe()
     })
   }
 }

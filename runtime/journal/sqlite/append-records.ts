@@ -1,14 +1,14 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { conflict } from '../check-append.ts'
 import type { Blob, JournalHead, JournalRecord } from '../journal.ts'
-import { AppendView, type BlobRow, isOtherBase } from './append-view.ts'
+import { AppendView, type BlobRow, isBaseMismatch } from './append-view.ts'
 import { BlobRows, pagesOf } from './blob-rows.ts'
 import type { Connection } from './connection.ts'
 
-/** Differences are tried from the lines that are remembered, and then from those that are read anew. */
-const DIFFERENCE_ATTEMPTS = 2
+/** The first attempt computes deltas from cached chains, and the second from chains reread from the database. */
+const DELTA_ATTEMPTS = 2
 
-/** Writes the records of a journal, with the blobs that they name. */
+/** Writes journal records and the blobs that they reference. */
 export class RecordWriter {
   readonly #connection: Connection
   readonly #view: AppendView
@@ -20,30 +20,30 @@ export class RecordWriter {
     this.#blobRows = new BlobRows(connection)
   }
 
-  /** Before the first write, when the file is of our format. */
+  /** Call before the first write, after the file is upgraded to the current format. */
   begin(): Promise<void> {
     return this.#view.create()
   }
 
-  /** One commit; resolves when it is synced. Unless it is very large, it is one job of the thread pool. */
+  /** Commits once and resolves after the sync. This is a single thread pool job unless the append is very large. */
   async append(head: JournalHead, records: readonly JournalRecord[], blobs: readonly Blob[]): Promise<void> {
     const namedSeq = records.at(-1)?.seq ?? head.seq + 1
     if (records.length === 0 && blobs.length === 0) return
     const pages = pagesOf(blobs)
     for (let attempt = 1; ; attempt++) {
-      const isWhole = attempt > DIFFERENCE_ATTEMPTS
+      const isWhole = attempt > DELTA_ATTEMPTS
       try {
         return await this.#commit(pages, records, page =>
-          isWhole ? this.#blobRows.whole(page, namedSeq) : this.#blobRows.asDifferences(page, namedSeq),
+          isWhole ? this.#blobRows.whole(page, namedSeq) : this.#blobRows.asDeltas(page, namedSeq),
         )
       } catch (error) {
-        if (isWhole || !isOtherBase(error)) throw appendError(error, head)
+        if (isWhole || !isBaseMismatch(error)) throw appendError(error, head)
         this.#blobRows.forget()
       }
     }
   }
 
-  /** One record, within the caller's transaction. */
+  /** Inserts one record within the caller's transaction. */
   insert(record: JournalRecord): Promise<void> {
     return this.#view.insert([], [record])
   }
@@ -67,8 +67,8 @@ export class RecordWriter {
 
 function appendError(error: unknown, head: JournalHead): unknown {
   if (isKonorError(error, 'KONOR_JOURNAL_CONFLICT')) {
-    // The one constraint that a checked append can meet is the index of record ids: a sequence beyond the
-    // head that is there already is damage.
+    // The only constraint that a validated append can violate is the record ID index. An existing sequence number
+    // beyond the head means corruption.
     const cause = error.cause instanceof Error ? error.cause.message : ''
     if (cause.includes('record.id')) return conflict('a record id already exists in the journal', head, error)
     return new KonorError(
@@ -80,8 +80,8 @@ function appendError(error: unknown, head: JournalHead): unknown {
     )
   }
   if (isKonorError(error, 'KONOR_JOURNAL_IO')) {
-    // A failed write or sync may have left a whole commit in the log. After a full disk it cannot have: a
-    // commit's last page is the one that seals it, and it is written last.
+    // A failed write or sync may have left a complete commit in the log. A full disk cannot, because the page that
+    // seals a commit is written last.
     return new KonorError(
       'KONOR_JOURNAL_AMBIGUOUS',
       'the disk failed during an append: check whether its records were written before appending more',

@@ -1,6 +1,6 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JournalRecord } from '../journal.ts'
-import type { Line } from './blob-line.ts'
+import type { DeltaChain } from './delta-chain.ts'
 import {
   bindable,
   type Connection,
@@ -9,25 +9,28 @@ import {
   type SqlValue,
 } from './connection.ts'
 
-/** The blob at `index` of a line. */
+/** The blob at `index` of a delta chain. */
 export interface BlobRow {
-  readonly line: Line
+  readonly line: DeltaChain
   readonly index: number
   /**
-   * With a sequence the blob is stored, or only marked when it is there already. With null it has to be there exactly
-   * so, or the whole statement fails with an error that `isOtherBase` knows.
+   * With a sequence number, the blob is stored, or only marked if it exists. With null, it must already be stored
+   * exactly like this, or the whole statement fails with an error that `isBaseMismatch` recognizes.
    */
   readonly namedSeq: number | null
 }
 
-/** A statement holds on to its last values, so one with more bytes than this is not kept. */
-const KEPT_BYTES_MAX = 1024 * 1024
+/** A statement retains its last bound values, so one with more bytes than this is not cached. */
+const CACHED_BYTES_MAX = 1024 * 1024
 
-const OTHER_BASE = 'a base is not stored as it was'
-/** A row names its base by digest, since the base may get its key in the same statement. */
+const BASE_MISMATCH = 'a base is not stored as it was'
+/** A row references its base by digest, because the base may get its key in the same statement. */
 const BASE_KEY = `iif(typeof(new.base) = 'blob', (SELECT key FROM blob WHERE digest = new.base), new.base)`
 
-/** Temporary: it belongs to the connection, and the file knows nothing of it. A record uses the columns by position. */
+/**
+ * The view is temporary, so it belongs to the connection and is not stored in the file. Records use its columns by
+ * position.
+ */
 const VIEW_SQL = `
   CREATE TEMP VIEW IF NOT EXISTS appended (seq, name, bytes, base, time_ms, wall_ms, payload, outputs, hash)
     AS SELECT 0, 0, 0, 0, 0, 0, 0, 0, 0;
@@ -41,18 +44,18 @@ const VIEW_SQL = `
       ON CONFLICT (digest) DO UPDATE SET named_seq = max(named_seq, excluded.named_seq);
   END;
   CREATE TEMP TRIGGER IF NOT EXISTS expect_blob INSTEAD OF INSERT ON appended WHEN new.seq IS NULL BEGIN
-    SELECT RAISE(ABORT, '${OTHER_BASE}') WHERE NOT EXISTS
+    SELECT RAISE(ABORT, '${BASE_MISMATCH}') WHERE NOT EXISTS
       (SELECT 1 FROM blob WHERE digest = new.name AND bytes = new.bytes AND base IS ${BASE_KEY});
   END`
 
-export function isOtherBase(error: unknown): boolean {
-  return isKonorError(error, 'KONOR_JOURNAL_CONFLICT') && error.message.includes(OTHER_BASE)
+export function isBaseMismatch(error: unknown): boolean {
+  return isKonorError(error, 'KONOR_JOURNAL_CONFLICT') && error.message.includes(BASE_MISMATCH)
 }
 
 /**
- * Writes records and blobs with one statement, which outside of a transaction is one job of the thread pool, one
- * commit and one sync. A statement can insert into one table only, so it inserts into a view whose triggers pass each
- * row on. Statements are compiled for 1, 2, 4 … records, and unused rows are dropped: so there are eleven at most.
+ * Writes records and blobs in one statement, which outside a transaction is one thread pool job, one commit and one
+ * sync. A statement can insert into only one table, so it inserts into a view whose triggers forward each row.
+ * Statements are compiled for 1, 2, 4 … records and skip unused rows, so there are at most eleven.
  */
 export class AppendView {
   readonly #connection: Connection
@@ -62,7 +65,7 @@ export class AppendView {
     this.#connection = connection
   }
 
-  /** Before the first `insert`, outside of a transaction, and when the file is of our format. */
+  /** Call before the first `insert`, outside a transaction, after the file is upgraded to the current format. */
   create(): Promise<void> {
     return this.#connection.exec(VIEW_SQL)
   }
@@ -85,11 +88,11 @@ export class AppendView {
       )
       sizeBytes += payload.length + outputs.length
     }
-    // The client sets the parameters of the rows that get no values to null.
-    const room = 2 ** Math.ceil(Math.log2(Math.max(1, records.length)))
-    if (sizeBytes > KEPT_BYTES_MAX) return this.#connection.run(insertSql(room), values)
-    const statement = this.#statements.get(room) ?? (await this.#connection.prepare(insertSql(room)))
-    this.#statements.set(room, statement)
+    // The client binds null to the parameters of unused rows.
+    const capacity = 2 ** Math.ceil(Math.log2(Math.max(1, records.length)))
+    if (sizeBytes > CACHED_BYTES_MAX) return this.#connection.run(insertSql(capacity), values)
+    const statement = this.#statements.get(capacity) ?? (await this.#connection.prepare(insertSql(capacity)))
+    this.#statements.set(capacity, statement)
     await statement.run(values)
   }
 
@@ -100,9 +103,9 @@ export class AppendView {
 }
 
 /**
- * All blobs as two values, since the client takes microseconds to bind each one. `bytes` has for each blob its digest,
- * what is stored of it, and the digest of its base if it has one. `places` is JSON, with for each blob its `namedSeq`,
- * where it begins (from 1), how much is stored, and null (as it is), 0 (packed) or 1 (a difference).
+ * Packs all blobs into two values, because binding each value takes microseconds. For each blob, `bytes` holds its
+ * digest, its stored bytes and the digest of its base, if any. `places` is JSON with each blob's `namedSeq`, 1-based
+ * offset, stored length and form: null (raw), 0 (compressed) or 1 (delta).
  */
 function joined(blobs: readonly BlobRow[]): { readonly places: string; readonly bytes: Buffer } {
   const pieces: Uint8Array[] = []

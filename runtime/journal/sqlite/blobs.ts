@@ -1,28 +1,28 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { type Line, readLine } from './blob-line.ts'
+import { type DeltaChain, readDeltaChain } from './delta-chain.ts'
 import { type Connection, digestBytes, digestIn, type SqlRow } from './connection.ts'
 
 const ROWS_PER_STATEMENT = 128
 
-/** The bytes of a blob, checked against its digest. */
+/** Reads a blob and verifies its digest. */
 export async function readBlob(connection: Connection, digest: Digest): Promise<Uint8Array | undefined> {
   const row = await rowOf(connection, digest)
   if (row === undefined) return undefined
-  const blob = (await soundLine(connection, row))?.at(-1)
+  const blob = (await verifiedChain(connection, row))?.at(-1)
   if (blob !== undefined) return blob.bytes
   const what = `the journal is damaged: blob ${digest} does not match its digest`
   throw new KonorError('KONOR_JOURNAL_CORRUPT', what, { details: { digest } })
 }
 
-/** A row's blob, last, with those it was made from; undefined when it does not come to what its digest says. */
-export async function soundLine(
+/** Returns a row's chain, with its blob last, or undefined if the blob does not match its digest. */
+export async function verifiedChain(
   connection: Connection,
   row: SqlRow,
-  held?: Map<number, Line>,
-): Promise<Line | undefined> {
+  held?: Map<number, DeltaChain>,
+): Promise<DeltaChain | undefined> {
   try {
-    const line = await readLine(connection, row, held)
+    const line = await readDeltaChain(connection, row, held)
     const blob = line.at(-1)
     return blob !== undefined && digestOfBytes(blob.bytes) === digestIn(row, 'digest') ? line : undefined
   } catch (error) {
@@ -31,14 +31,14 @@ export async function soundLine(
   }
 }
 
-/** As with records, a miss of the index is checked in the table. */
+/** As with records, an index miss is confirmed by a table scan. */
 async function rowOf(connection: Connection, digest: Digest): Promise<SqlRow | undefined> {
   const key = digestBytes(digest)
-  const [row] = await (await connection.kept('SELECT * FROM blob WHERE digest = ?')).all([key])
+  const [row] = await (await connection.cached('SELECT * FROM blob WHERE digest = ?')).all([key])
   return row ?? (await connection.get('SELECT * FROM blob NOT INDEXED WHERE digest = ?', [key]))
 }
 
-/** Marks the blobs that are there as named by `namedSeq`, and returns the digests of the others. */
+/** Marks existing blobs as referenced at `namedSeq`, and returns the digests of the missing ones. */
 export async function markBlobs(
   connection: Connection,
   digests: readonly Digest[],
@@ -60,17 +60,17 @@ export async function markBlobs(
   return unknown
 }
 
-/** The lines of those blobs that are there and sound: on a damaged one nothing more may rest. */
-export async function soundLines(
+/** Returns the chains of the blobs that exist and are intact. A damaged blob must not become a base. */
+export async function verifiedChains(
   connection: Connection,
   digests: readonly Digest[],
-): Promise<Map<Digest, Line>> {
-  const lines = new Map<Digest, Line>()
+): Promise<Map<Digest, DeltaChain>> {
+  const lines = new Map<Digest, DeltaChain>()
   if (digests.length === 0) return lines
   const among = digests.map(() => '?').join(', ')
   const rows = await connection.all(`SELECT * FROM blob WHERE digest IN (${among})`, digests.map(digestBytes))
   for (const row of rows) {
-    const line = await soundLine(connection, row)
+    const line = await verifiedChain(connection, row)
     if (line !== undefined) lines.set(digestIn(row, 'digest'), line)
   }
   return lines

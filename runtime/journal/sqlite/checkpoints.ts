@@ -1,6 +1,6 @@
 import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { CHECKPOINT_BYTES_MAX, type Checkpoint } from '../journal.ts'
-import { outdated } from '../retention.ts'
+import { checkpointsToDelete } from '../retention.ts'
 import {
   bytesIn,
   type Connection,
@@ -10,9 +10,9 @@ import {
   type SqlRow,
   type SqlValue,
 } from './connection.ts'
-import { pack, unpack } from './blob-line.ts'
+import { pack, unpack } from './delta-chain.ts'
 
-/** A checkpoint as it is stored, made before its turn comes: packing a large state takes a while. */
+/** A checkpoint in stored form. It is prepared outside the queue, because compressing a large state is slow. */
 export interface StoredCheckpoint {
   readonly seq: number
   readonly values: readonly SqlValue[]
@@ -32,7 +32,7 @@ export function writeCheckpoint(connection: Connection, { values }: StoredCheckp
   )
 }
 
-/** Stores a checkpoint and lets go of old ones, but never of the anchor's. */
+/** Stores a checkpoint and deletes old ones, except the anchor's. */
 export async function insertCheckpoint(
   connection: Connection,
   checkpoint: StoredCheckpoint,
@@ -41,7 +41,7 @@ export async function insertCheckpoint(
   await connection.transaction(async () => {
     await writeCheckpoint(connection, checkpoint)
     const rows = await connection.all('SELECT seq FROM checkpoint ORDER BY seq DESC')
-    for (const seq of outdated(
+    for (const seq of checkpointsToDelete(
       rows.map(row => numberIn(row, 'seq')),
       anchorSeq,
     ))
@@ -49,7 +49,7 @@ export async function insertCheckpoint(
   })
 }
 
-/** The newest whole checkpoint at or below `atSeq`; `onDamaged` hears of each newer one that is passed over. */
+/** Returns the newest intact checkpoint at or below `atSeq`. Calls `onDamaged` for each newer one that it skips. */
 export async function readCheckpoint(
   connection: Connection,
   atSeq: number,
@@ -62,15 +62,15 @@ export async function readCheckpoint(
     ])
     if (row === undefined) return undefined
     const seq = numberIn(row, 'seq')
-    const checkpoint = await wholeCheckpoint(row, seq)
+    const checkpoint = await verifiedCheckpoint(row, seq)
     if (checkpoint !== undefined) return checkpoint
     onDamaged(seq)
     limit = seq - 1
   }
 }
 
-/** The checkpoint in a row; undefined when its seal does not fit. */
-export async function wholeCheckpoint(row: SqlRow, seq: number): Promise<Checkpoint | undefined> {
+/** Returns the checkpoint in a row, or undefined if its seal does not match. */
+export async function verifiedCheckpoint(row: SqlRow, seq: number): Promise<Checkpoint | undefined> {
   const state = await stateIn(row)
   if (state === undefined) return undefined
   const checkpoint = { seq, stateHash: digestIn(row, 'state_hash'), state }
@@ -80,7 +80,7 @@ export async function wholeCheckpoint(row: SqlRow, seq: number): Promise<Checkpo
 async function stateIn(row: SqlRow): Promise<Uint8Array | undefined> {
   const stored = bytesIn(row, 'state')
   if (row['packed'] !== 1) return stored
-  // What cannot be unpacked is damaged, and is passed over like a state that its seal does not fit.
+  // Skip a state that cannot be decompressed, like one whose seal does not match.
   return unpack(stored, CHECKPOINT_BYTES_MAX).catch(() => undefined)
 }
 

@@ -5,27 +5,26 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { journalError } from './journal-error.ts'
 
-// The package exports its client as the default, and declares the members of that as exports of their own.
-/** The npm client `sqlite3`. */
+// The package has a default export at runtime, but its types declare named exports.
 export const sqlite3 = (declared as unknown as { readonly default: typeof declared }).default
 
 export type SqlValue = number | string | Uint8Array | null
 export type SqlRow = Readonly<Record<string, unknown>>
 
-/** The ways to open a file for reading only, as parameters of its URI. */
-const READINGS = {
-  /** Nobody changes the file: it is read without its lock and its log. */
+/** The read-only open modes, as URI parameters. */
+const READ_MODES = {
+  /** The file does not change, so it is read without its lock or log. */
   still: '?immutable=1',
-  /** With its log and without locks: a log can be read only under a lock for writing, which such a file refuses. */
+  /** Reads the log without locks. Reading a log normally needs a write lock, which a read-only file denies. */
   'with-log': '?vfs=unix-none',
   locked: '',
 } as const
 
-export type ReadMode = keyof typeof READINGS
+export type ReadMode = keyof typeof READ_MODES
 
 /**
- * One connection of the npm client `sqlite3` with promises in place of callbacks. Statements run on the
- * thread pool. Every failure is a coded error of the journal with SQLite's own as its cause.
+ * A promise-based connection of the `sqlite3` npm client. Statements run on the thread pool. Every failure is a coded
+ * journal error with SQLite's error as its cause.
  */
 export class Connection {
   readonly #database: Database
@@ -35,14 +34,14 @@ export class Connection {
     this.#database = database
   }
 
-  /** Opens `file`, or creates it when `create` is set. Nothing is read from it yet. */
+  /** Opens `file`, or creates it if `create` is set. Does not read from it yet. */
   static open(
     file: string,
     { create, reading }: { readonly create: boolean; readonly reading?: ReadMode },
   ): Promise<Connection> {
     const access = reading === undefined ? sqlite3.OPEN_READWRITE : sqlite3.OPEN_READONLY | sqlite3.OPEN_URI
     const mode = access | sqlite3.OPEN_FULLMUTEX | (create ? sqlite3.OPEN_CREATE : 0)
-    const name = reading === undefined ? file : `${pathToFileURL(file).href}${READINGS[reading]}`
+    const name = reading === undefined ? file : `${pathToFileURL(file).href}${READ_MODES[reading]}`
     return new Promise((resolve, reject) => {
       const database = new sqlite3.Database(name, mode, error => {
         if (error === null) resolve(new Connection(database))
@@ -51,7 +50,7 @@ export class Connection {
     })
   }
 
-  /** How long a statement waits for another process's lock before it gives up. */
+  /** Sets how long a statement waits for another process's lock before failing. */
   setBusyTimeout(timeoutMs: number): void {
     this.#database.configure('busyTimeout', timeoutMs)
   }
@@ -75,7 +74,7 @@ export class Connection {
     return rows[0]
   }
 
-  /** Several statements without parameters, one after another, as one job. */
+  /** Runs several statements without parameters in order, as one job. */
   exec(sql: string): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#database.exec(sql, error => settle(error, sql, resolve, reject))
@@ -91,16 +90,16 @@ export class Connection {
   }
 
   /**
-   * A statement that stays compiled until the connection is closed: running it is one job of the thread pool, where
-   * `run` and `all` are two. For a bounded set of texts, and within a turn.
+   * Returns a statement that stays compiled until the connection closes. Running it takes one thread pool job, where
+   * `run` and `all` take two. Use it only for a bounded set of SQL texts, inside a queued operation.
    */
-  async kept(sql: string): Promise<PreparedStatement> {
+  async cached(sql: string): Promise<PreparedStatement> {
     const statement = this.#kept.get(sql) ?? (await this.prepare(sql))
     this.#kept.set(sql, statement)
     return statement
   }
 
-  /** Runs `work` in a transaction: committed when it resolves, rolled back when it rejects. */
+  /** Runs `work` in a transaction, which commits if it resolves and rolls back if it rejects. */
   async transaction<T>(work: () => Promise<T>): Promise<T> {
     await this.exec('BEGIN IMMEDIATE')
     try {
@@ -113,9 +112,9 @@ export class Connection {
     }
   }
 
-  /** Begins to copy this database, as it is then and becomes meanwhile, into a new file. */
+  /** Starts copying this database into a new file, including writes made during the copy. */
   startCopy(file: string): Promise<DatabaseCopy> {
-    // The client has this method, its declarations do not.
+    // The client has this method, but its types omit it.
     const source = this.#database as Database & CopySource
     return new Promise((resolve, reject) => {
       const copy = source.backup(file, error => {
@@ -136,7 +135,7 @@ export class Connection {
     try {
       await this.exec('ROLLBACK')
     } catch (error) {
-      // SQLite rolls back by itself after a full disk or a failed write; then there is nothing left to roll back.
+      // SQLite rolls back automatically after a full disk or a failed write.
       const { message } = error instanceof Error ? error : new Error(String(error))
       if (message.includes('no transaction is active')) return
       throw new KonorError('KONOR_JOURNAL_IO', 'cannot roll back a failed transaction: restart central', {
@@ -155,7 +154,7 @@ interface NativeCopy {
   finish(finished: () => void): void
 }
 
-/** A copy under way (SQLite's online backup). Pages that its source writes between two steps are carried over. */
+/** A SQLite online backup in progress. It includes pages that the source writes between steps. */
 class DatabaseCopy {
   readonly #copy: NativeCopy
 
@@ -163,7 +162,7 @@ class DatabaseCopy {
     this.#copy = copy
   }
 
-  /** Copies so many pages more; resolves to true when none is left. */
+  /** Copies up to `pages` more pages. Resolves to true when none remain. */
   step(pages: number): Promise<boolean> {
     return new Promise((resolve, reject) => {
       this.#copy.step(pages, (error, done) => settle(error, 'copy', () => resolve(done), reject))
@@ -177,7 +176,6 @@ class DatabaseCopy {
   }
 }
 
-/** A statement that is compiled once and run often. */
 export class PreparedStatement {
   readonly #statement: Statement
   readonly #sql: string
@@ -202,14 +200,14 @@ export class PreparedStatement {
   }
 
   finalize(): Promise<void> {
-    // The callback carries no error of its own: it repeats the last run's, which its caller has.
+    // The callback only repeats the last run's error, which its caller already has.
     return new Promise(resolve => {
       this.#statement.finalize(() => resolve())
     })
   }
 }
 
-/** The client tells a blob by its class: a plain Uint8Array is wrapped, without a copy. */
+/** The client recognizes a blob by its class, so this wraps a plain `Uint8Array` in a Buffer without copying. */
 export function bindable(value: SqlValue): SqlValue {
   if (!(value instanceof Uint8Array) || Buffer.isBuffer(value)) return value
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
@@ -222,7 +220,7 @@ function settle(error: Error | null, sql: string, resolve: () => void, reject: (
 
 const DIGEST_BYTES = 32
 
-// SQLite stores a value's type beside the value, so damage can turn a number into a text: no column is believed.
+// SQLite stores a type with each value, so damage can turn a number into text. Every column is checked.
 
 export function numberIn(row: SqlRow, column: string): number {
   const value = row[column]
@@ -236,7 +234,7 @@ export function textIn(row: SqlRow, column: string): string {
   throw damaged(column, 'text')
 }
 
-/** The column's bytes as a plain Uint8Array over the same memory. */
+/** Returns the column's bytes as a plain `Uint8Array` over the same memory. */
 export function bytesIn(row: SqlRow, column: string): Uint8Array {
   const value = row[column]
   if (!(value instanceof Uint8Array)) throw damaged(column, 'bytes')
@@ -249,7 +247,7 @@ export function digestIn(row: SqlRow, column: string): Digest {
   return value.toString('hex') as Digest
 }
 
-/** A digest as it is stored: its 32 bytes. */
+/** Returns a digest in its stored form of 32 bytes. */
 export function digestBytes(digest: Digest): Buffer {
   return Buffer.from(digest, 'hex')
 }

@@ -7,13 +7,13 @@ import { HeadWitness } from './head-witness.ts'
 
 const seen = (seq: number) => ({ seq, hash: digestOfBytes(Uint8Array.of(seq % 256)) })
 
-test('a witness tells the last head it noted', async t => {
+test('a witness returns the last head that it recorded', async t => {
   const file = join(await temporaryDirectory(t), 'head')
   t.is(HeadWitness.read(file), undefined)
   const witness = HeadWitness.start(file, seen(0))
   t.deepEqual(HeadWitness.read(file), seen(0))
   for (const seq of [1, 2, 3, 1_000_000_007]) {
-    witness.note(seen(seq))
+    witness.record(seen(seq))
     t.deepEqual(HeadWitness.read(file), seen(seq), 'also while it is open: a killed process closes nothing')
   }
   witness.close()
@@ -21,11 +21,11 @@ test('a witness tells the last head it noted', async t => {
   t.deepEqual(HeadWitness.read(file), seen(5), 'a new start replaces both slots')
 })
 
-test('a torn slot leaves the other one; two torn slots are damage', async t => {
+test('one torn slot falls back to the other, and two torn slots are corruption', async t => {
   const file = join(await temporaryDirectory(t), 'head')
   const witness = HeadWitness.start(file, seen(1))
-  witness.note(seen(2))
-  witness.note(seen(3))
+  witness.record(seen(2))
+  witness.record(seen(3))
   witness.close()
   const whole = await readFile(file)
   for (const [slot, other] of [

@@ -2,7 +2,7 @@ import { closeSync, constants, fsyncSync, openSync, readSync, writeSync } from '
 import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
-/** What a witness saw: the head of the journal after an acknowledged append. */
+/** The head of the journal after an acknowledged append. */
 export interface Witnessed {
   readonly seq: number
   readonly hash: Digest
@@ -12,26 +12,28 @@ const SLOT_BYTES = 128
 const SLOTS = 2
 
 /**
- * A small file beside the database that names the last acknowledged record, because SQLite cannot: when a bit
- * of its write-ahead log flips, or the log is gone, it takes everything from there on as never committed,
- * without a word.
+ * A small file next to the database that records the last acknowledged record. SQLite cannot do this: if its
+ * write-ahead log is damaged or missing, it silently treats the rest as never committed.
  *
- * It is written after each commit and before the acknowledgement, in place, into two slots in turn, and not
- * synced: so it may fall behind the journal (a crash between the two, a power cut), but never names what was
- * not durable. A journal that lacks what its witness saw has lost acknowledged records.
+ * The witness is overwritten after each commit and before the acknowledgement, alternating between two slots, without
+ * a sync. It may lag the journal after a crash or power failure, but never references a record that was not durable. A
+ * journal without the witnessed record has therefore lost acknowledged records.
  */
 export class HeadWitness {
   readonly #descriptor: number
-  #turn = 0
+  #slot = 0
 
   private constructor(descriptor: number) {
     this.#descriptor = descriptor
   }
 
-  /** What `file` says: undefined when it was never written. Throws `KONOR_JOURNAL_CORRUPT` when no slot is whole. */
+  /**
+   * Reads `file`. Returns undefined if it was never written, and throws `KONOR_JOURNAL_CORRUPT` if neither slot is
+   * intact.
+   */
   static read(file: string): Witnessed | undefined {
     const bytes = Buffer.alloc(SLOT_BYTES * SLOTS)
-    const descriptor = openIfThere(file)
+    const descriptor = openIfExists(file)
     if (descriptor === undefined) return undefined
     try {
       readSync(descriptor, bytes, 0, bytes.length, 0)
@@ -40,7 +42,7 @@ export class HeadWitness {
     }
     const slots = [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))]
     const newest = slots.filter(slot => slot !== undefined).sort((a, b) => b.seq - a.seq)[0]
-    // One slot may be torn by a power cut. The other one is then whole, and no older than one append.
+    // A power failure may tear one slot. The other is then intact and at most one append older.
     if (newest !== undefined) return newest
     throw new KonorError(
       'KONOR_JOURNAL_CORRUPT',
@@ -48,23 +50,23 @@ export class HeadWitness {
     )
   }
 
-  /** Starts a witness that has seen `head`, in both slots and durably. */
+  /** Starts a witness by durably writing `head` to both slots. */
   static start(file: string, head: Witnessed): HeadWitness {
     const descriptor = openSync(file, constants.O_RDWR | constants.O_CREAT, 0o600)
     const witness = new HeadWitness(descriptor)
-    witness.note(head)
-    witness.note(head)
+    witness.record(head)
+    witness.record(head)
     fsyncSync(descriptor)
     return witness
   }
 
   /**
-   * Synchronous on purpose: a write of one sector into the page cache takes a few microseconds, a trip
-   * through the thread pool ten times that, and it is on the way of every append.
+   * Deliberately synchronous, because it is on the path of every append. Writing one sector to the page cache takes a
+   * few microseconds, and a thread pool round trip ten times that.
    */
-  note(head: Witnessed): void {
-    writeSync(this.#descriptor, encodeSlot(head), 0, SLOT_BYTES, this.#turn * SLOT_BYTES)
-    this.#turn = (this.#turn + 1) % SLOTS
+  record(head: Witnessed): void {
+    writeSync(this.#descriptor, encodeSlot(head), 0, SLOT_BYTES, this.#slot * SLOT_BYTES)
+    this.#slot = (this.#slot + 1) % SLOTS
   }
 
   close(): void {
@@ -89,7 +91,7 @@ function checksum(body: string): string {
   return digestOfBytes(Buffer.from(body, 'latin1')).slice(0, 16)
 }
 
-function openIfThere(file: string): number | undefined {
+function openIfExists(file: string): number | undefined {
   try {
     return openSync(file, constants.O_RDONLY)
   } catch (error) {

@@ -9,7 +9,7 @@ const codes: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   SQLITE_FULL: ['KONOR_JOURNAL_FULL', 'no disk space left for the journal: free some and try again'],
   SQLITE_NOTADB: ['KONOR_JOURNAL_FOREIGN', 'the file is not a journal, or its first page is damaged'],
   SQLITE_CORRUPT: ['KONOR_JOURNAL_CORRUPT', 'the journal is damaged: restore a backup'],
-  // Our statements are constant: one that does not fit the file means that the file's schema was damaged.
+  // The statements are constant, so one that does not fit the file indicates a damaged schema.
   SQLITE_ERROR: ['KONOR_JOURNAL_CORRUPT', 'the journal does not have the expected tables'],
   SQLITE_CONSTRAINT: ['KONOR_JOURNAL_CONFLICT', 'the record already exists in the journal'],
   SQLITE_MISMATCH: ['KONOR_JOURNAL_CORRUPT', 'the journal does not have the expected columns'],
@@ -17,7 +17,7 @@ const codes: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   SQLITE_NOMEM: ['KONOR_JOURNAL_IO', 'not enough memory to read or write the journal'],
 }
 
-/** A failure of SQLite as an error of the journal, its cause kept. What is not known by name is the disk's fault. */
+/** Wraps a SQLite error in a journal error. Unknown codes count as disk errors. */
 export function journalError(cause: Error, doing: string): KonorError {
   const sqliteCode = 'code' in cause && typeof cause.code === 'string' ? cause.code : 'SQLITE_IOERR'
   const [code, advice] = codes[sqliteCode] ?? [
@@ -30,14 +30,14 @@ export function journalError(cause: Error, doing: string): KonorError {
 
 const fullCodes = new Set(['ENOSPC', 'EDQUOT', 'EFBIG'])
 
-/** Whether a file operation failed for want of space: of the disk, of a quota, or of a limit on file sizes. */
+/** Whether a file operation failed because of a full disk, a quota or a file size limit. */
 export function isOutOfSpace(error: unknown): boolean {
   return (
     error instanceof Error && 'code' in error && typeof error.code === 'string' && fullCodes.has(error.code)
   )
 }
 
-/** Runs `work`; a failure of the file system becomes a coded error of the journal. */
+/** Runs `work` and converts file system errors to coded journal errors. */
 export async function withCodedErrors<T>(doing: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()

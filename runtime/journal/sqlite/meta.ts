@@ -3,15 +3,14 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { GENESIS, GENESIS_HASH } from '../record-hash.ts'
 import { type Connection, digestBytes, digestIn, numberIn } from './connection.ts'
 
-/** Where the kept history begins: the last record that was dropped. Sequence 0 when nothing ever was. */
+/** The last dropped record, after which the retained history starts. `seq` is 0 if nothing was dropped. */
 export interface Anchor {
   readonly seq: number
   readonly hash: Digest
 }
 
-/** What a journal knows of itself beside its records. */
 export interface JournalMeta {
-  /** The timeline that the next record belongs to, if it is later than the last record's. */
+  /** The timeline of the next record, if it is later than the last record's. */
   readonly timeline: number
   readonly anchor: Anchor
 }

@@ -4,26 +4,26 @@ import { Connection, numberIn, type ReadMode, textIn } from './connection.ts'
 import { NEW_META, writeMeta } from './meta.ts'
 
 export const PAGE_BYTES = 4096
-/** Pages of the write-ahead log after which a commit also copies them into the database file. */
+/** Write-ahead log size, in pages, at which a commit also checkpoints into the database file. */
 export const WAL_PAGES = 1_000
-/** Two processes that start at once each hold a shared lock for a moment; one of them must outlast it. */
+/** Two processes that start together each hold a shared lock briefly, and one must outwait the other. */
 const BUSY_TIMEOUT_MS = 200
 
 export interface DatabaseOptions {
-  /** Make the database when there is none; otherwise that is `KONOR_JOURNAL_MISSING`. */
+  /** Creates a missing database instead of throwing `KONOR_JOURNAL_MISSING`. */
   readonly create: boolean
-  /** Beyond this the file does not grow: `KONOR_JOURNAL_FULL`. Default: as far as its file system allows. */
+  /** Maximum file size, beyond which writes fail with `KONOR_JOURNAL_FULL`. Default: the file system's limit. */
   readonly sizeBytesMax?: number
-  /** Opens it for reading only. */
+  /** Opens the database read-only. */
   readonly reading?: ReadMode
 }
 
 /**
- * Opens a journal's database as its only user, in any process, until it is closed; another one is
- * `KONOR_JOURNAL_LOCKED`. Tells a journal from a foreign file before it changes anything.
+ * Opens a journal's database exclusively across all processes. A second open throws `KONOR_JOURNAL_LOCKED`. Recognizes
+ * a foreign file before changing anything.
  */
 export async function openDatabase(file: string, options: DatabaseOptions): Promise<Connection> {
-  if (!options.create && !(await isThere(file))) {
+  if (!options.create && !(await pathExists(file))) {
     throw new KonorError('KONOR_JOURNAL_MISSING', `no journal found at ${file}`)
   }
   const connection = await Connection.open(file, options)
@@ -47,7 +47,7 @@ export async function openDatabase(file: string, options: DatabaseOptions): Prom
   }
 }
 
-/** Whether the file is empty still. Throws unless it is that, or a journal of a format that we know. */
+/** Returns whether the file is still empty. Throws unless it is empty or a journal in a known format. */
 async function identify(connection: Connection, file: string): Promise<boolean> {
   const applicationId = await pragma(connection, 'application_id')
   const formatVersion = await pragma(connection, 'user_version')
@@ -95,15 +95,15 @@ async function createTables(connection: Connection): Promise<void> {
 }
 
 /**
- * Makes a journal of an older format one of ours, before the first thing is written that an older program would
- * misread: from then on it refuses the file by name.
+ * Upgrades a journal to the current format. Call it before writing anything that an older release would misread. Older
+ * releases then reject the file with an explicit error.
  */
 export async function upgradeDatabase(connection: Connection): Promise<void> {
   if ((await pragma(connection, 'user_version')) === FORMAT_VERSION) return
   await connection.transaction(() => connection.exec(UPGRADE))
 }
 
-/** The header and the schema hold what we wrote: a flipped bit there would make SQLite misread sound pages. */
+/** Verifies the header and the schema. A flipped bit there would make SQLite misread intact pages. */
 async function assertSchema(connection: Connection): Promise<void> {
   const rows = await connection.all('SELECT name, sql FROM sqlite_schema')
   const found = new Map(rows.map(row => [textIn(row, 'name'), textIn(row, 'sql')]))
@@ -124,7 +124,7 @@ function foreign(file: string, why: string): KonorError {
   return new KonorError('KONOR_JOURNAL_FOREIGN', `${file} is not a journal: ${why}`)
 }
 
-export async function isThere(file: string): Promise<boolean> {
+export async function pathExists(file: string): Promise<boolean> {
   try {
     await stat(file)
     return true
@@ -134,24 +134,26 @@ export async function isThere(file: string): Promise<boolean> {
   }
 }
 
-/** 'KNRJ' in the database header: what tells a journal from any other SQLite file. */
+/** 'KNRJ' in the database header distinguishes a journal from other SQLite files. */
 const APPLICATION_ID = 0x4b4e524a
 /**
- * In the header as `user_version`. A change of any table, or of the record hash, is a new format. The second one
- * stores blobs as differences, and checkpoints packed (ADR 16).
+ * Stored in the header as `user_version`. Any change to a table or to the record hash is a new format. Format 2 stores
+ * blobs as deltas and compresses checkpoints (ADR 16).
  */
 export const FORMAT_VERSION = 2
 
 /**
- * The tables, by name, exactly as they stand in `sqlite_schema`: an opened file is compared with this text,
- * so that a damaged schema is found before it is used.
+ * The tables by name, exactly as they appear in `sqlite_schema`. An opened file is compared with this text to detect a
+ * damaged schema before use.
  *
- * `record.prev_hash` is not stored: it is the hash of the row before, or the anchor's. `blob.named_seq` is
- * the last sequence whose append named the blob, and `blob.base` says what `bytes` is: null, the blob as it is;
- * 0, the blob packed; otherwise a packed difference to the blob of that key. `checkpoint.packed` is 1 when
- * `state` is. `segment` lists the archive files in use, whose records are no rows any more; `archive` holds
- * those files' bytes, in a backup only. `meta` has one row; `seal` is a digest of what stands before it,
- * `settled` counts the ambiguous commits that were settled.
+ * - `record.prev_hash` is not stored. It is the hash of the previous row or of the anchor.
+ * - `blob.named_seq` is the last sequence number whose append referenced the blob.
+ * - `blob.base` defines `bytes`: raw if null, compressed if 0, otherwise a compressed delta against the blob with that
+ *   key.
+ * - `checkpoint.packed` is 1 if `state` is compressed.
+ * - `segment` lists the archive files in use, whose records are no longer rows. `archive` holds their bytes, only in a
+ *   backup.
+ * - `meta` has one row. `seal` is a digest of the preceding columns, and `settled` counts resolved ambiguous commits.
  */
 export const SCHEMA: Readonly<Record<string, string>> = {
   record: `CREATE TABLE record (
@@ -200,10 +202,10 @@ export const SCHEMA: Readonly<Record<string, string>> = {
 )`,
 }
 
-/** What the second format added, as SQLite writes it into the schema: a comma before the last bracket. */
+/** The columns that format 2 added, as SQLite writes them into the schema: after a comma, before the last bracket. */
 const ADDED: Readonly<Record<string, string>> = { blob: ', base INTEGER', checkpoint: ', packed INTEGER' }
 
-/** The tables of a journal of this format or an older one. */
+/** Returns the tables of the current or an older format. */
 export function schemaOf(formatVersion: number): Readonly<Record<string, string>> {
   if (formatVersion === FORMAT_VERSION) return SCHEMA
   return Object.fromEntries(
@@ -211,7 +213,7 @@ export function schemaOf(formatVersion: number): Readonly<Record<string, string>
   )
 }
 
-/** Makes a journal of the first format one of the second; what it holds stays as it is. */
+/** Upgrades a journal from format 1 to format 2 without changing its content. */
 const UPGRADE = [
   ...Object.entries(ADDED).map(([table, column]) => `ALTER TABLE ${table} ADD COLUMN ${column.slice(2)}`),
   `PRAGMA user_version = ${FORMAT_VERSION}`,

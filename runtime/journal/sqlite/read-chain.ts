@@ -10,61 +10,60 @@ import { readSegmentBytes } from './segments.ts'
 import type { SqliteStore } from './store.ts'
 
 /**
- * The records `fromSeq` to `toSeq`, verified link by link, in pieces: out of archived segments and then out
- * of rows. Takes one turn for each piece, so that appends and a compaction go on in between: `toSeq` is never
- * beyond the head, so what appends add is not seen, and rows that were archived meanwhile are read from their
- * segment.
+ * Yields records `fromSeq` to `toSeq` in verified batches, first from archived segments and then from rows. Each batch
+ * is a separate queued operation, so appends and compaction can run in between. `toSeq` never exceeds the head, so new
+ * appends are not seen. Rows archived meanwhile are read from their segment.
  */
-export async function* readPieces(
+export async function* readBatches(
   store: SqliteStore,
   fromSeq: number,
   toSeq: number,
 ): AsyncGenerator<readonly JournalRecord[]> {
-  assertKept(store, fromSeq)
+  assertRetained(store, fromSeq)
   if (fromSeq > toSeq) return
   let end = await chainEndBefore(store, fromSeq)
   while (end.seq < toSeq) {
-    const piece = await pieceAfter(store, end, toSeq)
-    if (piece.length === 0) throw missing(end.seq + 1)
-    const sound: JournalRecord[] = []
+    const batch = await batchAfter(store, end, toSeq)
+    if (batch.length === 0) throw missing(end.seq + 1)
+    const verified: JournalRecord[] = []
     let problem: string | undefined
-    for (const record of piece) {
+    for (const record of batch) {
       problem = linkProblem(end, record)
       if (problem !== undefined || record.seq > toSeq) break
-      if (record.seq >= fromSeq) sound.push(record)
+      if (record.seq >= fromSeq) verified.push(record)
       end = record
     }
-    // What comes before the damage is sound, and is given.
-    yield sound
+    // Yield the intact records that precede the damage.
+    yield verified
     if (problem !== undefined) throw damagedLink(end, problem)
-    if ((piece.at(-1)?.seq ?? 0) > toSeq) return
+    if ((batch.at(-1)?.seq ?? 0) > toSeq) return
   }
 }
 
-/** As `readPieces`, record by record. */
+/** Like `readBatches`, but record by record. */
 export async function* readChain(
   store: SqliteStore,
   fromSeq: number,
   toSeq: number,
 ): AsyncGenerator<JournalRecord> {
-  for await (const piece of readPieces(store, fromSeq, toSeq)) for (const record of piece) yield record
+  for await (const batch of readBatches(store, fromSeq, toSeq)) for (const record of batch) yield record
 }
 
-/** The segment that holds a sequence, if it is archived. */
+/** Returns the segment that contains `seq`, if it is archived. */
 function segmentOf(store: SqliteStore, seq: number): Segment | undefined {
   return store.segments.find(segment => segment.fromSeq <= seq && seq <= segment.toSeq)
 }
 
 /**
- * The next records after `end`: of one segment, or the rows of a page up to a large one, or that one alone,
- * so that at most one large record is in memory. Empty when there is none.
+ * Returns the next records after `end`: one segment, one page of rows up to a large record, or only that record. At
+ * most one large record is in memory. The result is empty if no record follows.
  */
-async function pieceAfter(store: SqliteStore, end: ChainEnd, toSeq: number): Promise<JournalRecord[]> {
+async function batchAfter(store: SqliteStore, end: ChainEnd, toSeq: number): Promise<JournalRecord[]> {
   const { connection, paths, turns } = store
   const seq = end.seq + 1
-  // Where it is, is looked up within the turn: a compaction changes rows and segments in one.
-  const found = await turns.take(async () => {
-    assertKept(store, seq)
+  // Locate the record within the queued operation, because compaction changes rows and segments together.
+  const found = await turns.run(async () => {
+    assertRetained(store, seq)
     const segment = segmentOf(store, seq)
     if (segment !== undefined)
       return { segment, bytes: await readSegmentBytes(connection, paths.segments, segment) }
@@ -96,17 +95,17 @@ function inlineRecords(rows: readonly SqlRow[], hashBefore: Digest): JournalReco
   return records
 }
 
-/** Where verification begins for a read from `fromSeq`: at the record before, or at the beginning of its segment. */
+/** Returns where verification starts for a read from `fromSeq`: the previous record, or the start of its segment. */
 async function chainEndBefore(store: SqliteStore, fromSeq: number): Promise<ChainEnd> {
   const { anchor } = store.meta
   const seq = Math.max((segmentOf(store, fromSeq)?.fromSeq ?? fromSeq) - 1, anchor.seq)
   if (seq === 0) return GENESIS
-  // What is not known of the record before is left at its least, which every successor is at or above.
+  // Unknown fields of the previous record get their minimum values, which every successor satisfies.
   if (seq === anchor.seq) return { ...GENESIS, seq, hash: anchor.hash }
   const archived = store.segments.find(segment => segment.toSeq === seq)
   if (archived !== undefined) return { ...GENESIS, seq, hash: archived.lastHash }
-  const row = await store.turns.take(() => readHashAt(store.connection, seq))
-  // Archived between the look and the turn: look again.
+  const row = await store.turns.run(() => readHashAt(store.connection, seq))
+  // The record was archived while the operation was queued, so retry.
   if (row === undefined && segmentOf(store, seq) !== undefined) return chainEndBefore(store, fromSeq)
   if (row === undefined) throw missing(seq)
   return {
@@ -118,7 +117,7 @@ async function chainEndBefore(store: SqliteStore, fromSeq: number): Promise<Chai
   }
 }
 
-function assertKept({ meta: { anchor } }: SqliteStore, seq: number): void {
+function assertRetained({ meta: { anchor } }: SqliteStore, seq: number): void {
   if (seq <= anchor.seq) throw compacted(anchor.seq)
 }
 
@@ -128,15 +127,15 @@ function missing(seq: number): KonorError {
   })
 }
 
-/** How many of the last records are verified whenever a journal is opened. `verifyJournal` does all. */
+/** Number of trailing records verified on every open. `verifyJournal` verifies all records. */
 const TAIL_RECORDS = 64
 
-/** Verifies the end of the chain, and the link at the newest checkpoint, where the reader will begin. */
+/** Verifies the tail of the chain, and the link at the newest checkpoint, where the reader will start. */
 export async function verifyTail(store: SqliteStore): Promise<void> {
   const { connection, head, meta, turns } = store
   const first = Math.max(meta.anchor.seq + 1, lastArchivedSeq(store) + 1)
   await drain(readChain(store, Math.max(first, head.seq - TAIL_RECORDS + 1), head.seq))
-  const row = await turns.take(() =>
+  const row = await turns.run(() =>
     connection.get('SELECT max(seq) AS seq FROM checkpoint WHERE seq >= ?', [first]),
   )
   if (row === undefined || row['seq'] === null) return
@@ -149,6 +148,6 @@ function lastArchivedSeq(store: SqliteStore): number {
 }
 
 async function drain(records: AsyncIterable<unknown>): Promise<void> {
-  // Reading verifies.
+  // Reading verifies the chain.
   for await (const record of records) void record
 }

@@ -3,19 +3,19 @@ import { dirname } from 'node:path'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JournalPaths } from '../journal-paths.ts'
 import { Connection } from './connection.ts'
-import { isThere, openDatabase } from './open-database.ts'
+import { pathExists, openDatabase } from './open-database.ts'
 
 const NOT_WRITABLE = new Set(['EROFS', 'EACCES', 'EPERM'])
 
 export interface ReadOnlyDatabase {
   readonly connection: Connection
-  /** `KONOR_JOURNAL_BUSY` when the files have changed since they were opened: what was read does not count then. */
+  /** Throws `KONOR_JOURNAL_BUSY` if the files changed since they were opened, which invalidates the read. */
   assertUnchanged(): Promise<void>
 }
 
-/** Whether there is a database that this process cannot open the usual way: by its mount, or by its permissions. */
+/** Whether a database exists that this process cannot write, because of its mount or its permissions. */
 export async function isReadOnly({ database }: JournalPaths): Promise<boolean> {
-  if (!(await isThere(database))) return false
+  if (!(await pathExists(database))) return false
   try {
     for (const path of [database, dirname(database)]) await access(path, constants.W_OK)
     return false
@@ -26,13 +26,13 @@ export async function isReadOnly({ database }: JournalPaths): Promise<boolean> {
 }
 
 /**
- * Opens a database without writing anything. The write-ahead log that a crash left is recovered in memory. Throws
- * `KONOR_JOURNAL_LOCKED` when a central runs on the same files, as under another mount.
+ * Opens a database without writing anything, and recovers a crashed write-ahead log in memory. Throws
+ * `KONOR_JOURNAL_LOCKED` if a central is running on the same files, for example through another mount.
  */
 export async function openReadOnly(paths: JournalPaths): Promise<ReadOnlyDatabase> {
   const { database, writeAheadLog } = paths
-  const hasLog = await isThere(writeAheadLog)
-  // SQLite would say no more than that it cannot open a file.
+  const hasLog = await pathExists(writeAheadLog)
+  // SQLite would report only that it cannot open a file.
   for (const file of hasLog ? [database, writeAheadLog] : [database]) await access(file, constants.R_OK)
   const before = await lastChanges(paths)
   await assertUnlocked(database)
@@ -47,7 +47,7 @@ export async function openReadOnly(paths: JournalPaths): Promise<ReadOnlyDatabas
   }
 }
 
-/** SQLite asks for a shared lock first, which a central refuses. What it tries next always fails without writing. */
+/** SQLite first requests a shared lock, which a running central blocks. Its next step always fails without writing. */
 async function assertUnlocked(database: string): Promise<void> {
   const connection = await Connection.open(database, { create: false, reading: 'locked' })
   try {
@@ -62,7 +62,7 @@ async function assertUnlocked(database: string): Promise<void> {
 async function lastChanges({ database, writeAheadLog }: JournalPaths): Promise<string> {
   const changes: number[] = []
   for (const file of [database, writeAheadLog]) {
-    if (!(await isThere(file))) continue
+    if (!(await pathExists(file))) continue
     const { mtimeMs, size } = await stat(file)
     changes.push(mtimeMs, size)
   }

@@ -20,7 +20,7 @@ export async function insertSegment(connection: Connection, segment: Segment): P
   )
 }
 
-/** A segment's bytes, unchecked: out of the database when that is a backup, else its file's. */
+/** Reads a segment's bytes without verifying them, from the database in a backup and otherwise from its file. */
 export async function readSegmentBytes(
   connection: Connection,
   directory: string,

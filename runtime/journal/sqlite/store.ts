@@ -7,13 +7,13 @@ import type { JournalHead } from '../journal.ts'
 import { GENESIS } from '../record-hash.ts'
 import type { Segment } from '../segment-file.ts'
 import { syncDirectory } from '../sync-directory.ts'
-import { Turns } from '../turns.ts'
+import { OperationQueue } from '../operation-queue.ts'
 import { type Connection, digestIn } from './connection.ts'
-import { hasRoom } from './has-room.ts'
+import { hasFreeSpace } from './has-free-space.ts'
 import { HeadWitness, type Witnessed } from './head-witness.ts'
 import { isOutOfSpace } from './journal-error.ts'
 import { type JournalMeta, readMeta } from './meta.ts'
-import { type DatabaseOptions, isThere, openDatabase } from './open-database.ts'
+import { type DatabaseOptions, pathExists, openDatabase } from './open-database.ts'
 import { isReadOnly, openReadOnly } from './read-only.ts'
 import { readHashAt, readLast } from './record-reader.ts'
 import { readSegments } from './segments.ts'
@@ -25,40 +25,42 @@ import {
 } from './write-ahead-log.ts'
 
 export interface StoreOptions {
-  /** Make the journal when there is none (default); otherwise that is `KONOR_JOURNAL_MISSING`. */
+  /** Creates a missing journal (default) instead of throwing `KONOR_JOURNAL_MISSING`. */
   readonly create?: boolean
-  /** The database file does not grow beyond this: `KONOR_JOURNAL_FULL`. Default: no bound but the disk's. */
+  /** Maximum database size, beyond which writes fail with `KONOR_JOURNAL_FULL`. Default: the disk's limit. */
   readonly sizeBytesMax?: number
   readonly logger?: Logger
 }
 
-/** An open journal's insides, for its own modules: every use of the connection is inside a turn. */
+/** The internals of an open journal, for its own modules. Every use of the connection must go through `turns`. */
 export interface SqliteStore {
   readonly paths: JournalPaths
   readonly connection: Connection
-  readonly turns: Turns
+  readonly turns: OperationQueue
   readonly logger: Logger
-  /** Undefined when the journal was opened for inspection: nothing may be written then. */
+  /** Undefined if the journal was opened for inspection, which forbids writes. */
   readonly witness: HeadWitness | undefined
-  /** What opening found wrong, when it was for inspection; otherwise that is thrown. */
+  /** The problem found while opening for inspection. A normal open throws it instead. */
   readonly openProblem: KonorError | undefined
-  /** Set on a read-only disk, where no lock keeps a central out. */
+  /** Set on a read-only disk, where no lock excludes a central. */
   readonly assertUnchanged?: () => Promise<void>
   meta: JournalMeta
   head: JournalHead
-  /** Archived segments in use, in rising order. */
+  /** Archived segments in use, in ascending order. */
   segments: readonly Segment[]
-  /** Set while somebody else reads the database file: it must not change, and no archive in use may go. */
-  still: { wasStill: boolean } | undefined
+  /**
+   * Set while another process reads the database file. The file must not change, and no archive in use may be removed.
+   */
+  snapshot: { isValid: boolean } | undefined
 }
 
-/** Opens the files of a journal and checks that nothing acknowledged is missing at its end. */
+/** Opens the files of a journal and checks that its tail has every acknowledged record. */
 export async function openStore(dataDir: string, options: StoreOptions = {}): Promise<SqliteStore> {
   const paths = journalPaths(dataDir)
   const { create = true, logger = silentLogger, ...bounds } = options
   const witnessed = HeadWitness.read(paths.witness)
   const acknowledged = witnessed !== undefined && witnessed.seq > 0
-  if (acknowledged && !(await isThere(paths.database))) {
+  if (acknowledged && !(await pathExists(paths.database))) {
     throw lost(`its database is missing, but record ${witnessed.seq} was acknowledged`, witnessed.seq)
   }
   if (await isReadOnly(paths))
@@ -67,7 +69,7 @@ export async function openStore(dataDir: string, options: StoreOptions = {}): Pr
       `${paths.directory} is read-only: check the mount options and this user's permissions`,
     )
   if (create) await makeDirectories(dataDir, paths)
-  const spare = await spareLog(paths)
+  const spare = await saveLogCopy(paths)
   try {
     const store = await recoverStore(paths, witnessed, logger, { create: create && !acknowledged, ...bounds })
     if (spare !== undefined) await rm(spare)
@@ -101,14 +103,14 @@ async function recoverStore(
     return {
       paths,
       connection,
-      turns: new Turns(),
+      turns: new OperationQueue(),
       logger,
       witness,
       openProblem: undefined,
       meta,
       head,
       segments,
-      still: undefined,
+      snapshot: undefined,
     }
   } catch (error) {
     await connection.close()
@@ -116,42 +118,45 @@ async function recoverStore(
   }
 }
 
-/** What a dead process committed but had not synced. On a full disk it stays in the log, which is synced instead. */
+/**
+ * Makes durable what a crashed process committed but did not sync. On a full disk, syncs the log instead of draining
+ * it.
+ */
 async function makeDurable(connection: Connection, { database, writeAheadLog }: JournalPaths): Promise<void> {
   try {
     await drainWriteAheadLog(connection)
   } catch (error) {
     const isFull =
-      isKonorError(error, 'KONOR_JOURNAL_FULL') || !(await hasRoom(dirname(database), WAL_PREALLOCATED_BYTES))
+      isKonorError(error, 'KONOR_JOURNAL_FULL') ||
+      !(await hasFreeSpace(dirname(database), WAL_PREALLOCATED_BYTES))
     if (!isFull) throw error
     await syncWriteAheadLog(writeAheadLog)
   }
 }
 
 /**
- * Opens a journal or a backup, damaged or not, to be read only. Its witness is left as it is; what it lacks
- * of what was acknowledged is in `openProblem`. With `isStill` another process writes the journal and keeps the
- * database file as it is: neither its lock nor its log is looked at, and the witness is ahead of it. On a
- * read-only disk nothing at all is written.
+ * Opens a possibly damaged journal or backup for reading. Leaves the witness unchanged, and reports missing
+ * acknowledged records in `openProblem`. With `isSnapshot`, another process writes the journal and holds the database
+ * file unchanged: its lock and log are ignored, and the witness is ahead of it. Writes nothing on a read-only disk.
  */
 export async function inspectStore(
   paths: JournalPaths | DataPaths,
-  { isStill = false }: { readonly isStill?: boolean } = {},
+  { isSnapshot = false }: { readonly isSnapshot?: boolean } = {},
 ): Promise<SqliteStore> {
-  const readOnly = !isStill && (await isReadOnly(paths)) ? await openReadOnly(paths) : undefined
+  const readOnly = !isSnapshot && (await isReadOnly(paths)) ? await openReadOnly(paths) : undefined
   const connection =
     readOnly?.connection ??
-    (await openDatabase(paths.database, { create: false, ...(isStill ? { reading: 'still' } : {}) }))
+    (await openDatabase(paths.database, { create: false, ...(isSnapshot ? { reading: 'still' } : {}) }))
   try {
-    if (!isStill && readOnly === undefined) await makeDurable(connection, paths)
+    if (!isSnapshot && readOnly === undefined) await makeDurable(connection, paths)
     const meta = await readMeta(connection)
     const segments = await readSegments(connection)
     const head = await readHead(connection, meta)
-    const openProblem = isStill ? undefined : await witnessProblem(connection, head, paths)
+    const openProblem = isSnapshot ? undefined : await witnessProblem(connection, head, paths)
     return {
       paths,
       connection,
-      turns: new Turns(),
+      turns: new OperationQueue(),
       logger: silentLogger,
       ...readOnly,
       witness: undefined,
@@ -159,7 +164,7 @@ export async function inspectStore(
       meta,
       head,
       segments,
-      still: undefined,
+      snapshot: undefined,
     }
   } catch (error) {
     await connection.close()
@@ -183,7 +188,7 @@ async function witnessProblem(
 }
 
 export async function closeStore(store: SqliteStore): Promise<void> {
-  // The witness goes last: until the database is closed, it is the one to say what was in its log.
+  // Close the witness last. Until the database is closed, only the witness records what its log contained.
   try {
     await store.connection.close()
   } finally {
@@ -192,7 +197,7 @@ export async function closeStore(store: SqliteStore): Promise<void> {
   await store.assertUnchanged?.()
 }
 
-/** The head as the rows have it. A journal always keeps its last record as a row. */
+/** Reads the head from the rows. A journal always retains its last record as a row. */
 export async function readHead(connection: Connection, meta: JournalMeta): Promise<JournalHead> {
   const last = await readLast(connection)
   if (last === undefined && meta.anchor.seq > 0) throw lost('it contains no records', meta.anchor.seq)
@@ -231,15 +236,14 @@ function lost(what: string, seq: number): KonorError {
 }
 
 /**
- * Copies the write-ahead log that a crash left, before SQLite recovers it: it drops all that comes after a
- * damaged page and then deletes the file, and with it what an expert could still read. Gives the copy's name,
- * to be removed when the journal turns out to be sound; undefined when there is no log, or no space for a
- * copy.
+ * Copies the write-ahead log left by a crash before SQLite recovers it. Recovery discards everything after a damaged
+ * page and deletes the file, including data that an expert could still salvage. Returns the copy's name, for removal
+ * if the journal is intact, or undefined if there is no log or no space.
  */
-async function spareLog({ writeAheadLog }: JournalPaths): Promise<string | undefined> {
+async function saveLogCopy({ writeAheadLog }: JournalPaths): Promise<string | undefined> {
   const copy = `${writeAheadLog}.spare`
   try {
-    // Not by `copyFile`: the log may be that of a central that runs, and a file that shrinks makes it spin for ever.
+    // Avoid `copyFile`. The log may belong to a running central, and `copyFile` spins forever on a shrinking file.
     const log = await open(writeAheadLog)
     try {
       await writeFile(copy, log.createReadStream({ autoClose: false, highWaterMark: 1 << 20 }), {

@@ -13,7 +13,7 @@ import { temporaryDirectory } from '../temporary-directory.test.kit.ts'
 import { verifyDataDirectory } from '../verify-journal.ts'
 import { Connection } from './connection.ts'
 
-test('a journal of the first format is read as it is, and becomes one of ours by the first record', async t => {
+test('a format 1 journal is read unchanged and upgraded by the first append', async t => {
   const directory = await temporaryDirectory(t)
   const dataDir = join(directory, 'old')
   const bytes = new SeededRandom('old').bytes(5_000)
@@ -30,7 +30,7 @@ test('a journal of the first format is read as it is, and becomes one of ours by
     await connection.close()
     return row?.['user_version']
   }
-  // What cannot be packed stands in it as the first format had it.
+  // Incompressible data is stored exactly as in format 1.
   const first = await Connection.open(database, { create: false })
   await first.exec(`ALTER TABLE blob DROP COLUMN base; ALTER TABLE checkpoint DROP COLUMN packed;
     PRAGMA user_version = 1`)

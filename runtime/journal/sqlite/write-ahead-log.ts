@@ -5,21 +5,20 @@ import { PAGE_BYTES, WAL_PAGES } from './open-database.ts'
 
 const FRAME_HEADER_BYTES = 24
 const FILE_HEADER_BYTES = 32
-/** The last commit before a checkpoint may go some pages beyond. */
+/** The last commit before a checkpoint may overshoot by a few pages. */
 const SLACK_PAGES = 64
 export const WAL_PREALLOCATED_BYTES =
   FILE_HEADER_BYTES + (WAL_PAGES + SLACK_PAGES) * (PAGE_BYTES + FRAME_HEADER_BYTES)
 
 /**
- * Copies every committed page into the database file, durably, and starts the log anew. After a crash this
- * also makes durable what the dead process committed but had not synced: before that it must not be shown to
- * anybody.
+ * Durably copies every committed page into the database file and restarts the log. After a crash, this also syncs
+ * commits that the crashed process had not synced, which must not be exposed before then.
  */
 export async function drainWriteAheadLog(connection: Connection): Promise<void> {
   await connection.all('PRAGMA wal_checkpoint(RESTART)')
 }
 
-/** Makes durable what stands in the log, where there is no room to copy it out. */
+/** Syncs the log itself, for when there is no space to drain it. */
 export async function syncWriteAheadLog(file: string): Promise<void> {
   const handle = await open(file, 'r+')
   try {
@@ -29,16 +28,15 @@ export async function syncWriteAheadLog(file: string): Promise<void> {
   }
 }
 
-/** Starts the log anew, in a file of its usual size again. */
+/** Restarts the log and resets its file to the usual size. */
 export async function shortenWriteAheadLog(connection: Connection, file: string): Promise<void> {
   await connection.all('PRAGMA wal_checkpoint(TRUNCATE)')
   await preallocateWriteAheadLog(file)
 }
 
 /**
- * Fills the log's file with zeros up to the size that it reaches between checkpoints. A sync of a file that
- * does not grow need not write its metadata: it takes about half the time. SQLite reads zeros as the end of
- * the log.
+ * Zero-fills the log file to the size that it reaches between checkpoints. Syncing a file that does not grow writes no
+ * metadata and takes about half the time. SQLite reads zeros as the end of the log.
  */
 export async function preallocateWriteAheadLog(file: string): Promise<void> {
   const handle = await open(file, 'a')
@@ -56,15 +54,14 @@ async function fillOrLeave(handle: FileHandle, size: number): Promise<void> {
     await handle.datasync()
   } catch (error) {
     if (!isOutOfSpace(error)) throw error
-    // Speed is not worth the last of the space: it is given back, and the log grows as it needs to.
+    // Do not spend the last free space on speed. Release it and let the log grow on demand.
     await handle.truncate(size)
   }
 }
 
 /**
- * Makes the outcome of a failed commit certain. Its pages may lie in the log, whole but not counted: a crash
- * would bring them back. The log is started anew and one small commit is synced over its beginning, so that
- * they never can.
+ * Resolves the outcome of a failed commit. Its pages may be complete in the log but uncounted, and crash recovery
+ * would revive them. Restarting the log and syncing a small commit over its start prevents that.
  */
 export async function settleWriteAheadLog(connection: Connection): Promise<void> {
   await drainWriteAheadLog(connection)

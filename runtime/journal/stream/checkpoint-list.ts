@@ -12,17 +12,17 @@ export interface ListedCheckpoint {
   readonly ref: TreeRef
 }
 
-/** Where the kept history begins. */
+/** The start of the retained history. */
 export interface StreamAnchor {
-  /** The last record that was dropped; 0 when none ever was. */
+  /** The last dropped record, or 0 if none was dropped. */
   readonly seq: number
-  /** The first message that is kept. It holds that record, so that the next one can be held against it. */
+  /** The first retained message. It contains that record, so that the next one can be verified against it. */
   readonly messageSeq: number
 }
 
-/** The checkpoints and the anchor are one value, so that no swap can drop the checkpoint at the anchor. */
+/** The checkpoints and the anchor are one value, so that no compare-and-swap can drop the anchor's checkpoint. */
 export interface CheckpointList {
-  /** In rising order of `seq`. With an anchor, the first one is at it. */
+  /** Sorted by ascending `seq`. If there is an anchor, the first entry is its checkpoint. */
   readonly entries: readonly ListedCheckpoint[]
   readonly anchor: StreamAnchor
 }
@@ -33,7 +33,7 @@ export interface StoredList extends CheckpointList {
 
 export const EMPTY_LIST: StoredList = { revision: 0, entries: [], anchor: { seq: 0, messageSeq: 1 } }
 
-/** Only the row of the anchor has a fifth column. */
+/** Only the anchor's row has a fifth column. */
 type Row = readonly [seq: number, stateHash: Digest, digest: Digest, depth: number, messageSeq?: number]
 
 export async function readList(service: LogService, from: 'any' | 'leader'): Promise<StoredList> {

@@ -7,16 +7,16 @@ import { readAll, sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import type { LogDraft, LogMessage, PublishOutcome } from './log-service.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
 import type { StreamJournal } from './stream-journal.ts'
-import { openStreamJournal } from './troubled-log-service.test.kit.ts'
+import { openStreamJournal } from './faulty-log-service.test.kit.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 500 : 30
 const WRITERS = 3
 const ACTS = 15
-/** Replicas lag by so many messages at most. */
+/** Maximum replica lag, in messages. */
 const LAG_MAX = 3
 
-/** A connection to the log on which everything happens that the port allows, until it is well. */
-class FickleLogService extends MemoryLogService {
+/** A log connection that injects every fault that the port allows, until `isWell` is set. */
+class FlakyLogService extends MemoryLogService {
   readonly #random: SeededRandom
   isWell = false
 
@@ -33,7 +33,7 @@ class FickleLogService extends MemoryLogService {
       case 1:
         await super.publish(draft)
         return { kind: 'unknown' }
-      // It arrives when somebody else may have written.
+      // The publish arrives late, possibly after another writer's.
       case 2:
         this.#soon(() => void super.publish(draft))
         return { kind: 'unknown' }
@@ -44,9 +44,9 @@ class FickleLogService extends MemoryLogService {
     }
   }
 
-  override async read(fromSeq: number, most: number): Promise<readonly LogMessage[]> {
+  override async read(fromSeq: number, limit: number): Promise<readonly LogMessage[]> {
     const shown = this.log.messages.length - this.#lag()
-    return (await super.read(fromSeq, most)).filter(({ seq }) => seq <= shown)
+    return (await super.read(fromSeq, limit)).filter(({ seq }) => seq <= shown)
   }
 
   override async last(): Promise<LogMessage | undefined> {
@@ -73,33 +73,33 @@ class FickleLogService extends MemoryLogService {
   }
 }
 
-/** What was said of a record: where it is, or that it is nowhere. */
-type Told = Map<string, number | 'nowhere'>
+/** The reported outcome of each record: its sequence number, or that it was not stored. */
+type Outcomes = Map<string, number | 'nowhere'>
 
-/** One life of a program that wants to write, and follows what is written. */
+/** One run of a process that writes to the log and follows it. */
 class Writer {
-  readonly #service: FickleLogService
+  readonly #service: FlakyLogService
   readonly #journal: StreamJournal
   readonly #random: SeededRandom
-  readonly #told: Told
-  readonly heard: JournalRecord[] = []
+  readonly #outcomes: Outcomes
+  readonly received: JournalRecord[] = []
   broken: unknown
   readonly #stop: () => void
 
-  constructor(log: MemoryLog, random: SeededRandom, told: Told) {
+  constructor(log: MemoryLog, random: SeededRandom, outcomes: Outcomes) {
     this.#random = random
-    this.#told = told
-    this.#service = new FickleLogService(log, random.fork('service'))
+    this.#outcomes = outcomes
+    this.#service = new FlakyLogService(log, random.fork('service'))
     this.#journal = openStreamJournal(this.#service, `journal ${random.uint32()}`)
     this.#stop = this.#journal.follow(1, {
-      onRecord: record => void this.heard.push(record),
+      onRecord: record => void this.received.push(record),
       onBeat() {},
       onBroken: error => (this.broken = error),
     })
   }
 
   async act(): Promise<void> {
-    for (let act = 0; act < ACTS; act++) await this.#append().catch(unlessTrouble)
+    for (let act = 0; act < ACTS; act++) await this.#append().catch(rethrowUnlessRetryable)
   }
 
   async #append(): Promise<void> {
@@ -107,62 +107,63 @@ class Writer {
     const records = Array.from({ length: 1 + this.#random.integer(3) }, () =>
       sampleDraft(this.#random.uint32(), { epoch, timeMs: 1 }),
     )
-    const tell = (at: number | undefined): void => {
+    const report = (at: number | undefined): void => {
       for (const [index, { id }] of records.entries())
-        this.#told.set(id, at === undefined ? 'nowhere' : at + index)
+        this.#outcomes.set(id, at === undefined ? 'nowhere' : at + index)
     }
     try {
       const head = await this.#journal.append({ expectedSeq: seq, records, blobs: [sampleBlob(seq)] })
-      tell(head.seq - records.length + 1)
+      report(head.seq - records.length + 1)
     } catch (error) {
-      if (isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS')) tell(await this.#journal.find(records[0]?.id ?? ''))
-      else if (isKonorError(error, 'KONOR_JOURNAL_CONFLICT')) tell(undefined)
+      if (isKonorError(error, 'KONOR_JOURNAL_AMBIGUOUS'))
+        report(await this.#journal.find(records[0]?.id ?? ''))
+      else if (isKonorError(error, 'KONOR_JOURNAL_CONFLICT')) report(undefined)
       else throw error
     }
   }
 
-  /** In the calm it hears what it has missed. */
-  async hearAll(lastSeq: number): Promise<void> {
+  /** Stops injecting faults and waits for the missed records. */
+  async catchUp(lastSeq: number): Promise<void> {
     this.#service.isWell = true
-    while (this.broken === undefined && this.heard.length < lastSeq)
+    while (this.broken === undefined && this.received.length < lastSeq)
       await new Promise(resolve => setImmediate(resolve))
     this.#stop()
   }
 }
 
-/** What is tried again later; anything else nobody expects of a journal. */
-function unlessTrouble(error: unknown): void {
-  const isTrouble = ['KONOR_JOURNAL_AMBIGUOUS', 'KONOR_JOURNAL_UNREACHABLE', 'KONOR_JOURNAL_BUSY'] as const
-  if (!isTrouble.some(code => isKonorError(error, code))) throw error
+/** Rethrows unless the error is retryable. */
+function rethrowUnlessRetryable(error: unknown): void {
+  const retryable = ['KONOR_JOURNAL_AMBIGUOUS', 'KONOR_JOURNAL_UNREACHABLE', 'KONOR_JOURNAL_BUSY'] as const
+  if (!retryable.some(code => isKonorError(error, code))) throw error
 }
 
-test('of several writers on a weak log each is told what is so, and each follower hears all of it in order', async t => {
+test('competing writers on a faulty log get correct outcomes, and followers get every record in order', async t => {
   const fates = { written: 0, nowhere: 0 }
   await fc.assert(
     fc.asyncProperty(fc.integer(), async seed => {
       const random = new SeededRandom(seed)
       const log = new MemoryLog()
-      const told: Told = new Map()
+      const outcomes: Outcomes = new Map()
       const writers = Array.from(
         { length: WRITERS },
-        (_, index) => new Writer(log, random.fork(`${index}`), told),
+        (_, index) => new Writer(log, random.fork(`${index}`), outcomes),
       )
       await Promise.all(writers.map(writer => writer.act()))
       const last = openStreamJournal(new MemoryLogService({ log }), 'last')
-      // What is still on its way finds its place taken, or is there.
+      // After this, a publish in flight is either stored or fenced out.
       await last.find('nobody')
       const records = await readAll(last)
       const places = new Map(records.map(({ id, seq }) => [id, seq]))
       t.is(places.size, records.length, 'a record is there twice')
-      for (const [id, fate] of told) {
+      for (const [id, fate] of outcomes) {
         t.is(places.get(id) ?? 'nowhere', fate, `${id} is not where its writer was told`)
         fates[fate === 'nowhere' ? 'nowhere' : 'written']++
       }
       for (const writer of writers) {
-        await writer.hearAll(records.length)
+        await writer.catchUp(records.length)
         t.is(writer.broken, undefined)
         t.deepEqual(
-          writer.heard.map(({ hash }) => hash),
+          writer.received.map(({ hash }) => hash),
           records.map(({ hash }) => hash),
         )
       }

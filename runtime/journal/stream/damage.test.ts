@@ -7,13 +7,13 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { readAll, sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import { throwsCode } from '../throws-code.test.kit.ts'
-import { createImpatientClock } from './impatient-clock.test.kit.ts'
+import { createInstantClock } from './instant-clock.test.kit.ts'
 import type { LogMessage } from './log-service.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
 import { StreamJournal } from './stream-journal.ts'
-import { cutLog, openStreamJournal, TroubledLogService } from './troubled-log-service.test.kit.ts'
+import { cutLog, openStreamJournal, FaultyLogService } from './faulty-log-service.test.kit.ts'
 
-/** A log of messages with one record each, and where it is. */
+/** Creates a log with one record per message. */
 async function createLog(count: number, differences: { readonly epoch?: number } = {}): Promise<MemoryLog> {
   const log = new MemoryLog()
   const journal = openStreamJournal(new MemoryLogService({ log }))
@@ -22,25 +22,25 @@ async function createLog(count: number, differences: { readonly epoch?: number }
   return log
 }
 
-function hear(t: ExecutionContext, journal: SharedJournal) {
-  const heard: { records: JournalRecord[]; broken: KonorError | undefined } = {
+function follow(t: ExecutionContext, journal: SharedJournal) {
+  const received: { records: JournalRecord[]; broken: KonorError | undefined } = {
     records: [],
     broken: undefined,
   }
   const stop = journal.follow(1, {
-    onRecord: record => void heard.records.push(record),
+    onRecord: record => void received.records.push(record),
     onBeat() {},
-    onBroken: error => (heard.broken = error),
+    onBroken: error => (received.broken = error),
   })
   t.teardown(stop)
-  return heard
+  return received
 }
 
 async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await new Promise(resolve => setImmediate(resolve))
 }
 
-test('a changed bit in a message is damage to who reads it', async t => {
+test('a reader reports a flipped bit in a message as corruption', async t => {
   const log = await createLog(5)
   const [, , third] = log.messages
   const at = (third?.bytes.length ?? 0) - 70
@@ -48,28 +48,28 @@ test('a changed bit in a message is damage to who reads it', async t => {
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', openStreamJournal(new MemoryLogService({ log })).head())
 })
 
-test('a log that was cut and written anew is damage to whoever had read further', async t => {
+test('a truncated and rewritten log is corrupt to readers that had read further', async t => {
   const log = await createLog(6)
   const [reader, follower] = [1, 2].map(() => openStreamJournal(new MemoryLogService({ log })))
   if (reader === undefined || follower === undefined) throw new Error('two were opened')
   t.is((await readAll(reader)).length, 6)
-  const heard = hear(t, follower)
-  await until(() => heard.records.length === 6)
+  const received = follow(t, follower)
+  await until(() => received.records.length === 6)
   cutLog(log, 4)
   const other = openStreamJournal(new MemoryLogService({ log }), 'other')
   for (let n = 5; n <= 8; n++)
     await other.append({ expectedSeq: n - 1, records: [sampleDraft(n + 10)], blobs: [] })
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', reader.head())
-  await until(() => heard.broken !== undefined)
-  t.is(heard.broken?.code, 'KONOR_JOURNAL_CORRUPT')
-  t.is(heard.records.length, 6, 'and nothing of the other history was told')
+  await until(() => received.broken !== undefined)
+  t.is(received.broken?.code, 'KONOR_JOURNAL_CORRUPT')
+  t.is(received.records.length, 6, 'and nothing of the other history was told')
 })
 
-test('a message that is gone while later ones are there is damage', async t => {
+test('a missing message before later ones is corruption', async t => {
   const log = await createLog(8)
   const holey = new (class extends MemoryLogService {
-    override async read(fromSeq: number, most: number) {
-      return (await super.read(1, 100)).filter(({ seq }) => seq >= fromSeq && seq !== 4).slice(0, most)
+    override async read(fromSeq: number, limit: number) {
+      return (await super.read(1, 100)).filter(({ seq }) => seq >= fromSeq && seq !== 4).slice(0, limit)
     }
 
     override consume(fromSeq: number, onMessage: (message: LogMessage) => void) {
@@ -78,12 +78,12 @@ test('a message that is gone while later ones are there is damage', async t => {
   })({ log })
   const journal = openStreamJournal(holey)
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', readAll(journal))
-  const heard = hear(t, journal)
-  await until(() => heard.broken !== undefined)
-  t.is(heard.records.length, 3)
+  const received = follow(t, journal)
+  await until(() => received.broken !== undefined)
+  t.is(received.records.length, 3)
 })
 
-test('messages of another program or of a later version are not read', async t => {
+test('rejects messages from another program or a later version', async t => {
   for (const [code, bytes] of [
     ['KONOR_JOURNAL_CORRUPT', Uint8Array.of(1, 2, 3)],
     ['KONOR_JOURNAL_CORRUPT', encodeCanonical(['hello'])],
@@ -95,7 +95,7 @@ test('messages of another program or of a later version are not read', async t =
   }
 })
 
-test('a writer that goes on from another chain is found out by every reader', async t => {
+test('readers detect a message that continues a different chain', async t => {
   const [log, foreign] = [await createLog(3), await createLog(4, { epoch: 9 })]
   const [, , , fourth] = foreign.messages
   if (fourth === undefined) throw new Error('four were appended')
@@ -103,7 +103,7 @@ test('a writer that goes on from another chain is found out by every reader', as
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', openStreamJournal(new MemoryLogService({ log })).head())
 })
 
-test('a damaged checkpoint is passed over, and a damaged blob is not given', async t => {
+test('skips a damaged checkpoint and rejects a damaged blob', async t => {
   const log = await createLog(4)
   const journal = openStreamJournal(new MemoryLogService({ log }))
   for (const seq of [2, 4]) {
@@ -122,8 +122,8 @@ test('a damaged checkpoint is passed over, and a damaged blob is not given', asy
     await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', journal.getBlob(digest))
 })
 
-test('a blob that a replica does not show yet is asked for again', async t => {
-  const service = new TroubledLogService()
+test('retries a blob that a replica does not have yet', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   const blob = sampleBlob(1, 3_000_000)
   await journal.append({ expectedSeq: 0, records: [sampleDraft(1)], blobs: [blob] })
@@ -131,13 +131,13 @@ test('a blob that a replica does not show yet is asked for again', async t => {
   t.deepEqual(await journal.getBlob(blob.digest), blob.bytes)
 })
 
-test('a blob is not missing by the word of a server that was cut off and goes on leading for a while', async t => {
-  const service = new TroubledLogService()
+test('a partitioned stale leader does not cause a blob to be reported missing', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   const blob = sampleBlob(1)
   await journal.append({ expectedSeq: 0, records: [sampleDraft(1)], blobs: [blob] })
   const cutOffMs = 9_000
-  const clock = createImpatientClock()
+  const clock = createInstantClock()
   const healsAtMs = clock.monotonicMs() + cutOffMs
   const get = service.get.bind(service)
   service.get = async key => (clock.monotonicMs() < healsAtMs ? undefined : get(key))
@@ -145,8 +145,8 @@ test('a blob is not missing by the word of a server that was cut off and goes on
   t.deepEqual(await reader.getBlob(blob.digest), blob.bytes)
 })
 
-test('a blob that no replica shows is missing only when the leader of the log has none either', async t => {
-  const service = new TroubledLogService()
+test("a blob that no replica returns is missing only if the log's leader also lacks it", async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   const blob = sampleBlob(1)
   await journal.append({ expectedSeq: 0, records: [sampleDraft(1)], blobs: [blob] })
@@ -155,14 +155,14 @@ test('a blob that no replica shows is missing only when the leader of the log ha
     from === 'leader' ? get(key) : undefined) as typeof service.get
   const reader = new StreamJournal({
     service,
-    clock: createImpatientClock(),
+    clock: createInstantClock(),
     random: new SeededRandom('reader'),
   })
   t.deepEqual(await reader.getBlob(blob.digest), blob.bytes)
   t.is(await reader.getBlob(sampleBlob(2).digest), undefined)
 })
 
-test('a checkpoint that was let go under its reader is passed over soon', async t => {
+test('quickly skips a checkpoint that was deleted during the read', async t => {
   const log = await createLog(4)
   const writer = openStreamJournal(new MemoryLogService({ log }))
   for (const seq of [2, 4]) {
@@ -171,7 +171,7 @@ test('a checkpoint that was let go under its reader is passed over soon', async 
   }
   for (const key of log.values.keys())
     if (key === `state.${digestOfBytes(Uint8Array.of(4))}`) log.values.delete(key)
-  const clock = createImpatientClock()
+  const clock = createInstantClock()
   const reader = new StreamJournal({
     service: new MemoryLogService({ log }),
     clock,

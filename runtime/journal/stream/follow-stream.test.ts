@@ -3,10 +3,10 @@ import type { JournalRecord } from '../journal.ts'
 import { fillJournal, sampleDraft } from '../sample-records.test.kit.ts'
 import type { LogMessage } from './log-service.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
-import { openStreamJournal } from './troubled-log-service.test.kit.ts'
+import { openStreamJournal } from './faulty-log-service.test.kit.ts'
 
-/** Hands over what `deliver` makes of each message. */
-class OddConsumers extends MemoryLogService {
+/** Delivers the result of `deliver` for each message. */
+class FaultyConsumers extends MemoryLogService {
   consumers = 0
   deliver: (message: LogMessage, consumer: number) => readonly LogMessage[] = message => [message]
 
@@ -20,7 +20,7 @@ class OddConsumers extends MemoryLogService {
 
 async function followed(t: { teardown(stop: () => void): void }, fromSeq: number) {
   const log = new MemoryLog()
-  const service = new OddConsumers({ log })
+  const service = new FaultyConsumers({ log })
   const journal = openStreamJournal(service)
   const seen: JournalRecord[] = []
   const beats: (readonly number[])[] = []
@@ -41,7 +41,7 @@ async function followed(t: { teardown(stop: () => void): void }, fromSeq: number
 
 const seqs = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, n) => from + n)
 
-test('records are told from any sequence on, also from one that is not written yet', async t => {
+test('delivers records from any sequence, including one that is not written yet', async t => {
   for (const fromSeq of [1, 2, 9, 10, 11, 15]) {
     const { journal, seen, follow, until } = await followed(t, fromSeq)
     await fillJournal(journal, 10, 3)
@@ -55,7 +55,7 @@ test('records are told from any sequence on, also from one that is not written y
   }
 })
 
-test('what is delivered twice, or again after later ones, is told once', async t => {
+test('delivers duplicated or replayed messages only once', async t => {
   const { service, journal, seen, follow, until } = await followed(t, 1)
   const earlier: LogMessage[] = []
   service.deliver = message => {
@@ -72,7 +72,7 @@ test('what is delivered twice, or again after later ones, is told once', async t
   )
 })
 
-test('after what was left out a new consumer begins', async t => {
+test('starts a new consumer after a gap', async t => {
   const { service, journal, seen, broken, follow, until } = await followed(t, 1)
   service.deliver = (message, consumer) => (message.seq === 3 && consumer < 4 ? [] : [message])
   follow()
@@ -86,7 +86,7 @@ test('after what was left out a new consumer begins', async t => {
   t.deepEqual(broken, [])
 })
 
-test('a consumer that falls silent is replaced, again and again', async t => {
+test('replaces a stalled consumer repeatedly', async t => {
   const { service, journal, seen, follow, until } = await followed(t, 1)
   const given = new Map<number, number>()
   service.deliver = (message, consumer) => {
@@ -101,11 +101,11 @@ test('a consumer that falls silent is replaced, again and again', async t => {
   t.true(service.consumers >= 4)
 })
 
-test('beats come as they are told, and what is none is not', async t => {
+test('delivers heartbeats and ignores other broadcasts', async t => {
   const { service, journal, beats, follow } = await followed(t, 1)
   follow()
   await journal.beat(3)
-  await service.tell(Uint8Array.of(1, 2, 3))
+  await service.broadcast(Uint8Array.of(1, 2, 3))
   await journal.beat(4, 12)
   t.deepEqual(beats, [[3], [4, 12]])
 })

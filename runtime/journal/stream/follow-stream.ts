@@ -5,14 +5,14 @@ import type { JournalFollower } from '../shared-journal.ts'
 import { decodeBeat, decodeMessage, lastSeqOf } from './stream-message.ts'
 import { findMessage, readKnownFrom } from './read-messages.ts'
 import type { LogMessage, LogService } from './log-service.ts'
-import type { Waits } from './patience.ts'
+import type { Waits } from './retry-budget.ts'
 import { unlessUnreachable } from './service-error.ts'
-import { STREAM_BEGIN, type StreamEnd, takeMessage } from './stream-end.ts'
+import { STREAM_START, type StreamEnd, verifyMessage } from './stream-end.ts'
 import type { StreamValues } from './stream-values.ts'
 
-/** How often a follower looks whether the log has gone on without it. */
+/** Interval at which a follower checks whether the log has advanced without it. */
 export const STALL_CHECK_MS = 1_000
-/** Messages that wait to be verified; beyond it the consumer is dropped and begun anew later. */
+/** Maximum number of messages awaiting verification. Further ones are dropped, and the consumer restarts later. */
 export const FOLLOW_WAITING_MAX = 1_024
 
 export interface FollowOptions {
@@ -25,23 +25,22 @@ export interface FollowOptions {
 }
 
 /**
- * Follows the log by a consumer that may stall, repeat itself and leave things out: what comes twice is
- * dropped, and after what is left out, or when the log goes on and nothing comes, a new consumer begins at
- * what is next. A hole that stays is damage, as is a message that does not follow from the one before.
- * A follower that falls behind the anchor ends with `KONOR_JOURNAL_COMPACTED`.
+ * Follows the log through a consumer that may stall, duplicate or skip messages. Duplicates are dropped. After a gap
+ * or a stall, a new consumer starts at the next expected message. A persistent gap is corruption, as is a message that
+ * does not link to its predecessor. A follower that falls behind the anchor stops with `KONOR_JOURNAL_COMPACTED`.
  */
 export function followStream(options: FollowOptions): () => void {
-  const following = new Following(options)
+  const following = new StreamFollower(options)
   following.begin()
   return () => following.stop()
 }
 
-class Following {
+class StreamFollower {
   readonly #options: FollowOptions
   readonly #waiting: LogMessage[] = []
   #end: StreamEnd | undefined
   #nextSeq = 1
-  /** What was next when a consumer was last begun anew for a gap. */
+  /** The value of `#nextSeq` when a gap last restarted the consumer. */
   #gapSeq = 0
   #isStopped = false
   #isDraining = false
@@ -50,8 +49,8 @@ class Following {
 
   constructor(options: FollowOptions) {
     this.#options = options
-    this.#stopListening = options.service.listen(word => {
-      const beat = decodeBeat(word)
+    this.#stopListening = options.service.listen(message => {
+      const beat = decodeBeat(message)
       if (beat !== undefined && !this.#isStopped) options.follower.onBeat(beat.epoch, beat.lastSeq)
     })
   }
@@ -67,29 +66,29 @@ class Following {
     this.#stopListening()
   }
 
-  /** A service that cannot be asked now does not end it: it is asked again. */
+  /** Retries while the service is unreachable. */
   async #run(): Promise<void> {
     while ((await unlessUnreachable(this.#locate())) !== true) await this.#options.waits.sleep(STALL_CHECK_MS)
     this.#consume()
     while (!this.#isStopped) {
       const beforeSeq = this.#nextSeq
       await this.#options.waits.sleep(STALL_CHECK_MS)
-      if (!this.#isStopped && this.#nextSeq === beforeSeq) await unlessUnreachable(this.#mendStall())
+      if (!this.#isStopped && this.#nextSeq === beforeSeq) await unlessUnreachable(this.#recoverFromStall())
     }
   }
 
   /**
-   * Where the record before the first one is, so that the first is held against it; the end, when it is not
-   * there yet.
+   * Finds the record before the first requested one, to verify the link. Uses the end of the log if that record does
+   * not exist yet.
    */
   async #locate(): Promise<true> {
     const { service, waits, fromSeq, values } = this.#options
     const beforeSeq = fromSeq - 1
     const last = await service.last()
-    if (last === undefined || beforeSeq === 0) this.#end = STREAM_BEGIN
+    if (last === undefined || beforeSeq === 0) this.#end = STREAM_START
     else if (lastSeqOf(decodeMessage(last)) >= beforeSeq)
       this.#nextSeq = await findMessage(service, beforeSeq, last.seq, waits)
-    else this.#end = (await takeMessage(undefined, last, values)).end
+    else this.#end = (await verifyMessage(undefined, last, values)).end
     if (this.#end !== undefined) this.#nextSeq = this.#end.messageSeq + 1
     return true
   }
@@ -103,7 +102,7 @@ class Following {
 
   #onMessage(message: LogMessage): void {
     if (this.#isStopped || message.seq < this.#nextSeq) return
-    // Dropped, it is missed later, and the consumer begun anew.
+    // The dropped message shows up later as a gap, which restarts the consumer.
     if (this.#waiting.length >= FOLLOW_WAITING_MAX) return
     this.#waiting.push(message)
     if (!this.#isDraining) this.#drain().catch((thrown: unknown) => this.#break(thrown))
@@ -114,7 +113,7 @@ class Following {
     try {
       for (let message = this.#waiting.shift(); message !== undefined; message = this.#waiting.shift()) {
         if (message.seq === this.#nextSeq) await unlessUnreachable(this.#take(message))
-        else if (message.seq > this.#nextSeq) this.#mendGap()
+        else if (message.seq > this.#nextSeq) this.#recoverFromGap()
       }
     } finally {
       this.#isDraining = false
@@ -123,30 +122,24 @@ class Following {
 
   async #take(message: LogMessage): Promise<void> {
     const { values, fromSeq, follower } = this.#options
-    const { end, records } = await takeMessage(this.#end, message, values)
+    const { end, records } = await verifyMessage(this.#end, message, values)
     const firstSeq = records[0]?.seq ?? 0
-    // A copy that began at an anchor has no messages before it that could be missed.
+    // A copy that started at an anchor has no earlier messages, so no gap would reveal the dropped history.
     if ((this.#end?.chain.seq ?? 0) === 0 && firstSeq > fromSeq) throw compacted(firstSeq - 1)
     this.#end = end
     this.#nextSeq = end.messageSeq + 1
     for (const record of records) if (record.seq >= fromSeq && !this.#isStopped) follower.onRecord(record)
   }
 
-  /**
-   * Something was left out. A new consumer begins there, once: if it leaves it out too, there is a hole to
-   * look at.
-   */
-  #mendGap(): void {
+  /** Restarts the consumer once per gap. If the new one also skips the message, the stall check investigates. */
+  #recoverFromGap(): void {
     if (this.#gapSeq === this.#nextSeq) return
     this.#gapSeq = this.#nextSeq
     this.#consume()
   }
 
-  /**
-   * Nothing came for a while. When the log has what is next, the consumer is at fault: another one takes its
-   * place.
-   */
-  async #mendStall(): Promise<void> {
+  /** Replaces a stalled consumer if the log has the next message. */
+  async #recoverFromStall(): Promise<void> {
     const { service, waits, logger } = this.#options
     const last = await service.last()
     if (last === undefined || last.seq < this.#nextSeq || this.#isDraining || this.#isStopped) return

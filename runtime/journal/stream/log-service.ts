@@ -1,61 +1,59 @@
 /**
- * What a shared journal needs of a log service, with the weak promises that a replicated one really gives
- * (shaped after NATS JetStream; `docs/adr/0011-shared-journal-on-a-log-service.md` maps each member). Three
- * things on one service:
+ * The port that a shared journal needs from a log service, with the weak guarantees of a real replicated one. It is
+ * modeled on NATS JetStream, and `docs/adr/0011-shared-journal-on-a-log-service.md` maps each member. The service
+ * provides:
  *
- * - **The log**: messages with gapless sequences from 1. What is stored keeps its place until it is `cut`.
- *   `publish` names the sequence that must be last, and the service refuses it otherwise: that refusal is the only
- *   decision that holds. Nothing is learnt for certain by reading: any replica may answer, also one that
- *   lags.
- * - **Values** by key, for what is too large for a message and for caches. They are read from any replica,
- *   too.
- * - **Words** to every central that listens now. They are kept nowhere and may be lost, doubled or late.
+ * - **The log**: messages with gapless sequence numbers from 1. A stored message keeps its position until `cut`.
+ *   `publish` is a compare-and-swap on the last sequence number, and is the only authoritative decision. Reads may be
+ *   stale, because any replica may respond.
+ * - **Values** by key, for caches and for data too large for a message. These reads may also be stale.
+ * - **Broadcasts** to every central that is listening. They are not stored, and may be lost, duplicated or late.
  *
- * An adapter makes one try: it repeats nothing by itself. What it cannot read it answers by throwing
- * `KONOR_JOURNAL_UNREACHABLE`; what became of a `publish` or a `put` is an outcome, never a throw.
+ * An adapter makes one attempt and never retries. A failed read throws `KONOR_JOURNAL_UNREACHABLE`. `publish` and
+ * `put` return an outcome and never throw.
  */
 export interface LogService {
-  /** The largest message or value in bytes. */
+  /** Maximum size of a message or value, in bytes. */
   readonly payloadBytesMax: number
   publish(draft: LogDraft): Promise<PublishOutcome>
   /**
-   * Messages from `fromSeq` on, in order, at most `most` of them. Fewer, or none, when the replica that
-   * answers has no more. The first one has a higher sequence only where the log was cut, or has lost what
-   * was there.
+   * Returns up to `limit` messages from `fromSeq`, in order. Returns fewer or none if the responding replica has no
+   * more. The first has a higher sequence number only if the log was truncated or lost messages.
    */
-  read(fromSeq: number, most: number): Promise<readonly LogMessage[]>
-  /** The last message that the replica which answers has; undefined when it has none. */
+  read(fromSeq: number, limit: number): Promise<readonly LogMessage[]>
+  /** Returns the last message of the responding replica, or undefined if it has none. */
   last(): Promise<LogMessage | undefined>
   /**
-   * Hands over messages from `fromSeq` on until the returned function is called. Some may come twice, or
-   * again after later ones; some may be left out; and it may fall silent without a word.
+   * Delivers messages from `fromSeq` until the returned function is called. It may duplicate, replay or skip messages,
+   * and may stall silently.
    */
   consume(fromSeq: number, onMessage: (message: LogMessage) => void): () => void
-  /** Drops the messages before `firstSeq`; the others keep their sequences. Throws unless it is known to be done. */
+  /**
+   * Drops the messages before `firstSeq`. The others keep their sequence numbers. Throws unless success is confirmed.
+   */
   cut(firstSeq: number): Promise<void>
   /**
-   * Stores a value under a revision above all before it, of any key. With `expectedRevision` only when that is its
-   * newest; 0: when there is none.
+   * Stores a value under a revision that is higher than any earlier one of any key. With `expectedRevision`, stores it
+   * only if that is the key's current revision, where 0 means absent.
    */
   put(key: string, bytes: Uint8Array, expectedRevision?: number): Promise<PutOutcome>
-  /** `any` replica, or the one that leads now or did until lately. */
+  /** Reads from `any` replica, or from the current or a recent leader. */
   get(key: string, from: 'any' | 'leader'): Promise<LogValue | undefined>
-  /** The values from `fromRevision` on, in the order of their revisions, at most `most`, from any replica. */
-  readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]>
-  /** Removes a value unless its revision is above `upToRevision`. Throws unless it is known to be done. */
+  /** Returns up to `limit` values from `fromRevision`, in revision order, from any replica. */
+  readValues(fromRevision: number, limit: number): Promise<readonly KeyedValue[]>
+  /** Removes a value unless its revision is above `upToRevision`. Throws unless success is confirmed. */
   remove(key: string, upToRevision: number): Promise<void>
-  tell(word: Uint8Array): Promise<void>
-  listen(onWord: (word: Uint8Array) => void): () => void
+  broadcast(message: Uint8Array): Promise<void>
+  listen(onMessage: (message: Uint8Array) => void): () => void
   close(): Promise<void>
 }
 
 export interface LogDraft {
   /**
-   * Within its window the service stores one message of an id, and answers a repetition with the first one's
-   * sequence.
+   * Idempotency key. Within its deduplication window, the service responds to a repeat with the first sequence number.
    */
   readonly messageId: string
-  /** The sequence that must be last in the log; 0: it is empty. */
+  /** The sequence number that must be last in the log, or 0 for an empty log. */
   readonly expectedSeq: number
   readonly bytes: Uint8Array
 }
@@ -75,19 +73,19 @@ export interface KeyedValue extends LogValue {
   readonly key: string
 }
 
-/** What one try to publish came to. */
+/** The outcome of one publish attempt. */
 export type PublishOutcome =
-  /** It is stored, now or by an earlier try of the same message id. */
+  /** Stored, by this attempt or an earlier one with the same message ID. */
   | { readonly kind: 'stored'; readonly seq: number }
-  /** Another sequence is last (10071). It may be this very message, stored by an earlier try. */
+  /** The last sequence number differs (10071). The last message may be this one, from an earlier attempt. */
   | { readonly kind: 'wrong-last'; readonly lastSeq: number }
-  /** Another message with an expectation, or this one, is on its way into the log (10164, 10158). */
+  /** This message or another conditional one is in flight (10164, 10158). */
   | { readonly kind: 'in-flight' }
-  /** No server took the message: nothing was stored by this try. */
+  /** No server received the message. This attempt stored nothing. */
   | { readonly kind: 'nobody' }
-  /** The service has no room left: nothing was stored by this try. */
+  /** The service is out of space. This attempt stored nothing. */
   | { readonly kind: 'full' }
-  /** No answer: it is stored, or not, or will be. */
+  /** No response. The message may be stored now, later or never. */
   | { readonly kind: 'unknown' }
 
 export type PutOutcome =
@@ -97,10 +95,7 @@ export type PutOutcome =
   | { readonly kind: 'full' }
   | { readonly kind: 'unknown' }
 
-/** A service with a smaller bound than this cannot carry the list of parts of the largest append. */
-export const PAYLOAD_BYTES_LEAST = 64 * 1024
-/**
- * What the envelope of a message or value may take of `payloadBytesMax`: subject, headers, what frames the
- * content.
- */
+/** The minimum payload limit that fits the part list of the largest append. */
+export const PAYLOAD_BYTES_MIN = 64 * 1024
+/** The share of `payloadBytesMax` reserved for the subject, headers and framing. */
 export const ENVELOPE_BYTES_MAX = 2 * 1024

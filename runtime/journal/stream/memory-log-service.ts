@@ -8,28 +8,28 @@ import type {
   PutOutcome,
 } from './log-service.ts'
 
-/** What outlives a `MemoryLogService`. Several services on one log are several connections to one server. */
+/** The storage of a `MemoryLogService`. Several services on one log model several connections to one server. */
 export class MemoryLog {
   readonly messages: LogMessage[] = []
   readonly seqById = new Map<string, number>()
   readonly values = new Map<string, LogValue>()
-  readonly listeners = new Set<(word: Uint8Array) => void>()
+  readonly listeners = new Set<(message: Uint8Array) => void>()
   readonly consumers = new Set<(message: LogMessage) => void>()
   revisions = 0
-  /** Messages before it were cut. They stay in `messages`, where no reader gets them. */
+  /** Earlier messages were truncated. They remain in `messages`, but readers do not get them. */
   firstSeq = 1
 }
 
 export interface MemoryLogServiceOptions {
   readonly log?: MemoryLog
   readonly payloadBytesMax?: number
-  /** As a server without replicas: it looks at the expectation before it looks for duplicates. */
+  /** Behaves like a server without replicas, which checks the expected sequence before it checks for duplicates. */
   readonly isStandalone?: boolean
 }
 
 const PAYLOAD_BYTES = 1024 * 1024
 
-/** A log service for tests: everything that the port allows to go wrong goes right. */
+/** An in-memory log service for tests that never fails. */
 export class MemoryLogService implements LogService {
   readonly log: MemoryLog
   readonly payloadBytesMax: number
@@ -56,9 +56,9 @@ export class MemoryLogService implements LogService {
     return { kind: 'stored', seq: message.seq }
   }
 
-  async read(fromSeq: number, most: number): Promise<readonly LogMessage[]> {
+  async read(fromSeq: number, limit: number): Promise<readonly LogMessage[]> {
     const at = Math.max(fromSeq, this.log.firstSeq) - 1
-    return this.log.messages.slice(at, at + most)
+    return this.log.messages.slice(at, at + limit)
   }
 
   async cut(firstSeq: number): Promise<void> {
@@ -72,7 +72,7 @@ export class MemoryLogService implements LogService {
   consume(fromSeq: number, onMessage: (message: LogMessage) => void): () => void {
     const { messages, consumers } = this.log
     let isStopped = false
-    // Not within the call: no consumer of a real service is that fast.
+    // Deliver asynchronously, as a real service does.
     queueMicrotask(() => {
       for (const message of messages.slice(Math.max(fromSeq, this.log.firstSeq) - 1))
         if (!isStopped) onMessage(message)
@@ -98,25 +98,25 @@ export class MemoryLogService implements LogService {
     return this.log.values.get(key)
   }
 
-  async readValues(fromRevision: number, most: number): Promise<readonly KeyedValue[]> {
+  async readValues(fromRevision: number, limit: number): Promise<readonly KeyedValue[]> {
     return [...this.log.values]
       .map(([key, value]) => ({ key, ...value }))
       .filter(({ revision }) => revision >= fromRevision)
       .toSorted((a, b) => a.revision - b.revision)
-      .slice(0, most)
+      .slice(0, limit)
   }
 
   async remove(key: string, upToRevision: number): Promise<void> {
     if ((this.log.values.get(key)?.revision ?? 0) <= upToRevision) this.log.values.delete(key)
   }
 
-  async tell(word: Uint8Array): Promise<void> {
-    for (const listener of this.log.listeners) listener(word)
+  async broadcast(message: Uint8Array): Promise<void> {
+    for (const listener of this.log.listeners) listener(message)
   }
 
-  listen(onWord: (word: Uint8Array) => void): () => void {
-    this.log.listeners.add(onWord)
-    return () => this.log.listeners.delete(onWord)
+  listen(onMessage: (message: Uint8Array) => void): () => void {
+    this.log.listeners.add(onMessage)
+    return () => this.log.listeners.delete(onMessage)
   }
 
   async close(): Promise<void> {}

@@ -1,29 +1,30 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { LogDraft, LogService } from './log-service.ts'
 import { damagedMessage } from './stream-message.ts'
-import type { Waits } from './patience.ts'
+import type { Waits } from './retry-budget.ts'
 import { readAt } from './read-messages.ts'
 import { full, unreachable } from './service-error.ts'
 
 export type Settled =
   | { readonly kind: 'stored'; readonly seq: number }
-  /** Another message took its place: it is nowhere, and will be nowhere. */
+  /** Another message has its position, so it is not stored and never will be. */
   | { readonly kind: 'moved' }
-  /** Its place went with old history: it will not be stored any more, and nobody can tell whether it was. */
+  /** Its position was dropped with old history. It can no longer be stored, and whether it was is unknown. */
   | { readonly kind: 'dropped' }
 
 /**
- * Publishes until it is known what became of it: always the same bytes under the same message id and the same
- * expectation, so that no number of tries stores it twice, and a first try that is still on its way finds its
- * place taken. A refusal is held against the message that stands in that place: it may be this one, since a
- * server without replicas looks at the expectation before it looks for duplicates.
+ * Retries a publish until its outcome is known. Every attempt uses the same bytes, message ID and expected sequence,
+ * so the message is stored at most once, even if an earlier attempt is still in flight. A rejection is checked against
+ * the message at that position. It may be this one, because a server without replicas checks the expected sequence
+ * before duplicates.
  *
- * `KONOR_JOURNAL_AMBIGUOUS`: unknown still when the time has run out; nothing else may be published before
- * this is settled. `KONOR_JOURNAL_FULL`, `…_UNREACHABLE`: nothing was stored. `…_CORRUPT`: the log says
- * throughout that it has less than it acknowledged.
+ * - `KONOR_JOURNAL_AMBIGUOUS`: the outcome is still unknown at the deadline. Publish nothing else until it is
+ *   resolved.
+ * - `KONOR_JOURNAL_FULL`, `…_UNREACHABLE`: nothing was stored.
+ * - `…_CORRUPT`: the log consistently reports fewer messages than it acknowledged.
  */
 export async function publishSettled(service: LogService, draft: LogDraft, waits: Waits): Promise<Settled> {
-  const patience = waits.begin()
+  const retryBudget = waits.begin()
   const tries = { unanswered: 0, behind: 0, lastSeq: 0 }
   do {
     const outcome = await service.publish(draft)
@@ -40,8 +41,8 @@ export async function publishSettled(service: LogService, draft: LogDraft, waits
           const settled = await settleRefused(service, draft)
           if (settled !== undefined) return settled
         }
-        // An outdated leader says so for a while; one that leads says so for good when the log has lost its
-        // end.
+        // A stale leader reports this temporarily. The current leader reports it permanently if the log has lost its
+        // tail.
         if (lastSeq < draft.expectedSeq) Object.assign(tries, { behind: tries.behind + 1, lastSeq })
         else tries.behind = 0
         break
@@ -56,13 +57,13 @@ export async function publishSettled(service: LogService, draft: LogDraft, waits
       case 'nobody':
         break
     }
-  } while (await patience.pause())
-  throw outOfPatience(draft, tries)
+  } while (await retryBudget.pause())
+  throw retriesExhausted(draft, tries)
 }
 
 /**
- * The log has gone on: whose message stands where this one was to stand? Undefined while no replica shows it:
- * the leader counts what it has not committed yet, and may never.
+ * Checks which message has the draft's position after the log has advanced. Returns undefined while no replica has it,
+ * because the leader also counts messages that it has not committed and may never commit.
  */
 async function settleRefused(service: LogService, draft: LogDraft): Promise<Settled | undefined> {
   const seq = draft.expectedSeq + 1
@@ -72,7 +73,7 @@ async function settleRefused(service: LogService, draft: LogDraft): Promise<Sett
   return there.messageId === draft.messageId ? { kind: 'stored', seq } : { kind: 'moved' }
 }
 
-function outOfPatience(
+function retriesExhausted(
   { expectedSeq }: LogDraft,
   { unanswered, behind, lastSeq }: { unanswered: number; behind: number; lastSeq: number },
 ): KonorError {

@@ -2,19 +2,19 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { compacted } from '../retention.ts'
 import { readList, type StreamAnchor } from './checkpoint-list.ts'
 import type { LogMessage, LogService } from './log-service.ts'
-import type { Waits } from './patience.ts'
+import type { Waits } from './retry-budget.ts'
 import { unlessUnreachable, unreachable } from './service-error.ts'
 import { damagedMessage, decodeMessage, lastSeqOf } from './stream-message.ts'
 import { MISSING_AFTER_MS } from './stream-values.ts'
 
-/** Messages asked for at one time. */
+/** Messages per read request. */
 export const READ_MESSAGES_MAX = 64
-/** How often in a row, with pauses between, a hole must be shown before it is believed. */
-const HOLE_SIGHTINGS = 5
+/** Number of consecutive reads, with backoff, that must show a gap before it counts as real. */
+const GAP_CONFIRMATIONS = 5
 
 /**
- * The message of that sequence, or `dropped` when it went with old history. Undefined when the replica that answers
- * does not show it, or none answers.
+ * Returns message `seq`, or `dropped` if it was dropped with old history. Returns undefined if the responding replica
+ * lacks it or no replica responds.
  */
 export async function readAt(service: LogService, seq: number): Promise<LogMessage | 'dropped' | undefined> {
   const [message] = (await unlessUnreachable(service.read(seq, 1))) ?? []
@@ -23,53 +23,53 @@ export async function readAt(service: LogService, seq: number): Promise<LogMessa
 }
 
 /**
- * Messages from `fromSeq` on, of which the first is known to have existed: asked for until a replica has it.
- * `KONOR_JOURNAL_COMPACTED` when it went with old history; `…_CORRUPT` when replicas show later ones and no anchor
- * explains the hole; `…_UNREACHABLE` when none shows anything.
+ * Reads messages from `fromSeq`, which is known to have existed, and retries until a replica has it. Throws
+ * `KONOR_JOURNAL_COMPACTED` if it was dropped with old history, `…_CORRUPT` if replicas have later messages and no
+ * anchor explains the gap, and `…_UNREACHABLE` if no replica returns anything.
  */
 export async function readKnownFrom(
   service: LogService,
   fromSeq: number,
-  most: number,
+  limit: number,
   waits: Waits,
 ): Promise<readonly LogMessage[]> {
-  const patience = waits.begin()
-  // A server that was cut off may not show the anchor for so long.
+  const retryBudget = waits.begin()
+  // A partitioned server may lack the anchor for this long.
   const sureAtMs = waits.nowMs() + MISSING_AFTER_MS
-  let holes = 0
+  let gaps = 0
   do {
-    const messages = (await unlessUnreachable(service.read(fromSeq, most))) ?? []
+    const messages = (await unlessUnreachable(service.read(fromSeq, limit))) ?? []
     const first = messages[0]?.seq
     if (first === fromSeq) return messages.slice(0, gaplessLength(messages))
     const anchor = first === undefined ? undefined : await anchorOf(service)
     if (anchor === undefined) continue
     if (anchor.messageSeq > fromSeq) throw compacted(anchor.seq, { message: anchor.messageSeq })
-    if (++holes >= HOLE_SIGHTINGS && waits.nowMs() >= sureAtMs)
+    if (++gaps >= GAP_CONFIRMATIONS && waits.nowMs() >= sureAtMs)
       throw damagedMessage(fromSeq, `it is missing, but message ${first} exists`)
-  } while (await patience.pause())
+  } while (await retryBudget.pause())
   throw unreachable(`no NATS replica returned message ${fromSeq}`)
 }
 
-/** The anchor that `readKnownFrom` ran into. Every other failure is thrown on. */
+/** Extracts the anchor from a `readKnownFrom` error. Rethrows any other error. */
 export function anchorIn(thrown: unknown): StreamAnchor {
   if (!isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED')) throw thrown
   return { seq: Number(thrown.details['anchorSeq']), messageSeq: Number(thrown.details['message']) }
 }
 
-/** Undefined when the service cannot be asked now. */
+/** Returns undefined if the service is unreachable. */
 async function anchorOf(service: LogService): Promise<StreamAnchor | undefined> {
   return (await unlessUnreachable(readList(service, 'leader')))?.anchor
 }
 
-/** How many of them follow one another without a hole. */
+/** Returns the length of the prefix that has no gap. */
 export function gaplessLength(messages: readonly LogMessage[]): number {
-  const hole = messages.findIndex(({ seq }, index) => seq !== (messages[0]?.seq ?? 0) + index)
-  return hole < 0 ? messages.length : hole
+  const gap = messages.findIndex(({ seq }, index) => seq !== (messages[0]?.seq ?? 0) + index)
+  return gap < 0 ? messages.length : gap
 }
 
 /**
- * The sequence of the message, up to `lastMessageSeq`, that holds record `seq`, which is known to have existed.
- * `KONOR_JOURNAL_COMPACTED` when it is found to be below the anchor.
+ * Binary search up to `lastMessageSeq` for the message that contains record `seq`, which is known to have existed.
+ * Throws `KONOR_JOURNAL_COMPACTED` if the search finds it below the anchor.
  */
 export async function findMessage(
   service: LogService,

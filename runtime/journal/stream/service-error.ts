@@ -1,37 +1,40 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Patience } from './patience.ts'
+import type { RetryBudget } from './retry-budget.ts'
 
-/** The service cannot be asked now; what it holds is not in doubt. */
+/** Creates the error for an unreachable service. It implies nothing about the stored data. */
 export function unreachable(what: string, cause?: unknown): KonorError {
   return new KonorError('KONOR_JOURNAL_UNREACHABLE', what, cause === undefined ? {} : { cause })
 }
 
-/** What helps when the storage of the log service is full. A reload is enough only for a limit that was set. */
-export const MAKE_ROOM =
+/** Advice for full log storage. A reload is enough only to raise a configured limit. */
+export const FREE_SPACE_ADVICE =
   'Free up disk space and restart NATS. To raise `max_file_store` or an account limit, a reload is enough'
 
 export function full(): KonorError {
-  const message = `NATS storage is full, and nothing was written. ${MAKE_ROOM}`
+  const message = `NATS storage is full, and nothing was written. ${FREE_SPACE_ADVICE}`
   return new KonorError('KONOR_JOURNAL_FULL', message)
 }
 
-/** The answer, or undefined when the service could not be asked; every other failure is thrown on. */
-export async function unlessUnreachable<T>(asking: Promise<T>): Promise<T | undefined> {
+/** Returns the response, or undefined if the service is unreachable. Rethrows other errors. */
+export async function unlessUnreachable<T>(pending: Promise<T>): Promise<T | undefined> {
   try {
-    return await asking
+    return await pending
   } catch (thrown) {
     if (isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE')) return undefined
     throw thrown
   }
 }
 
-/** Asks until the service answers anything, or `patience` has run out. */
-export async function insist<T>(patience: Patience, ask: () => Promise<T>): Promise<T> {
+/** Retries while the service is unreachable, until `retryBudget` is exhausted. */
+export async function retryWhileUnreachable<T>(
+  retryBudget: RetryBudget,
+  request: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     try {
-      return await ask()
+      return await request()
     } catch (thrown) {
-      if (!isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE') || !(await patience.pause())) throw thrown
+      if (!isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE') || !(await retryBudget.pause())) throw thrown
     }
   }
 }

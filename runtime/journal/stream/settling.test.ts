@@ -5,22 +5,22 @@ import { throwsCode } from '../throws-code.test.kit.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
 import {
   cutLog,
-  loseOnTheWay,
+  loseRequest,
   openStreamJournal,
-  storeUnheard,
-  TroubledLogService,
-} from './troubled-log-service.test.kit.ts'
+  loseResponse,
+  FaultyLogService,
+} from './faulty-log-service.test.kit.ts'
 
 const append = (expectedSeq: number, n: number) => ({ expectedSeq, records: [sampleDraft(n)], blobs: [] })
-/** As many tries as the patience of one operation can hold. */
-const FOR_LONG = 1_000
-const always = <T>(trouble: T): T[] => Array.from({ length: FOR_LONG }, () => trouble)
+/** Enough attempts to exhaust the retry budget of one operation. */
+const ATTEMPTS = 1_000
+const always = <T>(fault: T): T[] => Array.from({ length: ATTEMPTS }, () => fault)
 
 for (const isStandalone of [false, true]) {
-  test(`an append whose answer was lost is done, and there once, ${isStandalone ? 'without' : 'with'} replicas`, async t => {
-    const service = new TroubledLogService({ isStandalone })
+  test(`an append with a lost response succeeds and is stored once, ${isStandalone ? 'without' : 'with'} replicas`, async t => {
+    const service = new FaultyLogService({ isStandalone })
     const journal = openStreamJournal(service)
-    service.publications.push(storeUnheard, loseOnTheWay)
+    service.publications.push(loseResponse, loseRequest)
     t.is((await journal.append(append(0, 1))).seq, 1)
     t.is((await readAll(journal)).length, 1)
     const [first, ...others] = service.drafts
@@ -30,8 +30,8 @@ for (const isStandalone of [false, true]) {
   })
 }
 
-test('an append is repeated in its own place only: whoever stands there by then has won', async t => {
-  const service = new TroubledLogService()
+test('an append retries only at its own position, and conflicts if another writer took it', async t => {
+  const service = new FaultyLogService()
   const [deposed, leader] = [
     openStreamJournal(service),
     openStreamJournal(new MemoryLogService({ log: service.log })),
@@ -47,10 +47,10 @@ test('an append is repeated in its own place only: whoever stands there by then 
   )
 })
 
-test('while nobody answers an append is ambiguous, and settled before anything else is appended', async t => {
-  const service = new TroubledLogService()
+test('an unanswered append is ambiguous and is resolved before any further append', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
-  service.publications.push(storeUnheard, ...always(loseOnTheWay))
+  service.publications.push(loseResponse, ...always(loseRequest))
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', journal.append(append(0, 1)))
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', journal.find('record-1'))
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', journal.append(append(0, 2)))
@@ -59,25 +59,25 @@ test('while nobody answers an append is ambiguous, and settled before anything e
   t.is((await journal.append(append(1, 2))).seq, 2)
 })
 
-test('settling an append that never arrived makes it happen', async t => {
-  const service = new TroubledLogService()
+test('resolving an append that never arrived stores it', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
-  service.publications.push(...always(loseOnTheWay))
+  service.publications.push(...always(loseRequest))
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', journal.append(append(0, 1)))
   service.publications.length = 0
   t.is(await journal.find('record-1'), 1)
 })
 
-test('an acknowledgement of another place is not believed', async t => {
-  const service = new TroubledLogService()
+test('an acknowledgement for the wrong position is corruption', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   await fillJournal(journal, 2)
   service.publications.push(async () => ({ kind: 'stored', seq: 1 }))
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', journal.append(append(2, 3)))
 })
 
-test('blobs are stored before the message whose records name them', async t => {
-  const service = new TroubledLogService()
+test('stores blobs before the message whose records reference them', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   const blobs = [1, 2, 3].map(n => sampleBlob(n))
   service.publications.push((publish, draft) => {
@@ -87,11 +87,11 @@ test('blobs are stored before the message whose records name them', async t => {
   await journal.append({ expectedSeq: 0, records: [sampleDraft(1)], blobs })
 })
 
-test('what `find` does not find cannot come any more, though it is still on its way', async t => {
-  const service = new TroubledLogService()
+test('a record that `find` does not find is fenced out, even if it is still in flight', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   await fillJournal(journal, 1)
-  // As from a central that has crashed: its append left it and has not arrived.
+  // Simulates a crashed central whose append is still in flight.
   const crashed = openStreamJournal(service, 'crashed')
   const underWay: (() => Promise<unknown>)[] = []
   service.publications.push(async (publish, draft) => {
@@ -107,7 +107,7 @@ test('what `find` does not find cannot come any more, though it is still on its 
   t.is((await readAll(journal)).length, 2)
 })
 
-test('a barrier in its place does not refuse an append', async t => {
+test('a barrier at its position does not reject an append', async t => {
   const service = new MemoryLogService()
   const [leader, other] = [openStreamJournal(service, 'one'), openStreamJournal(service, 'other')]
   await fillJournal(leader, 3)
@@ -115,11 +115,11 @@ test('a barrier in its place does not refuse an append', async t => {
   t.is((await leader.append(append(3, 4))).seq, 4)
 })
 
-test('what is settled when the log has gone on does not lead back', async t => {
-  const service = new TroubledLogService()
+test('resolving a message after the log has advanced does not rewind the tail', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   const leader = openStreamJournal(new MemoryLogService({ log: service.log }), 'leader')
-  service.publications.push(storeUnheard, ...always(loseOnTheWay))
+  service.publications.push(loseResponse, ...always(loseRequest))
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', journal.find('record-9'))
   await fillJournal(leader, 2)
   t.is((await journal.head()).seq, 2)
@@ -129,11 +129,11 @@ test('what is settled when the log has gone on does not lead back', async t => {
   t.is((await readAll(journal)).length, 3)
 })
 
-test('what is settled as refused when the log was read on meanwhile does not read it again', async t => {
-  const service = new TroubledLogService()
+test('resolving an append as rejected does not reread messages that were read meanwhile', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   const leader = openStreamJournal(new MemoryLogService({ log: service.log }), 'leader')
-  service.publications.push(...always(loseOnTheWay))
+  service.publications.push(...always(loseRequest))
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', journal.append(append(0, 9)))
   await fillJournal(leader, 2)
   t.is((await journal.head()).seq, 2)
@@ -142,21 +142,21 @@ test('what is settled as refused when the log was read on meanwhile does not rea
   t.is((await journal.append(append(2, 3))).seq, 3)
 })
 
-test('a stale read is never what refuses or finds', async t => {
-  const service = new TroubledLogService()
+test('stale reads never decide a rejection or a find', async t => {
+  const service = new FaultyLogService()
   const [one, other] = [openStreamJournal(service, 'one'), openStreamJournal(service, 'other')]
   await fillJournal(one, 2)
   service.staleReads.push(2, 2, 2)
   t.is(await other.find('record-2'), 2)
   service.staleReads.push(2, 2, 2)
   t.is((await other.append(append(2, 3))).seq, 3)
-  // Its own look for the end, and then replicas that have nothing of it.
+  // The first read finds the end. The next ones hit replicas that have none of the messages.
   service.staleReads.push(0, 3, 3, 3, 0, 3)
   t.is((await readAll(other, 2)).length, 2)
 })
 
-test('another append on its way is waited for', async t => {
-  const service = new TroubledLogService()
+test('waits for another append that is in flight', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   service.publications.push(
     async () => ({ kind: 'in-flight' }),
@@ -165,8 +165,8 @@ test('another append on its way is waited for', async t => {
   t.is((await journal.append(append(0, 1))).seq, 1)
 })
 
-test('a service without room or without a leader has stored nothing, and says so', async t => {
-  const service = new TroubledLogService()
+test('a full or leaderless service reports that nothing was stored', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   service.publications.push(async () => ({ kind: 'full' }))
   await throwsCode(t, 'KONOR_JOURNAL_FULL', journal.append(append(0, 1)))
@@ -176,15 +176,15 @@ test('a service without room or without a leader has stored nothing, and says so
   t.is((await journal.append(append(0, 1))).seq, 1)
 })
 
-test('no room for a second try says nothing of the first, which nobody answered', async t => {
-  const service = new TroubledLogService()
+test('a full response to a retry does not resolve an unanswered first attempt', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
-  service.publications.push(storeUnheard, async () => ({ kind: 'full' }))
+  service.publications.push(loseResponse, async () => ({ kind: 'full' }))
   t.is((await journal.append(append(0, 1))).seq, 1)
   t.is((await readAll(journal)).length, 1)
 })
 
-test('a log that lost what it acknowledged stops its writer', async t => {
+test('a log that lost acknowledged messages stops its writer', async t => {
   const log = new MemoryLog()
   const journal = openStreamJournal(new MemoryLogService({ log }))
   await fillJournal(journal, 200)
@@ -195,8 +195,8 @@ test('a log that lost what it acknowledged stops its writer', async t => {
   t.is(log.messages.length, lastSeq - 2, 'and nothing was written over the place')
 })
 
-test('an outdated leader, which has not seen what was acknowledged, is only asked again', async t => {
-  const service = new TroubledLogService()
+test('retries when a stale leader lacks acknowledged messages', async t => {
+  const service = new FaultyLogService()
   const journal = openStreamJournal(service)
   await fillJournal(journal, 3)
   const behind = async () => ({ kind: 'wrong-last', lastSeq: 0 }) as const

@@ -8,35 +8,35 @@ import type { LogService } from './log-service.ts'
 import type { StreamValues, TreeRef } from './stream-values.ts'
 
 /**
- * Where parts of blobs, and records too large for a message, are. Named by their digests, they may be shared.
+ * Key prefix for parts of blobs and of records too large for a message. Parts are content-addressed and may be shared.
  */
 export const PART_PREFIX = 'part'
 export const BLOB_PREFIX = 'blob'
-/** Blobs on their way at one time. Servers sync together what comes together. */
-const BLOBS_AT_ONCE = 32
+/** Number of blobs in flight. Servers sync concurrent writes together. */
+const CONCURRENT_BLOBS = 32
 
-/** Durable when it resolves. When one cannot be stored, no other is begun. */
+/** Stores blobs durably. After one fails, no further blob is started. */
 export async function storeBlobs(values: StreamValues, blobs: readonly Blob[]): Promise<void> {
-  const waiting = inTurn(blobs)
+  const waiting = sharedIterator(blobs)
   const storeNext = async (): Promise<void> => {
-    // A loop that throws ends the generator, and so the loops beside it.
+    // A loop that throws closes the shared generator, which stops the other loops.
     for (const blob of waiting) await storeBlob(values, blob)
   }
-  await Promise.all(Array.from({ length: Math.min(BLOBS_AT_ONCE, blobs.length) }, storeNext))
+  await Promise.all(Array.from({ length: Math.min(CONCURRENT_BLOBS, blobs.length) }, storeNext))
 }
 
-function* inTurn(blobs: readonly Blob[]): Generator<Blob, void> {
+function* sharedIterator(blobs: readonly Blob[]): Generator<Blob, void> {
   yield* blobs
 }
 
-/** Stores a blob under its digest. The parts of a large one come first: a reader of the value finds them all. */
+/** Stores a blob under its digest. A large blob's parts are stored first, so that a reader finds them all. */
 async function storeBlob(values: StreamValues, { digest, bytes }: Blob): Promise<void> {
   if (bytes.length <= values.partBytesMax) return await values.store(keyOf(digest), encodeCanonical([bytes]))
   const { digest: top, depth } = await values.storeTree(PART_PREFIX, bytes)
   await values.store(keyOf(digest), encodeCanonical([top, depth]))
 }
 
-/** Undefined when there is none; `KONOR_JOURNAL_CORRUPT` when it is not what its name says. */
+/** Returns undefined for a missing blob. Throws `KONOR_JOURNAL_CORRUPT` on a digest mismatch. */
 export async function loadBlob(values: StreamValues, digest: Digest): Promise<Uint8Array | undefined> {
   const named = await values.load(keyOf(digest))
   if (named === undefined) return undefined
@@ -47,14 +47,14 @@ export async function loadBlob(values: StreamValues, digest: Digest): Promise<Ui
   return bytes
 }
 
-/** Where the parts of a large blob are, as the leader has it. Undefined for a small one, and when there is none. */
+/** Reads the tree of a large blob from the leader. Returns undefined for a small or missing blob. */
 export async function treeOfBlob(service: LogService, digest: Digest): Promise<TreeRef | undefined> {
   const named = await service.get(keyOf(digest), 'leader')
   const content = named === undefined ? undefined : contentOf(named.bytes)
   return content instanceof Uint8Array ? undefined : content
 }
 
-/** Undefined for a value that no blob has. */
+/** Returns undefined if the value is not a valid blob. */
 function contentOf(named: Uint8Array): Uint8Array | TreeRef | undefined {
   const [top, depth] = decodeCanonical(named) as readonly CborValue[]
   if (top instanceof Uint8Array) return top

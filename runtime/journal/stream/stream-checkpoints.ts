@@ -1,6 +1,6 @@
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Checkpoint } from '../journal.ts'
-import { compacted, outdated } from '../retention.ts'
+import { compacted, checkpointsToDelete } from '../retention.ts'
 import {
   type CheckpointList,
   EMPTY_LIST,
@@ -11,18 +11,18 @@ import {
   type StreamAnchor,
 } from './checkpoint-list.ts'
 import type { LogService } from './log-service.ts'
-import type { Waits } from './patience.ts'
-import { insist, unreachable } from './service-error.ts'
+import type { Waits } from './retry-budget.ts'
+import { retryWhileUnreachable, unreachable } from './service-error.ts'
 import type { StreamValues, TreeRef } from './stream-values.ts'
 
 export const STATE_PREFIX = 'state'
-/** How long the state of a checkpoint is looked for that may have been let go: an older one serves as well. */
+/** How long to retry for the state of a checkpoint that may have been deleted. An older checkpoint also works. */
 const STATE_MISSING_AFTER_MS = 3_000
 
 /**
- * Checkpoints beside the log: one list, swapped by its revision, since every central may take one. They are a cache
- * that the chain must vouch for: a stale list gives an older checkpoint, which costs a longer restart. The one at the
- * anchor is no cache: it stands for all that was dropped.
+ * Checkpoints stored outside the log, in one list that is updated by compare-and-swap, because any central may add
+ * one. They are a cache that the chain validates, so a stale list only causes a slower restart. The anchor's
+ * checkpoint is the exception: it replaces all dropped history.
  */
 export class StreamCheckpoints {
   readonly #service: LogService
@@ -36,17 +36,17 @@ export class StreamCheckpoints {
     this.#waits = waits
   }
 
-  /** The anchor as it was last seen; it may have moved on. */
+  /** The last seen anchor, which may be stale. */
   get knownAnchor(): StreamAnchor {
     return this.#known.anchor
   }
 
-  /** The list as the leader of the log service has it. */
+  /** Reads the list from the leader of the log service. */
   list(): Promise<CheckpointList> {
-    return insist(this.#waits.begin(), () => this.#read('leader'))
+    return retryWhileUnreachable(this.#waits.begin(), () => this.#read('leader'))
   }
 
-  /** The newest at or below `atSeq` whose state is there, undamaged. */
+  /** Returns the newest checkpoint at or below `atSeq` whose state is present and intact. */
   async get(atSeq: number): Promise<Checkpoint | undefined> {
     const { entries, anchor } = await this.#read('any')
     if (anchor.seq > 0 && atSeq < anchor.seq) throw compacted(anchor.seq)
@@ -58,19 +58,19 @@ export class StreamCheckpoints {
     return undefined
   }
 
-  /** The state is durable before the list names it. */
+  /** Makes the state durable before the list references it. */
   async put({ seq, stateHash, state }: Checkpoint): Promise<void> {
     const ref = await this.#values.storeTree(STATE_PREFIX, state)
     await this.#swap(({ entries, anchor }) => {
       if (seq <= anchor.seq) return undefined
       const others = entries.filter(entry => entry.seq !== seq)
       const all = [...others, { seq, stateHash, ref }].toSorted((a, b) => a.seq - b.seq)
-      const gone = outdated(all.map(entry => entry.seq).toReversed(), anchor.seq)
+      const gone = checkpointsToDelete(all.map(entry => entry.seq).toReversed(), anchor.seq)
       return { anchor, entries: all.filter(entry => !gone.includes(entry.seq)) }
     })
   }
 
-  /** Moves the anchor up to a checkpoint, and lets the older ones go. Nothing happens unless its state is whole. */
+  /** Advances the anchor to a checkpoint and deletes older ones. Does nothing unless its state is intact. */
   async anchorAt(anchor: StreamAnchor): Promise<void> {
     if ((await this.get(anchor.seq))?.seq !== anchor.seq) return
     await this.#swap(list => {
@@ -79,7 +79,7 @@ export class StreamCheckpoints {
     })
   }
 
-  /** For a log without records: makes this checkpoint its anchor, or leaves it without any. */
+  /** For a log without records, makes `checkpoint` the anchor, or clears the list if it is undefined. */
   async beginWith(checkpoint: Checkpoint | undefined): Promise<void> {
     if (checkpoint === undefined)
       return await this.#swap(({ entries }) => (entries.length === 0 ? undefined : EMPTY_LIST))
@@ -88,19 +88,22 @@ export class StreamCheckpoints {
     await this.#swap(() => ({ anchor: { seq, messageSeq: 1 }, entries: [{ seq, stateHash, ref }] }))
   }
 
-  /** Stores what `change` makes of the list, unless that is undefined. What the list lets go is removed afterwards. */
+  /**
+   * Updates the list by compare-and-swap, unless `change` returns undefined. Then removes the states of dropped
+   * entries.
+   */
   async #swap(change: (list: CheckpointList) => CheckpointList | undefined): Promise<void> {
-    const patience = this.#waits.begin()
+    const retryBudget = this.#waits.begin()
     do {
       const before = await this.#read('leader')
       const after = change(before)
       if (after === undefined) return
       const outcome = await this.#service.put(LIST_KEY, encodeList(after), before.revision)
-      // An outcome that is not known is settled by the next look at the list.
+      // The next read of the list resolves an unknown outcome.
       if (outcome.kind !== 'stored') continue
       this.#known = { ...after, revision: outcome.revision }
       return await this.#removeDropped(before, after)
-    } while (await patience.pause())
+    } while (await retryBudget.pause())
     throw unreachable('NATS did not accept a checkpoint')
   }
 
@@ -111,14 +114,14 @@ export class StreamCheckpoints {
     if (dropped.length > 0) await this.#values.removeTrees(STATE_PREFIX, dropped, refs, before.revision)
   }
 
-  /** A replica that lags may show the list from before a cut that was seen here: then the one seen is answered. */
+  /** Returns the last seen list instead if a lagging replica returns one from before a known truncation. */
   async #read(from: 'any' | 'leader'): Promise<StoredList> {
     const list = await readList(this.#service, from)
     if (list.anchor.seq >= this.#known.anchor.seq || list.revision > this.#known.revision) this.#known = list
     return this.#known
   }
 
-  /** Undefined when it is damaged, or was let go meanwhile. */
+  /** Returns undefined if the state is damaged or was deleted meanwhile. */
   async #stateOf(ref: TreeRef): Promise<Uint8Array | undefined> {
     try {
       return await this.#values.loadTree(STATE_PREFIX, ref, STATE_MISSING_AFTER_MS)

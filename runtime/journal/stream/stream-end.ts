@@ -7,19 +7,19 @@ import { PART_PREFIX } from './stream-blobs.ts'
 import { damagedMessage, decodeMessage, recordsOf, type StreamMessage } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
 
-/** How far somebody has verified the log: the last message, and the end of the chain there. */
+/** How far a reader has verified the log: the last message, and the end of the chain at that message. */
 export interface StreamEnd {
   /** 0 before the first message. */
   readonly messageSeq: number
   readonly chain: ChainEnd
   readonly isCopying: boolean
-  /** A copy into this log has ended, and no central has written since. */
+  /** A copy into this log has finished, and no central has written since. */
   readonly isFreshCopy: boolean
 }
 
-export const STREAM_BEGIN: StreamEnd = { messageSeq: 0, chain: GENESIS, isCopying: false, isFreshCopy: false }
+export const STREAM_START: StreamEnd = { messageSeq: 0, chain: GENESIS, isCopying: false, isFreshCopy: false }
 
-/** The end once a message with these records is stored. */
+/** Returns the end of the log after a message with these records is stored. */
 export function endAfter(
   before: StreamEnd | undefined,
   next: Omit<StreamEnd, 'isFreshCopy'>,
@@ -29,26 +29,26 @@ export function endAfter(
   return { ...next, isFreshCopy: wasCopy && !next.isCopying && records.length === 0 }
 }
 
-export interface TakenMessage {
+export interface VerifiedMessage {
   readonly end: StreamEnd
   readonly records: readonly JournalRecord[]
 }
 
 /**
- * The next message after `end`, verified: it builds on the chain that ends there, and every link in it holds.
- * Without an `end` the reader begins here, and believes only what the message says of the chain before it.
- * `KONOR_JOURNAL_CORRUPT` otherwise: the log was cut and written anew, or has split.
+ * Verifies the message after `end`: it must continue that chain, and all of its links must hold. Without `end`, the
+ * reader starts here and trusts the message's `base`. Throws `KONOR_JOURNAL_CORRUPT` if the log was truncated and
+ * rewritten, or has diverged.
  */
-export async function takeMessage(
+export async function verifyMessage(
   end: StreamEnd | undefined,
   raw: LogMessage,
   values: StreamValues,
-): Promise<TakenMessage> {
+): Promise<VerifiedMessage> {
   const message = decodeMessage(raw)
   const { seq, messageId, base, isCopying } = message
   if (end !== undefined && seq !== end.messageSeq + 1)
     throw damagedMessage(end.messageSeq + 1, `found message ${seq} instead`)
-  // The copy of a journal whose old history was dropped begins at its anchor.
+  // The copy of a journal with dropped history starts at its anchor.
   const beginsCopy = isCopying && end?.chain.seq === 0
   if (end !== undefined && !beginsCopy && (base.hash !== end.chain.hash || base.seq !== end.chain.seq))
     throw damagedMessage(
@@ -57,10 +57,10 @@ export async function takeMessage(
     )
   const records = recordsOf(message, await rowsIn(message, values))
   const last = records.at(-1)
-  // Appends are settled by it.
+  // Ambiguous appends are resolved by the message ID.
   if (last !== undefined && last.hash !== messageId)
     throw damagedMessage(seq, 'its id does not match its records')
-  // A restored history goes on in a timeline that no record is of yet.
+  // A restored history continues in a timeline that has no record yet.
   const before = end === undefined || base.timeline > end.chain.timeline ? base : end.chain
   return { end: endAfter(end, { messageSeq: seq, chain: last ?? before, isCopying }, records), records }
 }

@@ -1,17 +1,17 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Journal } from '../journal.ts'
-import type { Between, History, Swept } from '../retention.ts'
+import type { YieldPoint, History, SweepResult } from '../retention.ts'
 import { findMessage, readKnownFrom } from './read-messages.ts'
 import type { KeyedValue, LogService } from './log-service.ts'
-import type { Waits } from './patience.ts'
-import { insist, unreachable } from './service-error.ts'
+import type { Waits } from './retry-budget.ts'
+import { retryWhileUnreachable, unreachable } from './service-error.ts'
 import { BLOB_PREFIX, PART_PREFIX, treeOfBlob } from './stream-blobs.ts'
 import { STATE_PREFIX, type StreamCheckpoints } from './stream-checkpoints.ts'
 import { decodeMessage } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
 
-/** Values looked at between two rests. */
-const VALUES_AT_ONCE = 256
+/** Values examined between two pauses. */
+const VALUES_PER_BATCH = 256
 
 export interface HistoryParts {
   readonly journal: Journal
@@ -23,7 +23,7 @@ export interface HistoryParts {
   lastMessageSeq(): number
 }
 
-/** A value without its bytes. */
+/** A value's metadata. */
 interface Stored {
   readonly key: string
   readonly revision: number
@@ -31,8 +31,9 @@ interface Stored {
 }
 
 /**
- * The old history of a journal on a log service (ADR 11). The anchor is stored first, then the messages before it go,
- * then the values. No step needs the lead: a central that was deposed meanwhile removes nothing that is needed.
+ * The `History` of a journal on a log service (ADR 11). It stores the anchor first, then drops the earlier messages,
+ * then the values. No step requires leadership, so a central that was deposed meanwhile removes nothing that is
+ * needed.
  */
 export class StreamHistory implements History {
   readonly journal: Journal
@@ -48,7 +49,7 @@ export class StreamHistory implements History {
     return entries.map(({ seq }) => seq).filter(seq => seq > anchor.seq)
   }
 
-  async compact(cutSeq: number | undefined, between: Between): ReturnType<History['compact']> {
+  async compact(cutSeq: number | undefined, between: YieldPoint): ReturnType<History['compact']> {
     const { service, checkpoints, waits } = this.#parts
     if (cutSeq !== undefined) {
       await this.journal.head()
@@ -57,45 +58,52 @@ export class StreamHistory implements History {
       await between()
     }
     const { anchor } = await checkpoints.list()
-    if (anchor.messageSeq > 1) await insist(waits.begin(), () => service.cut(anchor.messageSeq))
+    if (anchor.messageSeq > 1)
+      await retryWhileUnreachable(waits.begin(), () => service.cut(anchor.messageSeq))
     return { anchorSeq: anchor.seq, archivedRecords: 0 }
   }
 
   /**
-   * An append stores every blob that it names anew, so the revision of a value tells when it was last named. Each
-   * value is removed by the revision that was seen: one that an append stores again meanwhile stays.
+   * An append rewrites every blob that it references, so a value's revision shows when it was last referenced. Removal
+   * is conditional on the observed revision, so a value that is rewritten meanwhile survives.
    */
-  async collectBlobs(liveDigests: ReadonlySet<Digest>, anchorSeq: number, between: Between): Promise<Swept> {
+  async collectBlobs(
+    liveDigests: ReadonlySet<Digest>,
+    anchorSeq: number,
+    between: YieldPoint,
+  ): Promise<SweepResult> {
     const swept = { removed: 0, removedBytes: 0 }
     const parts: Stored[] = []
     for await (const { key, revision, bytes } of this.#valuesBefore(anchorSeq, between)) {
       const [prefix, digest] = key.split('.')
       const stored = { key, revision, sizeBytes: bytes.length }
       if (prefix === PART_PREFIX) parts.push(stored)
-      // Left by a crash: the checkpoints that are listed were stored after the record at the anchor.
+      // Left by a crash. All listed checkpoints were stored after the anchor's record.
       if (prefix === STATE_PREFIX) swept.removedBytes += await this.#remove(stored)
       if (prefix !== BLOB_PREFIX || liveDigests.has(digest as Digest)) continue
       swept.removedBytes += await this.#remove(stored)
       swept.removed++
     }
-    // After the blobs, so that a crash leaves no blob without its parts.
+    // Remove parts after blobs, so that a crash leaves no blob without its parts.
     const needed = parts.length === 0 ? new Set() : await this.#partsOf(liveDigests, between)
     for (const [index, part] of parts.entries()) {
       if (!needed.has(part.key)) swept.removedBytes += await this.#remove(part)
-      if ((index + 1) % VALUES_AT_ONCE === 0) await between()
+      if ((index + 1) % VALUES_PER_BATCH === 0) await between()
     }
     return swept
   }
 
-  /** The values that were last stored before the append that holds the record at the anchor. */
-  async *#valuesBefore(anchorSeq: number, between: Between): AsyncGenerator<KeyedValue> {
+  /** Yields the values that were last stored before the append that contains the anchor's record. */
+  async *#valuesBefore(anchorSeq: number, between: YieldPoint): AsyncGenerator<KeyedValue> {
     const { service, waits } = this.#parts
     await this.journal.head()
     const messageSeq = await findMessage(service, anchorSeq, this.#parts.lastMessageSeq(), waits)
     const [raw] = await readKnownFrom(service, messageSeq, 1, waits)
     const lastRevision = raw === undefined ? 0 : decodeMessage(raw).valuesAfter
     for (let afterRevision = 0; afterRevision < lastRevision;) {
-      for (const value of await insist(waits.begin(), () => this.#valuesAfter(afterRevision))) {
+      for (const value of await retryWhileUnreachable(waits.begin(), () =>
+        this.#valuesAfter(afterRevision),
+      )) {
         if (value.revision > lastRevision) return
         yield value
         afterRevision = value.revision
@@ -104,31 +112,31 @@ export class StreamHistory implements History {
     }
   }
 
-  /** The list of checkpoints is later than all that is swept: a replica that shows nothing more lags. */
+  /** The checkpoint list is newer than every swept value, so an empty result means that the replica lags. */
   async #valuesAfter(revision: number): Promise<readonly KeyedValue[]> {
-    const values = await this.#parts.service.readValues(revision + 1, VALUES_AT_ONCE)
+    const values = await this.#parts.service.readValues(revision + 1, VALUES_PER_BATCH)
     if (values.length === 0) throw unreachable(`no NATS replica returned values after ${revision}`)
     return values
   }
 
-  /** The keys of all parts that these blobs are made of. */
-  async #partsOf(digests: ReadonlySet<Digest>, between: Between): Promise<ReadonlySet<string>> {
+  /** Returns the keys of all parts of these blobs. */
+  async #partsOf(digests: ReadonlySet<Digest>, between: YieldPoint): Promise<ReadonlySet<string>> {
     const { service, values, waits } = this.#parts
     const needed = new Set<Digest>()
     for (const [index, digest] of [...digests].entries()) {
-      await insist(waits.begin(), async () => {
+      await retryWhileUnreachable(waits.begin(), async () => {
         const tree = await treeOfBlob(service, digest)
         if (tree !== undefined && !(await values.collect(PART_PREFIX, tree, needed)))
           throw unreachable(`NATS did not return the parts of blob ${digest}`)
       })
-      if ((index + 1) % VALUES_AT_ONCE === 0) await between()
+      if ((index + 1) % VALUES_PER_BATCH === 0) await between()
     }
     return new Set([...needed].map(digest => `${PART_PREFIX}.${digest}`))
   }
 
   async #remove({ key, revision, sizeBytes }: Stored): Promise<number> {
     const { service, waits } = this.#parts
-    await insist(waits.begin(), () => service.remove(key, revision))
+    await retryWhileUnreachable(waits.begin(), () => service.remove(key, revision))
     return sizeBytes
   }
 }

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { journalConformance } from '../conformance.test.kit.ts'
-import { createImpatientClock } from './impatient-clock.test.kit.ts'
+import { createInstantClock } from './instant-clock.test.kit.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
 import { StreamJournal } from './stream-journal.ts'
 
@@ -10,7 +10,7 @@ journalConformance(test, async () => {
   const open = () =>
     new StreamJournal({
       service: new MemoryLogService({ log }),
-      clock: createImpatientClock(),
+      clock: createInstantClock(),
       random: new SeededRandom('conformance'),
     })
   return { journal: open(), reopen: async () => open() }

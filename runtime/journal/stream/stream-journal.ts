@@ -6,21 +6,21 @@ import { type Faults, noFaults } from '../../lib/ports/fault-points.ts'
 import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { checkAppend, checkCheckpoint, conflict } from '../check-append.ts'
-import { type CopiedJournal, unfinishedCopy } from '../copy-journal.ts'
+import { type CopyableJournal, unfinishedCopy } from '../copy-journal.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from '../journal.ts'
 import { type ChainEnd, chainRecords, GENESIS } from '../record-hash.ts'
 import { compacted, type History } from '../retention.ts'
 import type { JournalFollower, SharedJournal } from '../shared-journal.ts'
-import { Turns } from '../turns.ts'
+import { OperationQueue } from '../operation-queue.ts'
 import { encodeBeat, encodeMessage, type MessageMarks, rowsOf } from './stream-message.ts'
 import { findMessage, READ_MESSAGES_MAX, readKnownFrom } from './read-messages.ts'
 import { followStream } from './follow-stream.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
-import { Waits } from './patience.ts'
+import { Waits } from './retry-budget.ts'
 import { unlessUnreachable } from './service-error.ts'
 import { loadBlob, PART_PREFIX, storeBlobs } from './stream-blobs.ts'
 import { StreamCheckpoints } from './stream-checkpoints.ts'
-import { takeMessage } from './stream-end.ts'
+import { verifyMessage } from './stream-end.ts'
 import { StreamHistory } from './stream-history.ts'
 import { StreamValues } from './stream-values.ts'
 import { StreamWriter } from './stream-writer.ts'
@@ -34,33 +34,32 @@ export interface StreamJournalOptions {
   readonly faults?: Faults
 }
 
-/** Appends that find nothing but barriers in their place begin anew so often. */
+/** Maximum attempts for an append that keeps losing its position to barriers. */
 const BARRIERS_IN_A_ROW_MAX = 16
 
 /**
- * A journal that several centrals share, on a log service. One append is one message of the log; the order of
- * messages is the order of records. The log alone decides: an append names the message that must be last, so
- * of two writers one is refused, and what a writer has read, which may be stale, only says what to expect.
+ * A shared journal on a log service. Each append is one log message, and message order is record order. An append is a
+ * compare-and-swap on the last message, so the log rejects one of two competing writers. A writer's reads may be stale
+ * and only determine what it expects.
  *
- * `find` is certain: what it does not find is not in the log and will not be, since a barrier has taken the
- * place that it could have had. It knows the records of the newest `OPENING_MESSAGES` messages, or all since
- * it was opened.
+ * `find` is authoritative: a record that it does not find is not in the log and never will be, because a barrier has
+ * taken its position. It covers the newest `OPENING_MESSAGES` messages at opening, and all later ones.
  */
-export class StreamJournal implements SharedJournal, CopiedJournal {
+export class StreamJournal implements SharedJournal, CopyableJournal {
   readonly history: History
   readonly #service: LogService
   readonly #waits: Waits
   readonly #values: StreamValues
   readonly #checkpoints: StreamCheckpoints
   readonly #writer: StreamWriter
-  readonly #turns = new Turns()
+  readonly #queue = new OperationQueue()
   readonly #faults: Faults
   readonly #logger: Logger
   readonly #followers = new Set<() => void>()
   #isClosed = false
-  /** This journal is the one that writes a copy into the log. */
+  /** Whether this instance is writing a copy into the log. */
   #isCopier = false
-  /** As `MessageMarks.valuesAfter`, for the next records; set before the first of their blobs is stored. */
+  /** `MessageMarks.valuesAfter` for the next records. It is set before their first blob is stored. */
   #valuesAfter: number | undefined
 
   constructor({ service, clock, random, logger, faults }: StreamJournalOptions) {
@@ -82,14 +81,14 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   }
 
   head(): Promise<JournalHead> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await this.#writer.catchUp()
       return this.#writer.tail.head
     })
   }
 
   append(request: AppendRequest): Promise<JournalHead> {
-    return this.#turns.take(() => this.#append(request))
+    return this.#queue.run(() => this.#append(request))
   }
 
   async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
@@ -102,7 +101,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     for await (const record of this.#records(firstSeq)) {
       this.#assertOpen()
       if (record.seq < firstSeq) continue
-      // A copy that began at an anchor has no messages before it that could be missed.
+      // A copy that started at an anchor has no earlier messages, so no gap would reveal the dropped history.
       if (record.seq > nextSeq++) throw compacted(record.seq - 1)
       yield record
       if (record.seq === lastSeq) return
@@ -110,7 +109,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   }
 
   find(recordId: string): Promise<number | undefined> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       const settled = await this.#writer.settle()
       this.#writer.assertTraceable(recordId)
       const { tail } = this.#writer
@@ -121,13 +120,13 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   }
 
   beginTimeline(timeline: number): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await this.#writer.settle()
       await this.#writer.raiseBarrier({ timeline })
     })
   }
 
-  /** Whether a copy into this log has begun and not ended, as far as the replica that answers knows. */
+  /** Whether a copy into this log is unfinished, according to the responding replica. */
   async isUnfinishedCopy(): Promise<boolean> {
     await this.head()
     return this.#writer.tail.end.isCopying
@@ -138,19 +137,19 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     return this.#writer.tail.end.isFreshCopy
   }
 
-  /** The mark is in every message from here on, so the log itself refuses a central that has not seen it. */
+  /** Every later message carries the mark, so the log itself fences a central that has not seen it. */
   beginCopy(expectedSeq: number): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await this.#writer.settle()
       await this.#writer.raiseBarrier({ isCopying: true, expectedSeq })
       this.#isCopier = true
-      // An earlier copy may have ended between its anchor and its first record.
+      // An earlier copy may have stopped between its anchor and its first record.
       if (expectedSeq === 0) await this.#checkpoints.beginWith(undefined)
     })
   }
 
   endCopy(): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await this.#writer.settle()
       await this.#writer.raiseBarrier({ isCopying: false })
       this.#isCopier = false
@@ -162,7 +161,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
   }
 
   beginAtAnchor(checkpoint: Checkpoint, first: JournalRecord): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await this.#checkpoints.beginWith(checkpoint)
       const base = { ...GENESIS, seq: checkpoint.seq, hash: first.prevHash }
       await this.#publish(base, [first], () => this.#check({ expectedSeq: 0, records: [], blobs: [] }))
@@ -203,9 +202,9 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
 
   async beat(epoch: number, lastSeq?: number): Promise<void> {
     this.#assertOpen()
-    // A beat may be lost, and one that cannot be sent is.
+    // Heartbeats may be lost, so a failed send is ignored.
     await unlessUnreachable(
-      this.#service.tell(encodeBeat({ epoch, ...(lastSeq === undefined ? {} : { lastSeq }) })),
+      this.#service.broadcast(encodeBeat({ epoch, ...(lastSeq === undefined ? {} : { lastSeq }) })),
     )
   }
 
@@ -213,7 +212,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     this.#isClosed = true
     for (const stop of this.#followers) stop()
     this.#followers.clear()
-    await this.#turns.close(async () => {
+    await this.#queue.close(async () => {
       this.#waits.close()
       await this.#service.close()
     })
@@ -233,7 +232,9 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     return tail.head
   }
 
-  /** Publishes the records that follow `chain`; `check` throws when what took their place forbids another try. */
+  /**
+   * Publishes the records that follow `chain`. `check` throws if a message that took their position forbids a retry.
+   */
   async #publish(chain: ChainEnd, records: readonly JournalRecord[], check: () => void): Promise<void> {
     const last = records.at(-1)
     if (last === undefined) return
@@ -265,10 +266,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
         throw conflict(`record id ${id} already exists in the journal`, tail.head)
   }
 
-  /**
-   * The message of an append: with its records when they fit, else with the name of a value that holds them and is
-   * already durable.
-   */
+  /** Encodes the message of an append. If the records do not fit, stores them durably as a value and references it. */
   async #encode(
     chain: ChainEnd,
     records: readonly JournalRecord[],
@@ -281,7 +279,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     return encodeMessage(chain, records.length, { kind: 'value', ref }, marks)
   }
 
-  /** Verified records, from the one before `fromSeq` on, so that the first that counts is held against it. */
+  /** Yields verified records, starting one before `fromSeq` so that the first requested link is verified. */
   async *#records(fromSeq: number): AsyncGenerator<JournalRecord> {
     const { messageSeq } = this.#writer.tail.end
     const knownSeq = Math.max(1, fromSeq - 1)
@@ -289,7 +287,7 @@ export class StreamJournal implements SharedJournal, CopiedJournal {
     let end
     for (;;) {
       for (const raw of await readKnownFrom(this.#service, nextSeq, READ_MESSAGES_MAX, this.#waits)) {
-        const taken = await takeMessage(end, raw, this.#values)
+        const taken = await verifyMessage(end, raw, this.#values)
         yield* taken.records
         end = taken.end
         nextSeq = end.messageSeq + 1

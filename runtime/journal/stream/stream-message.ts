@@ -9,30 +9,30 @@ import type { LogMessage } from './log-service.ts'
 import type { TreeRef } from './stream-values.ts'
 
 const FORMAT = 1
-/** Lists above lists: far beyond what the largest append needs. */
+/** Maximum nesting of part lists, far more than the largest append needs. */
 const TREE_DEPTH_MAX = 4
 
 /**
- * One message of the log: what one append adds to the chain, whole, or nothing at all (a barrier, which only
- * takes a place in the log). `base` is the end of the chain that its writer built on, so that a reader that
- * begins here knows where it is, and one that comes from before it sees at once when the two do not meet.
+ * One log message: either all records of one append, or a barrier, which has no records and only takes a position.
+ * `base` is the chain end that its writer built on. It lets a reader start at this message, and lets a reader that
+ * came from earlier messages detect a mismatch immediately.
  */
 export interface StreamMessage extends MessageMarks {
-  /** Of the service; not the sequence of a record. */
+  /** The log service's sequence number, not a record's. */
   readonly seq: number
   readonly messageId: string
   readonly base: ChainEnd
-  /** Records in it: `base.seq + 1` and on. */
+  /** Number of records, numbered from `base.seq + 1`. */
   readonly count: number
-  /** The rows of its records, or the value that holds them when they are too large for a message. */
+  /** The record rows, or a reference to the value that holds them if they are too large for a message. */
   readonly body: MessageBody
 }
 
-/** What a message says beside its records. Messages of earlier versions have neither, and their readers ignore both. */
+/** Message metadata. Earlier versions neither write nor read these fields. */
 export interface MessageMarks {
-  /** The values that this append and all later ones stored have higher revisions; 0 promises nothing. */
+  /** The values stored by this and all later appends have higher revisions. 0 guarantees nothing. */
   readonly valuesAfter: number
-  /** A copy into this log has begun and not ended. */
+  /** A copy into this log is unfinished. */
   readonly isCopying: boolean
 }
 
@@ -40,12 +40,12 @@ export type MessageBody =
   | { readonly kind: 'rows'; readonly rows: CborValue }
   | { readonly kind: 'value'; readonly ref: TreeRef }
 
-/** Sequence of the last record up to and with this message. */
+/** Returns the sequence number of the last record up to and including this message. */
 export function lastSeqOf({ base, count }: StreamMessage): number {
   return base.seq + count
 }
 
-/** Records as rows: without what the chain before them gives. */
+/** Converts records to rows, omitting the fields that the chain implies. */
 export function rowsOf(records: readonly JournalRecord[]): CborValue {
   return records.map(({ id, timeline, epoch, timeMs, wallMs, payload, outputs, hash }) => {
     return [id, timeline, epoch, timeMs, wallMs, payload, outputs, hash]
@@ -72,8 +72,7 @@ export function encodeMessage(
 }
 
 /**
- * `KONOR_JOURNAL_CORRUPT` when it is none of ours, `KONOR_JOURNAL_NEWER_FORMAT` when a later version wrote
- * it.
+ * Throws `KONOR_JOURNAL_CORRUPT` for a foreign message, and `KONOR_JOURNAL_NEWER_FORMAT` for one from a later version.
  */
 export function decodeMessage({ seq, messageId, bytes }: LogMessage): StreamMessage {
   let value: CborValue
@@ -98,9 +97,7 @@ export function decodeMessage({ seq, messageId, bytes }: LogMessage): StreamMess
   return { seq, messageId, base, count, body, ...marks }
 }
 
-/**
- * The records of rows that follow `base`, each link verified; `KONOR_JOURNAL_CORRUPT` when one does not hold.
- */
+/** Converts the rows that follow `base` to records. Throws `KONOR_JOURNAL_CORRUPT` if a link is broken. */
 export function recordsOf({ seq: messageSeq, base, count }: StreamMessage, rows: CborValue): JournalRecord[] {
   const records: JournalRecord[] = []
   let end = base
@@ -117,7 +114,6 @@ export function recordsOf({ seq: messageSeq, base, count }: StreamMessage, rows:
   return records
 }
 
-/** What a reader throws where the log does not hold. */
 export function damagedMessage(seq: number, problem: string, cause?: unknown): KonorError {
   return new KonorError(
     'KONOR_JOURNAL_CORRUPT',
@@ -164,19 +160,19 @@ const BEAT_FORMAT = 1
 
 export interface Beat {
   readonly epoch: number
-  /** In the last beat of a leader that lets go: after which record it appends nothing. */
+  /** Set in the final heartbeat of a leader that steps down: the last record that it appends. */
   readonly lastSeq?: number
 }
 
-/** A beat of the leader. Older programs ignore `lastSeq`, and wait out the silence after the last beat, too. */
+/** Encodes a leader heartbeat. Older versions ignore `lastSeq` and wait for the usual timeout after the final one. */
 export function encodeBeat({ epoch, lastSeq }: Beat): Uint8Array {
   return encodeCanonical(lastSeq === undefined ? [BEAT_FORMAT, epoch] : [BEAT_FORMAT, epoch, lastSeq])
 }
 
-/** The beat in a message; undefined for anything else, which is ignored. */
-export function decodeBeat(word: Uint8Array): Beat | undefined {
+/** Decodes a heartbeat. Returns undefined for any other broadcast. */
+export function decodeBeat(bytes: Uint8Array): Beat | undefined {
   try {
-    const value = decodeCanonical(word)
+    const value = decodeCanonical(bytes)
     const [format, epoch, lastSeq] = Array.isArray(value) ? (value as readonly unknown[]) : []
     if (format !== BEAT_FORMAT || typeof epoch !== 'number') return undefined
     return typeof lastSeq === 'number' ? { epoch, lastSeq } : { epoch }

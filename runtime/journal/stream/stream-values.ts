@@ -1,37 +1,34 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
-import type { Patience, Waits } from './patience.ts'
+import type { RetryBudget, Waits } from './retry-budget.ts'
 import { full, unlessUnreachable, unreachable } from './service-error.ts'
 
 /**
- * How long a value that may not exist is looked for, at the leader after the first try, until it counts as missing. A
- * server that was cut off goes on believing that it leads, and knows nothing new: for up to 20 s with NATS, which
- * looks every 10 s whether it has heard of a quorum in the last 10 s (`lostQuorumCheckIntervalDefault`).
+ * How long to retry a value before it counts as missing. Retries go to the leader. A partitioned NATS server acts as a
+ * stale leader for up to 20 s, because it checks every 10 s for quorum contact in the last 10 s
+ * (`lostQuorumCheckIntervalDefault`).
  */
 export const MISSING_AFTER_MS = 22_000
 
-/** How long storing is tried: the client that sent a write should hear of the failure before it gives up itself. */
-const STORE_PATIENCE_MS = 20_000
+/** Retry budget for storing a value. The client that sent the write should get the error before its own timeout. */
+const STORE_RETRY_BUDGET_MS = 20_000
 
 const DIGEST_BYTES = 32
 
-/**
- * Bytes in parts: the digest of the only part, or of the list of its parts' digests, or of a list of such
- * lists.
- */
+/** The root of a Merkle tree: the digest of the only part, of a list of part digests, or of a list of such lists. */
 export interface TreeRef {
   readonly digest: Digest
-  /** Lists above the parts. */
+  /** Number of list levels above the parts. */
   readonly depth: number
 }
 
 /**
- * Bytes of any length in a service whose values are bounded. What is stored by its digest is stored as often
- * as one likes: every try writes the same, so an outcome that is unknown is settled by writing again.
+ * Stores data of any length in a service with a value size limit. Content-addressed writes are idempotent, so writing
+ * again resolves an unknown outcome.
  */
 export class StreamValues {
-  /** What one value holds. */
+  /** Capacity of one value. */
   readonly partBytesMax: number
   readonly #service: LogService
   readonly #waits: Waits
@@ -43,15 +40,12 @@ export class StreamValues {
     this.partBytesMax = service.payloadBytesMax - ENVELOPE_BYTES_MAX
   }
 
-  /** The highest revision that was seen here: whatever anybody stores from now on gets a higher one. */
+  /** The highest revision seen by this instance. Every later write, by any writer, gets a higher one. */
   get newestRevision(): number {
     return this.#newestRevision
   }
 
-  /**
-   * Stores bytes under `prefix`, in parts where they are larger than a value may be. Durable when it
-   * resolves.
-   */
+  /** Durably stores bytes under `prefix`, split into parts if they exceed the value size limit. */
   async storeTree(prefix: string, bytes: Uint8Array): Promise<TreeRef> {
     let [level, depth] = [bytes, 0]
     for (;;) {
@@ -70,20 +64,19 @@ export class StreamValues {
   }
 
   /**
-   * Bytes that `storeTree` stored, which are known to exist: asked for until they are there, or for `forMs` when they
-   * may have been let go.
+   * Loads bytes that `storeTree` stored, and retries until they appear. Pass `forMs` to limit the retries if they may
+   * have been deleted.
    */
   async loadTree(prefix: string, ref: TreeRef, forMs?: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = []
     await this.#walk(prefix, ref, this.#waits.begin(forMs), part => parts.push(part))
-    // Not a Buffer: its slices would share, and so keep, the whole of it.
+    // Not a Buffer, because its slices would share and retain its whole memory.
     return Uint8Array.from(Buffer.concat(parts))
   }
 
   /**
-   * Removes all that `storeTree` stored of `dropped` and that none of `kept` has as well: equal parts are stored once.
-   * Where a list of `kept` does not show, it is not known what they need, and nothing is removed. What was stored
-   * after `upToRevision` stays, and so does what the service does not remove at the first try.
+   * Removes the parts of `dropped` that no tree in `kept` shares. Removes nothing if a list of `kept` cannot be read.
+   * Skips values stored after `upToRevision`, and does not retry a failed removal.
    */
   async removeTrees(
     prefix: string,
@@ -100,7 +93,7 @@ export class StreamValues {
         await unlessUnreachable(this.#service.remove(`${prefix}.${digest}`, upToRevision))
   }
 
-  /** Adds the names of the parts, and of the lists above them. False when a list does not show. */
+  /** Adds the digests of a tree's parts and lists to `into`. Returns false if a list cannot be read. */
   async collect(prefix: string, { digest, depth }: TreeRef, into: Set<Digest>): Promise<boolean> {
     into.add(digest)
     if (depth === 0) return true
@@ -111,20 +104,20 @@ export class StreamValues {
     return true
   }
 
-  /** Stores one value until it is known to be stored. */
+  /** Stores one value, and retries until the write is confirmed. */
   async store(key: string, bytes: Uint8Array): Promise<void> {
-    const patience = this.#waits.begin(STORE_PATIENCE_MS)
+    const retryBudget = this.#waits.begin(STORE_RETRY_BUDGET_MS)
     do {
       const outcome = await this.#service.put(key, bytes)
       if (outcome.kind === 'stored') return this.#saw(outcome)
       if (outcome.kind === 'full') throw full()
-    } while (await patience.pause())
+    } while (await retryBudget.pause())
     throw unreachable('NATS is not accepting writes, and nothing was written')
   }
 
   /**
-   * A value that may not exist. That a replica has none proves nothing, so it is asked for again for a while;
-   * it counts as missing only when the leader answered last. `KONOR_JOURNAL_UNREACHABLE` when nobody answers.
+   * Loads a value that may not exist. A miss on a replica is inconclusive, so this retries, and reports the value as
+   * missing only after a final read from the leader. Throws `KONOR_JOURNAL_UNREACHABLE` if no server responds.
    */
   async load(key: string): Promise<Uint8Array | undefined> {
     const found = await this.#find(key, this.#waits.begin(MISSING_AFTER_MS))
@@ -134,20 +127,20 @@ export class StreamValues {
   async #walk(
     prefix: string,
     { digest, depth }: TreeRef,
-    patience: Patience,
+    retryBudget: RetryBudget,
     onPart: (part: Uint8Array) => void,
   ): Promise<void> {
     const key = `${prefix}.${digest}`
-    const bytes = await this.#find(key, patience)
+    const bytes = await this.#find(key, retryBudget)
     if (bytes === undefined) throw unreachable(`no NATS replica returned the value ${key}`)
     if (digestOfBytes(bytes) !== digest)
       throw new KonorError('KONOR_JOURNAL_CORRUPT', `the value ${key} is damaged`, { details: { digest } })
     if (depth === 0) return onPart(bytes)
     for (const child of digestsIn(bytes))
-      await this.#walk(prefix, { digest: child, depth: depth - 1 }, patience, onPart)
+      await this.#walk(prefix, { digest: child, depth: depth - 1 }, retryBudget, onPart)
   }
 
-  async #find(key: string, patience: Patience): Promise<Uint8Array | undefined> {
+  async #find(key: string, retryBudget: RetryBudget): Promise<Uint8Array | undefined> {
     let from: 'any' | 'leader' = 'any'
     do {
       const found = await unlessUnreachable(this.#service.get(key, from))
@@ -156,7 +149,7 @@ export class StreamValues {
         return found.bytes
       }
       from = 'leader'
-    } while (await patience.pause())
+    } while (await retryBudget.pause())
     return undefined
   }
 

@@ -3,20 +3,20 @@ import type { Random } from '../../lib/ports/random.ts'
 import { conflict } from '../check-append.ts'
 import type { JournalHead, JournalRecord } from '../journal.ts'
 import type { LogDraft, LogMessage, LogService } from './log-service.ts'
-import type { Waits } from './patience.ts'
+import type { Waits } from './retry-budget.ts'
 import { publishSettled } from './publish-settled.ts'
 import { anchorIn, gaplessLength, readKnownFrom, READ_MESSAGES_MAX } from './read-messages.ts'
-import { insist } from './service-error.ts'
-import { endAfter, STREAM_BEGIN, type StreamEnd, takeMessage, type TakenMessage } from './stream-end.ts'
+import { retryWhileUnreachable } from './service-error.ts'
+import { endAfter, STREAM_START, type StreamEnd, verifyMessage, type VerifiedMessage } from './stream-end.ts'
 import { encodeMessage } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
 
-/** Messages that are verified, and whose records can be found, when a journal is opened. */
+/** Number of messages that are verified, and whose records are indexed, when a journal opens. */
 export const OPENING_MESSAGES = 1_024
 const BARRIER_ID_BYTES = 16
 const BARRIER_TRIES_MAX = 16
 
-/** A message of the writer's own, and the records that it adds to the chain. */
+/** A message from this writer, and the records that it adds to the chain. */
 interface OwnMessage {
   readonly messageId: string
   readonly bytes: Uint8Array
@@ -24,19 +24,16 @@ interface OwnMessage {
   readonly isCopying: boolean
 }
 
-/** What a barrier changes; what is left out stays as the log has it. */
+/** The changes that a barrier makes. Omitted fields are unchanged. */
 interface Barrier {
-  /** What is appended later is of this timeline at least. */
+  /** The minimum timeline of later appends. */
   readonly timeline?: number
   readonly isCopying?: boolean
-  /** `KONOR_JOURNAL_CONFLICT` unless this record is the last. */
+  /** Throws `KONOR_JOURNAL_CONFLICT` unless this record is the last. */
   readonly expectedSeq?: number
 }
 
-/**
- * The one place of a journal that writes to its log, and that moves its end. One thing at a time: callers
- * take turns.
- */
+/** The only component of a journal that writes to its log and advances its tail. Callers must serialize their calls. */
 export class StreamWriter {
   readonly tail = new StreamTail()
   readonly #service: LogService
@@ -44,9 +41,9 @@ export class StreamWriter {
   readonly #waits: Waits
   readonly #random: Random
   #isOpen = false
-  /** Published, and not known whether it is stored. Nothing else is published before that is settled. */
+  /** A published message with an unknown outcome. Nothing else is published until it is resolved. */
   #unsettled: (OwnMessage & LogDraft) | undefined
-  /** The records of the last message whose place was dropped before it was settled. */
+  /** The records of the last message whose position was dropped before it was resolved. */
   #untraceable: readonly JournalRecord[] = []
 
   constructor(service: LogService, values: StreamValues, waits: Waits, random: Random) {
@@ -56,13 +53,15 @@ export class StreamWriter {
     this.#random = random
   }
 
-  /** Reads what others have added, as far as the replica that answers has it. */
+  /** Reads the messages that other writers added, as far as the responding replica has them. */
   async catchUp(): Promise<void> {
     await this.#open()
     for (;;) {
       const nextSeq = this.tail.end.messageSeq + 1
-      const patience = this.#waits.begin()
-      const found = await insist(patience, () => this.#service.read(nextSeq, READ_MESSAGES_MAX))
+      const retryBudget = this.#waits.begin()
+      const found = await retryWhileUnreachable(retryBudget, () =>
+        this.#service.read(nextSeq, READ_MESSAGES_MAX),
+      )
       if (found.length === 0) return
       if (found[0]?.seq === nextSeq) await this.#take(this.tail.end, found.slice(0, gaplessLength(found)))
       else await this.#takeFrom(this.tail.end, nextSeq)
@@ -70,8 +69,8 @@ export class StreamWriter {
   }
 
   /**
-   * Learns what became of the message that was left unsettled, and answers the ids of its records; undefined
-   * when there was none. `KONOR_JOURNAL_AMBIGUOUS` while it cannot be known.
+   * Resolves the unsettled message and returns its record IDs, or undefined if there is none. Throws
+   * `KONOR_JOURNAL_AMBIGUOUS` while the outcome is unknown.
    */
   async settle(): Promise<readonly string[] | undefined> {
     await this.#open()
@@ -81,14 +80,14 @@ export class StreamWriter {
     return unsettled.records.map(({ id }) => id)
   }
 
-  /** Publishes after the end as it is known; false when the log had gone on, and the end is now later. */
+  /** Publishes after the known tail. If the log has advanced, catches up and returns false. */
   async publish(message: OwnMessage): Promise<boolean> {
     const isStored = await this.#publishDraft({ ...message, expectedSeq: this.tail.end.messageSeq })
     if (!isStored) for (const { id } of message.records) this.assertTraceable(id)
     return isStored
   }
 
-  /** `KONOR_JOURNAL_AMBIGUOUS` for a record that may have been stored, and dropped with old history since. */
+  /** Throws `KONOR_JOURNAL_AMBIGUOUS` for a record that may have been stored and then dropped with old history. */
   assertTraceable(recordId: string): void {
     if (!this.#untraceable.some(({ id }) => id === recordId)) return
     const message =
@@ -97,8 +96,8 @@ export class StreamWriter {
   }
 
   /**
-   * Takes a place in the log. When it resolves, all that was stored before is known, and what was published
-   * before and is still on its way is refused.
+   * Publishes an empty message. When this resolves, all earlier messages have been read, and any earlier publish that
+   * is still in flight is fenced out.
    */
   async raiseBarrier(barrier: Barrier = {}): Promise<void> {
     await this.#open()
@@ -130,7 +129,7 @@ export class StreamWriter {
       if (settled.kind === 'stored') {
         const { end } = this.tail
         const chain = records.at(-1) ?? end.chain
-        // Settled late, it has been read by now, and perhaps what follows it: the end does not go back.
+        // A message that is resolved late may already have been read, with its successors. Never rewind the tail.
         if (settled.seq > end.messageSeq)
           this.tail.advance({
             end: endAfter(end, { messageSeq: settled.seq, chain, isCopying }, records),
@@ -146,7 +145,7 @@ export class StreamWriter {
     return false
   }
 
-  /** Another message stands after `messageSeq`: it is read until it is there, unless it was read already. */
+  /** Reads the competing message after `messageSeq`, with retries, unless it was already read. */
   async #catchUpBeyond(messageSeq: number): Promise<void> {
     if (this.tail.end.messageSeq > messageSeq) return this.catchUp()
     await this.#takeFrom(this.tail.end, messageSeq + 1)
@@ -155,17 +154,17 @@ export class StreamWriter {
 
   async #open(): Promise<void> {
     if (this.#isOpen) return
-    const last = await insist(this.#waits.begin(), () => this.#service.last())
+    const last = await retryWhileUnreachable(this.#waits.begin(), () => this.#service.last())
     const lastSeq = last?.seq ?? 0
     const firstSeq = Math.max(1, lastSeq - OPENING_MESSAGES + 1)
-    // A reader that begins in the middle believes what the first message says of the chain before it.
-    if (lastSeq > 0) await this.#takeFrom(firstSeq === 1 ? STREAM_BEGIN : undefined, firstSeq)
+    // A reader that starts in the middle trusts the first message's `base`.
+    if (lastSeq > 0) await this.#takeFrom(firstSeq === 1 ? STREAM_START : undefined, firstSeq)
     while (this.tail.end.messageSeq < lastSeq)
       await this.#takeFrom(this.tail.end, this.tail.end.messageSeq + 1)
     this.#isOpen = true
   }
 
-  /** Takes some messages from `fromSeq` on; from the anchor on when that one went with old history. */
+  /** Reads a batch of messages from `fromSeq`, or from the anchor if `fromSeq` was dropped with old history. */
   async #takeFrom(end: StreamEnd | undefined, fromSeq: number): Promise<void> {
     let messages
     try {
@@ -179,21 +178,24 @@ export class StreamWriter {
   async #take(after: StreamEnd | undefined, messages: readonly LogMessage[]): Promise<void> {
     let end = after
     for (const raw of messages) {
-      const taken = await takeMessage(end, raw, this.#values)
+      const taken = await verifyMessage(end, raw, this.#values)
       this.tail.advance(taken)
       end = taken.end
     }
   }
 }
 
-/** So many of the newest records are known by their ids, and at most twice as many: a doubtful append is among them. */
-const RECORD_IDS_LEAST = 32_768
+/**
+ * The ID index holds at least this many of the newest records, and at most twice as many. It covers any ambiguous
+ * append.
+ */
+const RECORD_IDS_MIN = 32_768
 
-/** The end of the log as far as this journal has verified it. It only ever goes forward. */
+/** The end of the log as far as this journal has verified it. It only advances. */
 class StreamTail {
-  #end: StreamEnd = STREAM_BEGIN
+  #end: StreamEnd = STREAM_START
   #newest = new Map<string, number>()
-  /** Those before, dropped all at once: taking single ones out of a large map slows every append. */
+  /** The previous generation, discarded as a whole. Deleting single entries from a large map slows every append. */
   #older: ReadonlyMap<string, number> = new Map()
 
   get end(): StreamEnd {
@@ -209,10 +211,10 @@ class StreamTail {
     return this.#newest.get(recordId) ?? this.#older.get(recordId)
   }
 
-  advance({ end, records }: TakenMessage): void {
+  advance({ end, records }: VerifiedMessage): void {
     this.#end = end
     for (const { id, seq } of records) this.#newest.set(id, seq)
-    if (this.#newest.size < RECORD_IDS_LEAST) return
+    if (this.#newest.size < RECORD_IDS_MIN) return
     this.#older = this.#newest
     this.#newest = new Map()
   }

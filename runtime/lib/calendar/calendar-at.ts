@@ -2,7 +2,7 @@ import { Temporal } from 'temporal-polyfill'
 import type { CalendarAnswer } from '../../../policies/vocabulary/context.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 
-/** When rollouts may begin: a span of the day, on some days of the week, in a time zone. */
+/** A period in which rollouts may start: a time range on given weekdays, in a time zone. */
 export interface Window {
   readonly days?: string
   readonly from: string
@@ -10,7 +10,9 @@ export interface Window {
   readonly zone?: string
 }
 
-/** When none may begin: from a day, or a minute of it, until the end of another. */
+/**
+ * A period in which no rollout may start. `from` and `to` are dates, with an optional time. A `to` date is inclusive.
+ */
 export interface CalendarFreeze {
   readonly from: string
   readonly to: string
@@ -20,59 +22,60 @@ export interface CalendarFreeze {
 export interface Calendar {
   readonly windows?: readonly Window[]
   readonly freezes?: readonly CalendarFreeze[]
-  /** Least time between two rollouts: a duration. */
+  /** Minimum interval between rollouts, as a duration. */
   readonly every?: string
 }
 
 const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
-/** Obstacles that may follow one another before it is said to be closed for good: a freeze for each week of years. */
+/**
+ * Maximum number of consecutive blockers to skip when searching for the next opening. Allows weekly freezes for years.
+ */
 const STEPS_MAX = 1_000
 const DAY_MS = 86_400_000
 /**
- * It is asked again at least so often. The wait counts journal time, which stands still while no central leads: with a
- * longer one a rollout would sleep through the window that opens after an outage. Each answer is a record, so it is
- * asked less often while the opening is far.
+ * Maximum polling interval. Waits use journal time, which stops while there is no leader, so a longer wait could miss
+ * a window that opens after an outage. Each poll writes a record, so the interval is longer while the opening is far
+ * away.
  */
-const ASK_AGAIN_MS = 5 * 60_000
-const ASK_AGAIN_EARLY_MS = 30 * 60_000
+const POLL_MS = 5 * 60_000
+const POLL_FAR_MS = 30 * 60_000
 const FAR_MS = 60 * 60_000
 
 /**
- * Whether a rollout may begin now, and if not, why and when it is worth asking again. A time of day that a change of
- * the clocks leaves out counts as the moment after it.
- *
- * @param toldMs when the last rollout of the group was; null if there was none.
+ * Returns whether a rollout may start now. If not, returns the reason and when to check again. A time of day that a
+ * daylight saving change skips counts as the moment after the gap.
+ * @param reportedMs time of the group's last rollout, or null if there was none.
  */
-export function calendarAt(calendar: Calendar, nowMs: number, toldMs: number | null): CalendarAnswer {
-  const lastMs = isCredible(calendar, nowMs, toldMs) ? toldMs : null
-  const first = obstacleAt(calendar, nowMs, lastMs)
+export function calendarAt(calendar: Calendar, nowMs: number, reportedMs: number | null): CalendarAnswer {
+  const lastMs = isCredible(calendar, nowMs, reportedMs) ? reportedMs : null
+  const first = blockerAt(calendar, nowMs, lastMs)
   if (first === undefined) return { open: true, waitMs: 0, reason: null }
   let opensMs = first.untilMs
   for (let step = 0; step < STEPS_MAX; step++) {
-    const next = obstacleAt(calendar, opensMs, lastMs)
+    const next = blockerAt(calendar, opensMs, lastMs)
     if (next === undefined) break
     opensMs = next.untilMs
   }
   const leftMs = opensMs - nowMs
-  const waitMs = leftMs > FAR_MS ? ASK_AGAIN_EARLY_MS : Math.min(ASK_AGAIN_MS, Math.max(1, leftMs))
+  const waitMs = leftMs > FAR_MS ? POLL_FAR_MS : Math.min(POLL_MS, Math.max(1, leftMs))
   return { open: false, waitMs, reason: `${first.reason}; it opens ${textOf(opensMs, first.zone)}` }
 }
 
 /**
- * Clocks of centrals differ a little, so the last rollout may lie ahead. One that lies further ahead than the distance
- * that is asked for is of a clock that was set back since: to wait for it would hold up the group for as long.
+ * Clock skew between centrals can put the last rollout slightly in the future. If it is further ahead than `every`,
+ * the clock was set back. Waiting for it would block the group for that long.
  */
-function isCredible({ every }: Calendar, nowMs: number, toldMs: number | null): boolean {
-  return every === undefined || toldMs === null || toldMs - nowMs <= durationMs(every)
+function isCredible({ every }: Calendar, nowMs: number, reportedMs: number | null): boolean {
+  return every === undefined || reportedMs === null || reportedMs - nowMs <= durationMs(every)
 }
 
-interface Obstacle {
+interface Blocker {
   readonly untilMs: number
   readonly reason: string
   readonly zone: string
 }
 
-function obstacleAt(calendar: Calendar, atMs: number, lastMs: number | null): Obstacle | undefined {
+function blockerAt(calendar: Calendar, atMs: number, lastMs: number | null): Blocker | undefined {
   const { windows = [], freezes = [], every } = calendar
   for (const freeze of freezes) {
     const zone = freeze.zone ?? 'UTC'
@@ -92,7 +95,7 @@ function obstacleAt(calendar: Calendar, atMs: number, lastMs: number | null): Ob
   return { untilMs: next?.fromMs ?? atMs + DAY_MS, zone, reason: 'outside of its windows' }
 }
 
-/** The spans of a window from yesterday, which may last over midnight, until a week from now. */
+/** Returns a window's occurrences from yesterday (which may cross midnight) until a week from now. */
 function spansOf({ days, from, to, zone = 'UTC' }: Window, atMs: number) {
   const today = Temporal.Instant.fromEpochMilliseconds(atMs).toZonedDateTimeISO(zone).toPlainDate()
   const wanted = daysOf(days)
@@ -105,7 +108,7 @@ function spansOf({ days, from, to, zone = 'UTC' }: Window, atMs: number) {
     }))
 }
 
-/** `mon-fri,sun` as days of the week, Monday being 1; a range may go over the weekend. */
+/** Parses `mon-fri,sun` into weekday numbers, where Monday is 1. A range may wrap around the weekend. */
 function daysOf(days: string | undefined): ReadonlySet<number> {
   if (days === undefined) return new Set([1, 2, 3, 4, 5, 6, 7])
   return new Set(
@@ -128,7 +131,7 @@ function startOf(text: string, zone: string): number {
   return Temporal.PlainDateTime.from(text).toZonedDateTime(zone).epochMilliseconds
 }
 
-/** A day is over when the next begins. */
+/** A date without a time ends at the start of the next day. */
 function endOf(text: string, zone: string): number {
   if (text.includes('T')) return startOf(text, zone)
   return Temporal.PlainDate.from(text).add({ days: 1 }).toZonedDateTime(zone).epochMilliseconds

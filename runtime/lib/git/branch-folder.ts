@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto'
 import { partsOf } from './commit-files.ts'
-import { GitCopy, type Remote, sourceError } from './git-copy.ts'
+import { GitMirror, type Remote, sourceError } from './git-mirror.ts'
 
-/** Commits that are fetched to find the one that changed a file. */
+/** Fetch depth when searching for the commit that changed a file. */
 const HISTORY_COMMITS_MAX = 500
 export const FOLDER_FILES_MAX = 1_000
-/** Of a larger file the text is not read. */
+/** Larger files are not read. */
 const TEXT_BYTES_MAX = 2 * 1024 * 1024
 const REF = 'refs/konor/branch'
 const FILE = '100644'
 
-/** The files `*.yaml` of the folder at one commit. */
-export interface FolderAt {
+/** The folder's `*.yaml` files at one commit. */
+export interface FolderSnapshot {
   /** Undefined in an empty repository. */
   readonly head: string | undefined
-  /** Name → the id of its content. */
+  /** Maps each file name to its blob. */
   readonly files: ReadonlyMap<string, { readonly id: string; readonly sizeBytes: number }>
 }
 
@@ -24,29 +24,29 @@ export interface Author {
 }
 
 /**
- * One folder of a branch, read and written in a bare copy. Nothing is ever checked out, so no link or attribute of
- * the repository can lead a write elsewhere.
+ * Reads and writes one folder of a branch through a bare clone. It never checks out files, so a symlink or Git
+ * attribute in the repository cannot redirect a write.
  */
 export class BranchFolder {
-  readonly #copy: GitCopy
+  readonly #copy: GitMirror
   readonly #remote: Remote
   readonly #folder: string
 
   constructor(copyFolder: string, remote: Remote, folder: string) {
     if (partsOf(folder).some(part => /^\.(\.|git)$/i.test(part)))
       throw sourceError(`${folder} is not a folder inside the repository`)
-    this.#copy = new GitCopy(copyFolder, remote)
+    this.#copy = new GitMirror(copyFolder, remote)
     this.#remote = remote
     this.#folder = folder
   }
 
-  /** Fetches the newest commit of the branch. */
-  async look(): Promise<FolderAt> {
+  /** Fetches the branch head and lists the folder. */
+  async fetchHead(): Promise<FolderSnapshot> {
     const { url, branch } = this.#remote
     await this.#copy.prepare()
     const newest = await this.#copy.newestIfAny()
     if (newest === undefined) {
-      // Beside other branches, a missing one is more likely mistyped than wanted.
+      // If other branches exist, a missing branch is probably a typo.
       if (!(await this.#copy.isEmpty())) throw this.#copy.noBranch()
       return { head: undefined, files: new Map() }
     }
@@ -68,38 +68,46 @@ export class BranchFolder {
     return { head, files: new Map(files.map(({ name, id, sizeBytes }) => [name, { id, sizeBytes }])) }
   }
 
-  /** Empty for a file that is missing, or too large. */
-  async text({ files }: FolderAt, name: string): Promise<string> {
+  /** Returns an empty string if the file is missing or too large. */
+  async text({ files }: FolderSnapshot, name: string): Promise<string> {
     const file = files.get(name)
     return file && file.sizeBytes <= TEXT_BYTES_MAX ? this.#copy.read(['cat-file', 'blob', file.id]) : ''
   }
 
-  /** Fetches the history behind the newest commit, which `lastChange` and `follows` read. */
-  async deepen({ head }: FolderAt): Promise<void> {
+  /** Fetches the history that `lastChange` and `follows` need. */
+  async deepen({ head }: FolderSnapshot): Promise<void> {
     const { url, branch } = this.#remote
     if (head !== undefined) await this.#copy.fetch(url, `refs/heads/${branch}`, REF, HISTORY_COMMITS_MAX)
   }
 
-  /** Of one file, or of all. Where the change is older than what was fetched, it is the oldest commit that was. */
-  async lastChange({ head }: FolderAt, name?: string) {
+  /**
+   * Returns the last commit that changed one file, or any file. If the change predates the fetched history, returns
+   * the oldest fetched commit.
+   */
+  async lastChange({ head }: FolderSnapshot, name?: string) {
     if (head === undefined) return undefined
     const files =
       name === undefined
         ? `:(glob)${this.#folder.replaceAll(/[*?[\]\\]/g, '\\$&')}/*.yaml`
         : `:(literal)${this.#folder}/${name}`
-    const said = await this.#copy.read(['log', '-1', '--format=%H%n%P%n%an', head, '--', files])
-    const [commit = '', parents, author = ''] = said.split('\n')
+    const output = await this.#copy.read(['log', '-1', '--format=%H%n%P%n%an', head, '--', files])
+    const [commit = '', parents, author = ''] = output.split('\n')
     return commit === '' ? undefined : { commit, author, isOldest: parents === '' }
   }
 
-  async follows({ head }: FolderAt, commit: string): Promise<boolean> {
+  async follows({ head }: FolderSnapshot, commit: string): Promise<boolean> {
     return (
       head !== undefined && (await this.#copy.run(['merge-base', '--is-ancestor', commit, head])).code === 0
     )
   }
 
-  /** Pushes one commit on top of `head`, in which these files have these texts; null removes one. */
-  async push({ head }: FolderAt, texts: ReadonlyMap<string, string | null>, message: string, by: Author) {
+  /** Pushes one commit on top of `head` that sets these files to these texts. A null text deletes the file. */
+  async push(
+    { head }: FolderSnapshot,
+    texts: ReadonlyMap<string, string | null>,
+    message: string,
+    by: Author,
+  ) {
     const copy = this.#copy
     const lines: string[] = []
     for (const [name, input] of texts) {
@@ -133,8 +141,8 @@ export class BranchFolder {
   }
 }
 
-/** The id that a text has in the repository of that commit. */
-export function idOfText({ head }: FolderAt, text: string): string {
+/** Returns the Git blob ID of a text, using the repository's hash algorithm. */
+export function idOfText({ head }: FolderSnapshot, text: string): string {
   const hash = createHash(head?.length === 64 ? 'sha256' : 'sha1')
   return hash.update(`blob ${Buffer.byteLength(text)}\0${text}`).digest('hex')
 }

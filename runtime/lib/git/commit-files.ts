@@ -1,62 +1,62 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { GitCopy } from './git-copy.ts'
+import type { GitMirror } from './git-mirror.ts'
 
 export const LINK = '120000'
 export const SUBMODULE = '160000'
 const FOLDER = '040000'
-/** As many as Linux follows in one path. */
+/** The same limit as Linux has for one path. */
 const LINKS_MAX = 40
 
-/** The repository, or one of its submodules. */
+/** The repository or one of its submodules. */
 export interface Module {
   readonly url: string
   readonly commit: string
-  /** Its folder in the repository; empty for the repository itself. */
+  /** Path in the repository. Empty for the repository itself. */
   readonly path: string
 }
 
-/** A file, folder, link or submodule. */
+/** A file, folder, symlink or submodule. */
 export interface Entry {
   readonly mode: string
   readonly id: string
   readonly sizeBytes: number
-  /** Where it is, by a path without links. */
+  /** The path with symlinks resolved. */
   readonly path: string
   readonly module: Module
-  /** Of a folder. */
+  /** Set for a folder. */
   readonly children?: Map<string, Entry>
 }
 
-/** Where a path leads. */
+/** The result of resolving a path. */
 export interface Destination {
-  /** `server`: by a link with an absolute path. `outside`: above the root of the repository. */
+  /** `server`: a symlink has an absolute target. `outside`: the path escapes the repository root. */
   readonly place: 'repository' | 'server' | 'outside'
-  /** Undefined where Git has nothing. */
+  /** Undefined if the path does not exist in Git. */
   readonly entry?: Entry | undefined
   readonly path: string
-  /** The fewest folders below the root that the way had at any time: it tells which folders were left. */
+  /** The minimum depth below the root during resolution. It shows which folders the path escaped. */
   readonly depth: number
 }
 
-/** The files of a commit as a clone with its submodules has them. A submodule is fetched when a path leads into it. */
+/** The files of a commit as a recursive clone would have them. Submodules are fetched on first access. */
 export class CommitFiles {
-  readonly #copy: GitCopy
+  readonly #copy: GitMirror
   readonly #root: Entry
   readonly #submodules = new Map<string, Entry>()
   readonly #texts = new Map<string, string>()
 
-  private constructor(copy: GitCopy, root: Entry) {
+  private constructor(copy: GitMirror, root: Entry) {
     this.#copy = copy
     this.#root = root
   }
 
-  static async of(copy: GitCopy, url: string, commit: string): Promise<CommitFiles> {
+  static async of(copy: GitMirror, url: string, commit: string): Promise<CommitFiles> {
     return new CommitFiles(copy, await list(copy, { url, commit, path: '' }))
   }
 
-  /** Follows `path` from the folder `from`, which has no links in its own path, as the system would. */
+  /** Resolves `path` relative to the folder `from`, as the operating system would. `from` must not contain symlinks. */
   async find(path: string, from = ''): Promise<Destination> {
-    const way: (Entry | undefined)[] = [this.#root]
+    const ancestors: (Entry | undefined)[] = [this.#root]
     const names: string[] = []
     const start = partsOf(from)
     const rest = [...start, ...partsOf(path)]
@@ -65,32 +65,32 @@ export class CommitFiles {
     for (let name = rest.shift(); name !== undefined; name = rest.shift()) {
       if (name === '..') {
         if (names.pop() === undefined) return { place: 'outside', path, depth: -1 }
-        way.pop()
+        ancestors.pop()
         depth = Math.min(depth, names.length)
         continue
       }
-      const entry = way.at(-1)?.children?.get(name)
+      const entry = ancestors.at(-1)?.children?.get(name)
       if (entry?.mode !== LINK) {
-        way.push(entry && (await this.entered(entry)))
+        ancestors.push(entry && (await this.entered(entry)))
         names.push(name)
         continue
       }
-      if (++links > LINKS_MAX) throw unfit(`the symbolic link ${entry.path} forms a loop`)
+      if (++links > LINKS_MAX) throw appFailedError(`the symbolic link ${entry.path} forms a loop`)
       const target = await this.text(entry)
       if (target.startsWith('/')) return { place: 'server', path: target, depth }
       rest.unshift(...partsOf(target))
     }
-    return { place: 'repository', entry: way.at(-1), path: names.join('/'), depth }
+    return { place: 'repository', entry: ancestors.at(-1), path: names.join('/'), depth }
   }
 
-  /** Of a file; of a link, its target. */
+  /** Returns the content of a file or the target of a symlink. */
   async text({ id }: Entry): Promise<string> {
     const text = this.#texts.get(id) ?? (await this.#copy.read(['cat-file', 'blob', id]))
     this.#texts.set(id, text)
     return text
   }
 
-  /** A submodule as the folder that it stands for; anything else as it is. */
+  /** Resolves a submodule to its root folder. Returns any other entry unchanged. */
   async entered(entry: Entry): Promise<Entry> {
     if (entry.mode !== SUBMODULE) return entry
     const { id: commit, path } = entry
@@ -98,12 +98,12 @@ export class CommitFiles {
     if (known !== undefined) return known
     const url = await this.#urlOf(entry)
     try {
-      if (!(await this.#copy.hasWhole(commit))) {
+      if (!(await this.#copy.hasCompleteCommit(commit))) {
         const name = await this.#copy.read(['hash-object', '--stdin'], { input: path })
         await this.#copy.fetch(url, commit, `refs/submodules/${name.trim()}`)
       }
     } catch (thrown) {
-      throw unfit(`cannot fetch the submodule ${path}: ${(thrown as Error).message}`, thrown)
+      throw appFailedError(`cannot fetch the submodule ${path}: ${(thrown as Error).message}`, thrown)
     }
     const folder = await list(this.#copy, { url, commit, path })
     this.#submodules.set(path, folder)
@@ -122,9 +122,9 @@ export class CommitFiles {
     const own = module.path === '' ? path : path.slice(module.path.length + 1)
     const [key = ''] = [...settings].find(([name, value]) => name.endsWith('.path') && value === own) ?? []
     const url = settings.get(key.replace(/path$/, 'url'))
-    if (url === undefined) throw unfit(`the submodule ${path} has no URL in .gitmodules`)
+    if (url === undefined) throw appFailedError(`the submodule ${path} has no URL in .gitmodules`)
     if (!/^\.\.?\//.test(url)) return url
-    // As Git reads `../theme.git`: beside the repository, also where that is `host:name`.
+    // Resolve a relative URL such as `../theme.git` as Git does, including against `host:name`.
     return partsOf(url).reduce(
       (base, part) =>
         part === '..' ? base.replace(/\/?[^/:]*$/, '') : `${base}${base.endsWith(':') ? '' : '/'}${part}`,
@@ -133,7 +133,7 @@ export class CommitFiles {
   }
 }
 
-async function list(copy: GitCopy, module: Module): Promise<Entry> {
+async function list(copy: GitMirror, module: Module): Promise<Entry> {
   const id = (await copy.read(['rev-parse', `${module.commit}^{tree}`])).trim()
   const root: Entry = { mode: FOLDER, id, sizeBytes: 0, path: module.path, module, children: new Map() }
   const folders = new Map([['', root]])
@@ -154,8 +154,8 @@ export function partsOf(path: string): string[] {
   return path.split('/').filter(part => part !== '' && part !== '.')
 }
 
-/** Why one application cannot be made of a commit; the others go on. It may pass if its `cause` may. */
-export function unfit(message: string, cause?: unknown): KonorError {
+/** Creates an error that fails one application without affecting the others. It is transient if `cause` is. */
+export function appFailedError(message: string, cause?: unknown): KonorError {
   const details = isKonorError(cause) ? cause.details : {}
   return new KonorError('KONOR_APPS_FAILED', message, { details })
 }

@@ -2,20 +2,21 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import { standardSigner } from '../webhook/delivery.ts'
 import { ByteCollector } from '../ports/byte-collector.ts'
 
-/** As much as GitHub sends. */
+/** GitHub's maximum payload size. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024
-/** A longer body is checked as it comes and not kept: it counts whatever branch it is about. */
+/** A larger body is verified as a stream and not retained, so it counts as a push to any branch. */
 const KEPT_BYTES_MAX = 1024 * 1024
 
 export interface Delivery {
   readonly isSigned: boolean
-  /** What was pushed to; undefined where the body does not say. */
+  /** The pushed ref, or undefined if the body does not name one. */
   readonly ref: string | undefined
 }
 
 /**
- * Signed as GitHub, Gitea and Forgejo do, or as Standard Webhooks, which GitLab does; or with the secret itself, as
- * GitLab did. Without a secret of ours nobody is believed. Undefined: it is too large.
+ * Verifies a push webhook. Accepts GitHub, Gitea and Forgejo signatures, Standard Webhooks signatures (GitLab), and
+ * the plain secret (older GitLab). Without a configured secret, no request counts as signed. Returns `undefined` if
+ * the body is too large.
  */
 export async function deliveryOf(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,

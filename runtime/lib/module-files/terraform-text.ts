@@ -10,7 +10,9 @@ const BLOCK_BEGINS = /^(?=[ \t]*(?:module|resource|data)[ \t]+["\w])/m
 const TOP_LEVEL_BLOCK =
   /^(?=[ \t]*(?:terraform|module|resource|data|provider|locals|variable|output)\b[^\n=]*\{)/m
 const LOCAL_SOURCE = /\bsource"?\s*[=:]\s*"(\.\.?\/[^"]*)"/g
-/** `"${path.module}/../x"`, `file("../x")` and `fileset(path.module, "../x/*")`, up to the first computed part. */
+/**
+ * Matches `"${path.module}/../x"`, `file("../x")` and `fileset(path.module, "../x/*")`, up to the first computed part.
+ */
 const READ_ABOVE =
   /(\b(?:file\w*|templatefile)\((?:\s*path\.(\w+)\s*,)?\s*\\?")?(?:\$\{path\.(\w+)\}\/)?(\.\.\/[^"\\$*{\s]*)([$*{]?)/g
 const WRITTEN_PATH = /\boutput_path"?\s*[=:].*/g
@@ -42,14 +44,14 @@ export function modulesCalledBy({ file, text }: TerraformFile): readonly string[
   return calls.flatMap(call => [...call.matchAll(LOCAL_SOURCE)].map(([, path = '']) => path))
 }
 
-/** The paths above the module that it reads. Each is relative to the module itself or to the root module. */
+/** Returns the paths outside the module that it reads. Each is relative to the module or to the root module. */
 export function pathsReadBy({ text }: TerraformFile): readonly { path: string; from: 'module' | 'root' }[] {
   const blocks = text
     .split(BLOCK_BEGINS)
     .map(block => (WRITES_FILE.test(block) ? block.replace(/\bfilename\s*=.*/, '') : block))
   const found = blocks.join('').replaceAll(WRITTEN_PATH, '').matchAll(READ_ABOVE)
   return [...found].flatMap(([, reader, argument, interpolated, path = '', computed]) => {
-    // A computed path stands for a whole folder. Only a function that reads files justifies that.
+    // A computed path pulls in a whole folder, so accept it only in a function that reads files.
     if (reader === undefined && (interpolated === undefined || computed !== '')) return []
     const literal = computed === '' ? path : path.slice(0, path.lastIndexOf('/'))
     return {
@@ -59,7 +61,7 @@ export function pathsReadBy({ text }: TerraformFile): readonly { path: string; f
   })
 }
 
-/** The backend that the file configures. The type of HCP Terraform is `cloud`. */
+/** Returns the backend that the file configures. HCP Terraform has the type `cloud`. */
 export function backendIn({ file, text }: TerraformFile): { type: string; hasSettings: boolean } | undefined {
   const blocks = file.endsWith('.json')
     ? [text].filter(() => text.includes('"terraform"'))

@@ -4,7 +4,7 @@ export interface AuditLine {
   readonly [field: string]: unknown
 }
 
-/** Where `konor up --audit-log` writes. */
+/** The destination of `konor up --audit-log`. */
 export interface AuditLog {
   /** Returns at once and never throws. `wallMs` is the time of the event. */
   write(wallMs: number, line: AuditLine): void

@@ -4,12 +4,12 @@ import { backoffMs } from './backoff.ts'
 
 const BACKOFF = { minMs: 100, maxMs: 5_000 }
 
-test('the longest wait doubles with each failure, up to the cap, however many there were', t => {
+test('the maximum delay doubles with each failure, up to the cap', t => {
   const longest = [1, 2, 3, 6, 7, 5_000].map(failures => backoffMs(BACKOFF, failures, 1))
   t.deepEqual(longest, [100, 200, 400, 3_200, 5_000, 5_000])
 })
 
-test('a wait lies between a tenth of the longest and the longest, as evenly as what is drawn', t => {
+test('the delay scales linearly with the fraction, from a tenth of the maximum to the maximum', t => {
   const failures = fc.integer({ min: 1, max: 100 })
   const fraction = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true })
   const law = fc.property(failures, fraction, (count, drawn) => {

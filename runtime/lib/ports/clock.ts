@@ -1,18 +1,20 @@
-/** Cancels a timer; calling it twice, or after the timer fired, does nothing. */
+/** Cancels a timer. Does nothing if the timer has already fired or been canceled. */
 export type CancelTimer = () => void
 
-/** Time as the host gives it. Only adapters read a real clock. */
+/** The source of time. Only adapters read a real clock. */
 export interface Clock {
   /**
-   * Monotonic milliseconds (fractions allowed), from an arbitrary start. Never goes back; may freeze in
+   * Monotonic milliseconds from an arbitrary origin, possibly fractional. Never decreases, but may pause during
    * suspend.
    */
   monotonicMs(): number
-  /** Wall milliseconds since 1970 UTC. May jump either way: for display and calendar windows only. */
+  /**
+   * Wall-clock milliseconds since 1970 UTC. May jump in either direction, so use it only for display and calendar
+   * windows.
+   */
   wallMs(): number
   /**
-   * Calls `fire` once, not before `delayMs` has passed. It may be late: a late timer decides nothing by
-   * itself.
+   * Calls `fire` once, after at least `delayMs`. A timer may be late, so no decision should rest only on its firing.
    */
   startTimer(delayMs: number, fire: () => void): CancelTimer
 }

@@ -1,6 +1,12 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { ALIKE_MAX, countRepeats, FORGET_AFTER_MS, NEWS_MAX, REMINDERS } from './counting-logger.ts'
+import {
+  DISTINCT_PER_CATEGORY_MAX,
+  countRepeats,
+  FORGET_AFTER_MS,
+  INFO_REPEATS_MAX,
+  REMINDERS,
+} from './counting-logger.ts'
 import { type Logger, silentLogger } from './logger.ts'
 import { VirtualClock } from './virtual-clock.ts'
 
@@ -16,12 +22,12 @@ function setUp() {
   const logger = countRepeats(collecting({}), clock)
   const pass = (ms: number): void => {
     clock.advanceBy(ms)
-    logger.tellDue()
+    logger.flushDue()
   }
   return { lines, logger, pass, total: () => lines.reduce((sum, { repeated = 1 }) => sum + repeated, 0) }
 }
 
-test('a machine that is refused for a day is one line, and about one count an hour', t => {
+test('a node that is rejected for a day logs one line and about one count per hour', t => {
   const { lines, logger, pass } = setUp()
   for (let attempt = 0; attempt < 86_400 / 5; attempt++) {
     logger.warn({ code: 'UNKNOWN', from: `10.0.0.7:${30_000 + attempt}`, attempt }, 'refused')
@@ -32,31 +38,31 @@ test('a machine that is refused for a day is one line, and about one count an ho
   t.true(lines.length <= 24 + 7)
 })
 
-test('a thousand nodes with one trouble share a count, and another trouble is told at once', t => {
+test('a thousand nodes with the same problem share a count, and a new problem is logged at once', t => {
   const { lines, logger, pass } = setUp()
   for (let node = 0; node < 1_000; node++) logger.child({ node: `n${node}` }).warn({ code: 'A' }, 'refused')
-  t.is(lines.length, ALIKE_MAX + 1)
+  t.is(lines.length, DISTINCT_PER_CATEGORY_MAX + 1)
   logger.warn({ code: 'B' }, 'refused')
   t.like(lines.at(-1), { code: 'B' })
   pass(REMINDERS.minMs)
-  t.like(lines.at(-1), { node: 'n999', repeated: 1_000 - ALIKE_MAX - 1, various: true })
+  t.like(lines.at(-1), { node: 'n999', repeated: 1_000 - DISTINCT_PER_CATEGORY_MAX - 1, various: true })
   pass(FORGET_AFTER_MS)
   logger.warn({ code: 'A', node: 'back' }, 'refused')
   t.like(lines.at(-1), { node: 'back', repeated: undefined })
 })
 
-test('good news is counted only where the very same line floods', t => {
+test('info lines are suppressed only when an identical line floods', t => {
   const { lines, logger } = setUp()
   for (let revision = 0; revision < 100; revision++) logger.info({ revision }, 'applied')
   for (let awayMs = 0; awayMs < 100; awayMs++) logger.info({ node: 'n1', awayMs }, 'linked')
-  t.is(lines.length, 100 + NEWS_MAX)
+  t.is(lines.length, 100 + INFO_REPEATS_MAX)
 })
 
-test('no line is lost: each is written, or is in exactly one count', t => {
+test('every line is either written or included in exactly one count', t => {
   const step = fc.record({
     level: fc.constantFrom('info', 'warn', 'error'),
-    node: fc.nat(2 * ALIKE_MAX),
-    times: fc.nat(2 * NEWS_MAX),
+    node: fc.nat(2 * DISTINCT_PER_CATEGORY_MAX),
+    times: fc.nat(2 * INFO_REPEATS_MAX),
     thenMs: fc.oneof(fc.constant(0), fc.nat(2 * FORGET_AFTER_MS)),
   })
   fc.assert(
@@ -66,7 +72,7 @@ test('no line is lost: each is written, or is in exactly one count', t => {
         for (let time = 0; time < times; time++) logger[level]({ node: `n${node}` }, 'trouble')
         pass(thenMs)
       }
-      logger.tellAll()
+      logger.flushAll()
       t.is(
         total(),
         steps.reduce((sum, { times }) => sum + times, 0),

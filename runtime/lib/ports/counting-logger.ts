@@ -3,26 +3,33 @@ import type { Clock } from './clock.ts'
 import { isoTime } from './iso-time.ts'
 import type { Logger } from './logger.ts'
 
-/** A line that repeats is written again after a minute, then each time after twice as long, at least hourly. */
+/** Backoff for a repeated line: it is written again after a minute, then at doubling intervals, and at least hourly. */
 export const REMINDERS: Backoff = { minMs: 60_000, maxMs: 3_600_000 }
-/** Troubles of one sort (message, code and kind) that are told apart. Further ones share one count. */
-export const ALIKE_MAX = 10
-/** How often good news is written in full within a minute: a node that links twice is no flood. */
-export const NEWS_MAX = 10
-/** A line that has not come for so long is news again. */
+/**
+ * Maximum number of distinct warnings or errors per category (message, code and kind). Further ones share one count.
+ */
+export const DISTINCT_PER_CATEGORY_MAX = 10
+/**
+ * Maximum number of identical info lines that are written in full per minute. A node that connects twice is not a
+ * flood.
+ */
+export const INFO_REPEATS_MAX = 10
+/** A line that has not occurred for this long is treated as new. */
 export const FORGET_AFTER_MS = 600_000
-/** Lines that are remembered. Past that, a new one is written each time. */
+/** Maximum number of tracked lines. Beyond it, new lines are written every time. */
 export const LINES_MAX = 10_000
 
 type Level = 'info' | 'warn' | 'error'
 type Fields = Readonly<Record<string, unknown>>
 
-/** A logger that writes a repeated line once, and then only how often it came. */
+/** A logger that writes a repeated line once, and then only its repeat count. */
 export interface CountingLogger extends Logger {
-  /** Writes the counts that are due. Without it, the last count of a trouble that has ended is never written. */
-  tellDue(): void
-  /** Writes every count: the program ends. */
-  tellAll(): void
+  /**
+   * Writes the counts that are due. Without this call, the final count of a problem that has stopped is never written.
+   */
+  flushDue(): void
+  /** Writes all pending counts. Call it at shutdown. */
+  flushAll(): void
 }
 
 interface Line {
@@ -36,19 +43,19 @@ interface Seen {
   last: Line
   lastAtMs: number
   lastWallMs: number
-  /** Times that it was written in full, and times that it was only counted, since `untilMs` was set. */
+  /** Occurrences that were written in full, and that were only counted, since `untilMs` was set. */
   written: number
   repeated: number
   untilMs: number
   reminders: number
-  /** Of a trouble that is told apart from others of its sort. */
+  /** The category, if this warning or error is tracked separately within it. */
   readonly sort: string | undefined
   readonly isShared: boolean
 }
 
 /**
- * Keeps floods out of a log. A count is the newest of its lines with `repeated` (how many were left out) and `lastAt`;
- * `various` says that they were about different things. What is left out is written at level debug.
+ * Deduplicates log lines. A summary is the latest occurrence plus `repeated` (the number of suppressed lines) and
+ * `lastAt`. `various` marks a summary that covers different subjects. Suppressed lines are logged at debug level.
  */
 export function countRepeats(logger: Logger, clock: Pick<Clock, 'monotonicMs' | 'wallMs'>): CountingLogger {
   const repeats = new Repeats(clock)
@@ -63,14 +70,14 @@ export function countRepeats(logger: Logger, clock: Pick<Clock, 'monotonicMs' | 
       child: fields => counting(to.child(fields), { ...bound, ...fields }),
     }
   }
-  return { ...counting(logger, {}), tellDue: () => repeats.tellDue(), tellAll: () => repeats.tellAll() }
+  return { ...counting(logger, {}), flushDue: () => repeats.flushDue(), flushAll: () => repeats.flushAll() }
 }
 
 class Repeats {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly #seen = new Map<string, Seen>()
-  /** How many troubles of each sort are told apart now. */
-  readonly #alike = new Map<string, number>()
+  /** Number of separately tracked lines per category. */
+  readonly #distinctPerCategory = new Map<string, number>()
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
     this.#clock = clock
@@ -79,7 +86,7 @@ class Repeats {
   take(line: Line, bound: Fields): void {
     const { logger, level, fields, message } = line
     const nowMs = this.#clock.monotonicMs()
-    // A count that another of these loggers made is not counted again.
+    // Do not count a summary from another counting logger again.
     const seen = 'repeated' in fields ? undefined : this.#find(line, { ...bound, ...fields }, nowMs)
     if (seen === undefined) return logger[level](fields, message)
     Object.assign(seen, { last: line, lastAtMs: nowMs, lastWallMs: this.#clock.wallMs() })
@@ -87,31 +94,32 @@ class Repeats {
       seen.written = 0
       seen.untilMs = nowMs + (level === 'info' ? REMINDERS.minMs : backoffMs(REMINDERS, ++seen.reminders, 1))
     }
-    if (seen.written < (level === 'info' ? NEWS_MAX : 1)) {
+    if (seen.written < (level === 'info' ? INFO_REPEATS_MAX : 1)) {
       seen.written++
       return logger[level](fields, message)
     }
     seen.repeated++
     logger.debug(fields, message)
-    if (nowMs >= seen.untilMs) this.#tell(seen, nowMs)
+    if (nowMs >= seen.untilMs) this.#writeCount(seen, nowMs)
   }
 
-  tellDue(): void {
+  flushDue(): void {
     const nowMs = this.#clock.monotonicMs()
     for (const [key, seen] of this.#seen) {
       const isOver = nowMs - seen.lastAtMs >= FORGET_AFTER_MS
-      if (seen.repeated > 0 && (isOver || nowMs >= seen.untilMs)) this.#tell(seen, nowMs)
+      if (seen.repeated > 0 && (isOver || nowMs >= seen.untilMs)) this.#writeCount(seen, nowMs)
       if (!isOver) continue
       this.#seen.delete(key)
-      if (seen.sort !== undefined) this.#countAlike(seen.sort, -1)
+      if (seen.sort !== undefined) this.#countDistinct(seen.sort, -1)
     }
   }
 
-  tellAll(): void {
-    for (const seen of this.#seen.values()) if (seen.repeated > 0) this.#tell(seen, this.#clock.monotonicMs())
+  flushAll(): void {
+    for (const seen of this.#seen.values())
+      if (seen.repeated > 0) this.#writeCount(seen, this.#clock.monotonicMs())
   }
 
-  #tell(seen: Seen, nowMs: number): void {
+  #writeCount(seen: Seen, nowMs: number): void {
     const { last, repeated, lastWallMs, isShared } = seen
     seen.repeated = 0
     seen.untilMs = nowMs + backoffMs(REMINDERS, ++seen.reminders, 1)
@@ -124,30 +132,33 @@ class Repeats {
     const { code = (fields['err'] as Fields | undefined)?.['code'], kind } = fields
     const sort = [level, message, code, kind].map(String).join('\n')
     const own = `${sort}\n${subjectOf(level, fields)}`
-    const isTrouble = level !== 'info'
-    const isShared = isTrouble && !this.#seen.has(own) && (this.#alike.get(sort) ?? 0) >= ALIKE_MAX
+    const isProblem = level !== 'info'
+    const isShared =
+      isProblem &&
+      !this.#seen.has(own) &&
+      (this.#distinctPerCategory.get(sort) ?? 0) >= DISTINCT_PER_CATEGORY_MAX
     const key = isShared ? sort : own
     const known = this.#seen.get(key)
     if (known !== undefined || this.#seen.size >= LINES_MAX) return known
-    const isApart = isTrouble && !isShared
-    if (isApart) this.#countAlike(sort, 1)
+    const isSeparate = isProblem && !isShared
+    if (isSeparate) this.#countDistinct(sort, 1)
     const times = { lastAtMs: nowMs, lastWallMs: 0, untilMs: nowMs }
     const counts = { written: 0, repeated: 0, reminders: 0 }
-    const seen = { last: line, ...times, ...counts, sort: isApart ? sort : undefined, isShared }
+    const seen = { last: line, ...times, ...counts, sort: isSeparate ? sort : undefined, isShared }
     this.#seen.set(key, seen)
     return seen
   }
 
-  #countAlike(sort: string, by: number): void {
-    const count = (this.#alike.get(sort) ?? 0) + by
-    if (count === 0) this.#alike.delete(sort)
-    else this.#alike.set(sort, count)
+  #countDistinct(sort: string, by: number): void {
+    const count = (this.#distinctPerCategory.get(sort) ?? 0) + by
+    if (count === 0) this.#distinctPerCategory.delete(sort)
+    else this.#distinctPerCategory.set(sort, count)
   }
 }
 
 /**
- * What a line is about: its texts and its error. A trouble is the same one whatever it measured, and from whichever
- * port a machine came. In good news numbers count too, durations aside: another revision is other news.
+ * Returns the deduplication key of a line, from its string fields and its error. Ignores the source port. Warnings and
+ * errors ignore numbers. Info lines include numbers other than durations, so a new revision is a new line.
  */
 function subjectOf(level: Level, fields: Fields): string {
   const parts = Object.entries(fields).map(([name, value]) => {

@@ -9,20 +9,20 @@ import { SeededRandom } from './seeded-random.ts'
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 40
 const PATHS = ['/data/one', '/data/two', '/data/bundles/one', '/data/bundles/two']
 const MODE = 0o600
-/** More than a page: what was not brought down may come back in parts. */
+/** Larger than a page, so that an unsynced write can be torn. */
 const BYTES = 9_000
 
-/** What a file holds: one number all over, 0 when there is none, or a mixture. */
+/** The byte value that fills a file, 0 if the file is missing, or `torn` for a mix. */
 type Content = number | 'torn'
 
-test('what was said to be written is there when the power comes back, whole', async t => {
+test('an acknowledged write survives a power failure intact', async t => {
   let kept = 0
   await fc.assert(
     fc.asyncProperty(fc.integer(), async seed => {
       const random = new SeededRandom(seed)
       const world = new World(`files ${seed}`)
       const machine = new Machine(world, 'n1')
-      /** Of each path: what was said to be there, and what may have taken its place since. */
+      /** Per path: the last acknowledged content, and any content that may have replaced it since. */
       const possible = new Map<string, readonly Content[]>(PATHS.map(path => [path, [0]]))
       let number = 0
       for (let life = 1; life <= 6; life++) {

@@ -3,17 +3,17 @@ import type { Disk } from './disk.ts'
 
 const TEMPORARY_SUFFIX = '.tmp'
 
-/** A disk as the product knows it, made of what a file system promises and no more. */
+/** Implements `Disk` using only the guarantees of a `FileSystem`. */
 export function createDisk(files: FileSystem): Disk {
-  /** Temporary files of writes that are under way: what else has the suffix was left by a process that died. */
-  const underWay = new Set<string>()
+  /** Temporary files of in-flight writes. Any other file with the suffix was left by a crashed process. */
+  const inFlight = new Set<string>()
   let temporaries = 0
 
   const disk: Disk = {
     async ensureDir(path, mode) {
       const first = await files.makeDir(path, mode)
       await files.changeMode(path, mode)
-      // A program that ended between a rename and its sync left a name that a loss of power would still take away.
+      // A process that crashed between a rename and its sync may have left an entry that is not yet durable.
       if (first === undefined) return files.syncDir(path)
       // Each new directory is durable only once its parent is synced.
       for (let made = path; made.length >= first.length; made = dirname(made))
@@ -35,7 +35,7 @@ export function createDisk(files: FileSystem): Disk {
 
     async writeFileAtomic(path, bytes, mode) {
       const temporary = `${path}.${temporaries++}${TEMPORARY_SUFFIX}`
-      underWay.add(temporary)
+      inFlight.add(temporary)
       try {
         const file = await files.create(temporary, mode)
         try {
@@ -49,7 +49,7 @@ export function createDisk(files: FileSystem): Disk {
         await files.remove(temporary)
         throw error
       } finally {
-        underWay.delete(temporary)
+        inFlight.delete(temporary)
       }
       await files.syncDir(dirname(path))
     },
@@ -71,8 +71,8 @@ export function createDisk(files: FileSystem): Disk {
     async list(path) {
       const names = (await files.list(path)) ?? []
       const left = names.map(name => join(path, name)).filter(file => file.endsWith(TEMPORARY_SUFFIX))
-      // What an interrupted write left has no reader: one process alone uses a data directory.
-      await Promise.all(left.filter(file => !underWay.has(file)).map(file => files.remove(file)))
+      // Leftovers of interrupted writes are safe to delete, because only one process uses a data directory.
+      await Promise.all(left.filter(file => !inFlight.has(file)).map(file => files.remove(file)))
       return names.filter(name => !name.endsWith(TEMPORARY_SUFFIX)).toSorted()
     },
 
@@ -81,39 +81,39 @@ export function createDisk(files: FileSystem): Disk {
   return disk
 }
 
-/** A file that is open; nothing is durable before `sync`. */
+/** An open file. Writes are not durable until `sync`. */
 export interface OpenFile {
   size(): Promise<number>
-  /** All of it. */
+  /** Reads the whole file. */
   read(): Promise<Uint8Array>
-  /** Writes from the beginning of the file; what stands behind stays. */
+  /** Writes at offset 0. Later bytes are unchanged. */
   write(bytes: Uint8Array): Promise<void>
-  /** The content is durable when it resolves; a name that is new is so only by `syncDir`. */
+  /** Makes the content durable. A new directory entry also needs `syncDir`. */
   sync(): Promise<void>
   close(): Promise<void>
 }
 
 /**
- * A file system with its weaknesses: what is written lies in a cache until it is synced, and a name in a directory is
- * durable by a sync of that directory alone. `Disk` is made of it, so that the simulator can lose and damage what a
- * machine loses, below the logic that ships.
+ * A file system with realistic guarantees: writes stay in a cache until synced, and a directory entry is durable only
+ * after its directory is synced. `Disk` is built on it, so the simulator can inject data loss and corruption beneath
+ * the production logic.
  */
 export interface FileSystem {
-  /** Makes the directory and its parents with `mode`; answers the outermost that was missing. */
+  /** Creates the directory and its parents with `mode`. Returns the outermost directory that it created. */
   makeDir(path: string, mode: number): Promise<string | undefined>
   changeMode(path: string, mode: number): Promise<void>
-  /** `create` makes it empty, whatever was there; the others answer undefined when it is not there. */
+  /** `open` returns `undefined` if the file does not exist. `create` truncates an existing file. */
   open(path: string, how: 'read' | 'update'): Promise<OpenFile | undefined>
   create(path: string, mode: number): Promise<OpenFile>
-  /** Where it is cheaper: `open`, `write`, `sync` and `close` in one. False when the file is not there. */
+  /** Optional fast path that combines `open`, `write`, `sync` and `close`. Returns false if the file does not exist. */
   writeThrough?(path: string, bytes: Uint8Array): Promise<boolean>
-  /** Atomic: the name is the one file or the other. */
+  /** Atomically replaces `to`. */
   rename(from: string, to: string): Promise<void>
-  /** Fine when it is not there. */
+  /** Succeeds if the file does not exist. */
   remove(path: string): Promise<void>
-  /** Names in a directory, in no order; undefined when it is missing. */
+  /** Returns the entries of a directory in any order, or `undefined` if it does not exist. */
   list(path: string): Promise<readonly string[] | undefined>
-  /** Permission bits; undefined when it is missing. */
+  /** Returns the permission bits, or `undefined` if the file does not exist. */
   mode(path: string): Promise<number | undefined>
   syncDir(path: string): Promise<void>
 }

@@ -1,30 +1,32 @@
 /**
- * The little that is needed of a file system, with durability spelt out so that a simulated one can lose what was not
- * synced. Paths are absolute. Every failure but "not there" throws the host's own error (`ENOSPC`, `EACCES`, `EIO`).
+ * A minimal file system interface with explicit durability, so that a simulated disk can lose unsynced data. Paths are
+ * absolute. Every failure except a missing file throws the operating system's error (`ENOSPC`, `EACCES`, `EIO`).
  */
 export interface Disk {
   /**
-   * Makes the directory and its parents when missing, and gives the last one `mode`. Durable when it resolves, with
-   * every name that is in it by then, whichever process put it there.
+   * Creates the directory and its parents if missing, and sets `mode` on the directory. On resolution, the directory
+   * and all of its current entries are durable, including those from other processes.
    */
   ensureDir(path: string, mode: number): Promise<void>
-  /** The whole file; undefined when there is none. A file longer than `sizeBytesMax` throws. */
+  /** Reads a whole file, or returns `undefined` if it does not exist. Throws if it is larger than `sizeBytesMax`. */
   readFile(path: string, sizeBytesMax: number): Promise<Uint8Array | undefined>
   /**
-   * Replaces the file as a whole: temporary file, fsync, rename, fsync of the directory. When it resolves the new
-   * bytes survive a power cut; when it throws, or the machine dies on the way, the old or the new file is there whole.
+   * Atomically replaces a file: write a temporary file, fsync, rename, fsync the directory. On resolution, the new
+   * content survives a power failure. After an error or a crash, either the old or the new file is intact.
    */
   writeFileAtomic(path: string, bytes: Uint8Array, mode: number): Promise<void>
   /**
-   * Writes over the beginning of a file and syncs the data: a fraction of what replacing it costs. What stands behind
-   * stays. Not atomic: a crash on the way may leave a mixture of old and new. A missing file is made whole, as
-   * `writeFileAtomic` does it.
+   * Overwrites the start of a file in place and syncs the data, which is much cheaper than replacing it. Later bytes
+   * are unchanged. Not atomic: a crash may leave a torn write. Creates a missing file with `writeFileAtomic`.
    */
   overwriteFile(path: string, bytes: Uint8Array, mode: number): Promise<void>
-  /** Removes a file; fine when there is none. Not synced: after a crash the file may be back. */
+  /** Removes a file if it exists. Not synced, so the file may reappear after a crash. */
   remove(path: string): Promise<void>
-  /** Names in a directory, sorted, without what an interrupted `writeFileAtomic` left; empty when it is missing. */
+  /**
+   * Returns the sorted entries of a directory, without temporary files from an interrupted `writeFileAtomic`. A
+   * missing directory is empty.
+   */
   list(path: string): Promise<readonly string[]>
-  /** Permission bits of a file; undefined when there is none. */
+  /** Returns a file's permission bits, or `undefined` if it does not exist. */
   mode(path: string): Promise<number | undefined>
 }

@@ -1,6 +1,6 @@
 /**
- * The registry of places where a crash, a stall or an error is most telling. The crash matrix kills a process
- * at each of them; the simulator draws faults at them. A point that no test ever hits fails the suite.
+ * The registry of points at which a crash, stall or error is most revealing. The crash matrix kills a process at each
+ * one, and the simulator injects random faults at them. The suite fails if no test hits a point.
  */
 export const FAULT_POINTS = [
   'journal.before-commit',
@@ -25,9 +25,9 @@ export const FAULT_POINTS = [
 
 export type FaultPoint = (typeof FAULT_POINTS)[number]
 
-/** Free when off: one indirect call that returns at once. */
+/** Fault injection hooks. When disabled, the cost is one indirect call. */
 export interface Faults {
-  /** May end the process, or throw a coded error, when the harness armed this point. */
+  /** May kill the process or throw a coded error if the harness has armed this point. */
   hit(point: FaultPoint): void
 }
 

@@ -1,19 +1,21 @@
 /**
- * A byte stream between two programs of one machine, in the shape of a connected Unix socket (`net.Socket` is one).
- * Bytes arrive in order and whole chunks stay together; nothing arrives after `close` was emitted.
+ * A byte stream between two local processes, with the interface of a connected Unix socket (`net.Socket` implements
+ * it). Bytes arrive in order and chunks are not split. No data arrives after `close` is emitted.
  */
 export interface LocalStream {
   readonly destroyed: boolean
-  /** Bytes that were written here and not yet taken by the system. */
+  /** Bytes that are buffered and not yet passed to the operating system. */
   readonly writableLength: number
-  /** False: taken, and nothing more should be written until `drain`. */
+  /** Returns false for backpressure: the bytes are accepted, but the caller should wait for `drain`. */
   write(bytes: Uint8Array): boolean
-  /** Closes the writing half behind `last`. The stream is over when both halves are. */
+  /** Half-closes the stream after writing `last`. The stream closes when both directions have ended. */
   end(): void
   end(last: Uint8Array): void
-  /** As `end`, and the stream is over as soon as what was written has left. */
+  /** Like `end`, but closes the stream as soon as the buffered bytes are flushed. */
   destroySoon(): void
-  /** Ends both halves at once; what has not left is lost. A cause is emitted as `error` here, not over there. */
+  /**
+   * Closes both directions immediately and discards buffered bytes. `cause` is emitted as `error` on this side only.
+   */
   destroy(cause?: Error): void
   pause(): void
   resume(): void
@@ -25,20 +27,20 @@ export interface LocalStream {
   off(event: 'error', listener: (error: Error) => void): void
 }
 
-/** Begins to connect to the server that listens at `path`; `connect` or `error` follows. */
+/** Starts to connect to the server at `path`. The stream then emits `connect` or `error`. */
 export type DialLocal = (path: string) => LocalStream
 
 export interface LocalListener {
-  /** Where local programs connect. */
+  /** The socket path that local processes connect to. */
   readonly path: string
-  /** Called for each connection, as soon as it is there. */
+  /** Called immediately for each new connection. */
   onStream(stream: LocalStream): void
-  /** The listener failed after it had begun. */
+  /** Called if the listener fails after it has started. */
   onError(error: Error): void
 }
 
 /**
- * Listens at a path of this machine; resolves when programs can connect. The answer stops listening: it resolves when
- * every accepted stream is over too.
+ * Listens on a local path and resolves when processes can connect. The returned function stops listening, and resolves
+ * when all accepted streams have closed.
  */
 export type ListenLocal = (listener: LocalListener) => Promise<() => Promise<void>>

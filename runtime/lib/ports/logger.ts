@@ -1,6 +1,4 @@
-/**
- * The part of a structured logger (pino's shape) that the product uses. Fields never hold secrets or values.
- */
+/** The subset of pino's interface that the product uses. Fields never hold secrets or configuration values. */
 export interface Logger {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void
@@ -9,7 +7,7 @@ export interface Logger {
   child(fields: object): Logger
 }
 
-/** A logger that drops everything: for tests and embedding. */
+/** Discards all output. For tests and embedded use. */
 export const silentLogger: Logger = {
   debug() {},
   info() {},

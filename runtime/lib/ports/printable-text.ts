@@ -1,18 +1,18 @@
-/** What `paint` writes: colours and weights, which cannot hide or move anything. */
+/** The escape sequences that `paint` writes. They set color and weight, and cannot hide text or move the cursor. */
 // eslint-disable-next-line no-control-regex
 const PAINT = /(\u001b\[(?:0|1|2|31|32|33|36)m)/
-/** Controls but tab and line break, and the marks that turn the direction of writing. */
+/** Control characters except tab and newline, and bidirectional text controls. */
 // eslint-disable-next-line no-control-regex
-const UNSEEN = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
+const CONTROL_CHARACTERS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
-/** Text in which every control character but tab and line break stands as its escape, `\u001b`. */
+/** Escapes every control character except tab and newline, for example as `\u001b`. */
 export function visibleText(text: string): string {
-  return text.search(UNSEEN) < 0 ? text : text.replaceAll(UNSEEN, escaped)
+  return text.search(CONTROL_CHARACTERS) < 0 ? text : text.replaceAll(CONTROL_CHARACTERS, escaped)
 }
 
 /**
- * Text for a terminal, in which what processes and users wrote can do nothing to it; our own colours stay. Inside JSON
- * an escape is the same text, so an answer stays what it was.
+ * Sanitizes untrusted text from processes and users for a terminal, and preserves the CLI's own colors. The escapes
+ * are valid in JSON strings, so JSON output keeps its meaning.
  */
 export function printableText(text: string): string {
   return text

@@ -1,8 +1,6 @@
-/**
- * Randomness as the host gives it: the operating system's in production, a seeded stream in the simulator.
- */
+/** The source of randomness: the operating system in production, and a seeded stream in the simulator. */
 export interface Random {
-  /** `sizeBytes` fresh bytes, fit for keys where the host is a real one. */
+  /** Returns `sizeBytes` random bytes. They are cryptographically secure in production. */
   bytes(sizeBytes: number): Uint8Array
   /** A number in [0, 1). */
   fraction(): number

@@ -1,8 +1,9 @@
-/** What a running program reads anew when its operator asks for it, with SIGHUP. */
+/** The registry of files that a running server reloads on SIGHUP. */
 export interface Reloads {
   /**
-   * `reread` takes up what the files hold now, and answers whether that is new. For a bad file it throws an error that
-   * names the file, and changes nothing. `what` is for the log: `the certificate of REST`. Answers how to stop.
+   * Registers a reload and returns a function that unregisters it. `reread` loads the current files and returns
+   * whether they changed. For an invalid file, it throws an error that names the file, and changes nothing. `what`
+   * labels the log lines, such as `the certificate of REST`.
    */
   add(what: string, reread: () => boolean | Promise<boolean>): () => void
 }

@@ -4,7 +4,7 @@ import { SeededRandom } from './seeded-random.ts'
 
 const drawn = (random: SeededRandom, count: number) => Array.from({ length: count }, () => random.uint32())
 
-/** The published algorithm, in 64-bit arithmetic and written apart from ours. */
+/** An independent implementation of the published algorithm, using `bigint` arithmetic. */
 function reference(seed: string, count: number): number[] {
   const key = createHash('sha256').update(seed).digest()
   const s = [0, 4, 8, 12].map(at => BigInt(key.readUInt32LE(at))) as [bigint, bigint, bigint, bigint]
@@ -23,16 +23,16 @@ function reference(seed: string, count: number): number[] {
   })
 }
 
-test('it is xoshiro128**', t => {
+test('matches the reference xoshiro128**', t => {
   t.deepEqual(drawn(new SeededRandom('konor'), 200), reference('konor', 200))
 })
 
-test('the same seed gives the same stream, another seed another', t => {
+test('the same seed yields the same stream, and a different seed a different one', t => {
   t.deepEqual(drawn(new SeededRandom(7), 50), drawn(new SeededRandom(7), 50))
   t.notDeepEqual(drawn(new SeededRandom(7), 50), drawn(new SeededRandom(8), 50))
 })
 
-test('a fork does not depend on what its parent drew, nor on its siblings', t => {
+test("a fork is independent of its parent's draws and of its siblings", t => {
   const parent = new SeededRandom(1)
   const early = drawn(parent.fork('disk'), 20)
   drawn(parent, 100)
@@ -41,7 +41,7 @@ test('a fork does not depend on what its parent drew, nor on its siblings', t =>
   t.notDeepEqual(drawn(parent.fork('a').fork('b'), 20), drawn(parent.fork('a/b'), 20))
 })
 
-test('fractions fill [0, 1) evenly and bytes all values', t => {
+test('fractions are uniform in [0, 1), and bytes cover all values', t => {
   const random = new SeededRandom('even')
   const buckets = Array.from({ length: 10 }, () => 0)
   for (let draw = 0; draw < 10_000; draw++) {

@@ -2,10 +2,9 @@ import { createHash } from 'node:crypto'
 import type { Random } from './random.ts'
 
 /**
- * A reproducible stream for simulations and tests, never for keys: xoshiro128** 1.1 (Blackman and Vigna,
- * "Scrambled Linear Pseudorandom Number Generators", ACM TOMS 47, 2021;
- * https://prng.di.unimi.it/xoshiro128starstar.c). The seed is hashed into its 128 bits of state, so that
- * seeds 1 and 2 have nothing in common.
+ * A reproducible PRNG for simulations and tests, never for keys: xoshiro128** 1.1 (Blackman and Vigna, "Scrambled
+ * Linear Pseudorandom Number Generators", ACM TOMS 47, 2021; https://prng.di.unimi.it/xoshiro128starstar.c). The seed
+ * is hashed into the 128-bit state, so that seeds 1 and 2 are uncorrelated.
  */
 export class SeededRandom implements Random {
   readonly #key: Buffer
@@ -23,8 +22,8 @@ export class SeededRandom implements Random {
   }
 
   /**
-   * A stream of its own for one consumer. It depends on the seed and the label alone, not on what was drawn
-   * before: one consumer that draws more does not shift the others.
+   * Returns an independent stream for one consumer. It depends only on the seed and the label, so extra draws by one
+   * consumer do not affect the others.
    */
   fork(label: string): SeededRandom {
     return new SeededRandom(`${this.#key.toString('hex')}/${label}`)
@@ -46,7 +45,7 @@ export class SeededRandom implements Random {
     return (high * 2 ** 26 + low) / 2 ** 53
   }
 
-  /** An integer of [0, `below`); `below` from 1 to 2^32. */
+  /** Returns an integer in [0, `below`), for `below` from 1 to 2^32. */
   integer(below: number): number {
     return Math.floor(this.fraction() * below)
   }

@@ -2,7 +2,7 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import { VirtualClock } from './virtual-clock.ts'
 
-test('timers fire exactly at their time, in the order of deadline and insertion, except the cancelled', t => {
+test('timers fire exactly on time, ordered by deadline and insertion, unless canceled', t => {
   const timer = fc.record({ delayMs: fc.nat(50), cancel: fc.boolean() })
   fc.assert(
     fc.property(fc.array(timer, { maxLength: 300 }), timers => {
@@ -25,7 +25,7 @@ test('timers fire exactly at their time, in the order of deadline and insertion,
   )
 })
 
-test('advancing fires what is started on the way and stands where it was told to', t => {
+test('advanceBy fires timers started in the meantime and stops at the requested time', t => {
   const clock = new VirtualClock()
   const atMs: number[] = []
   const again = (): void => {
@@ -41,7 +41,7 @@ test('advancing fires what is started on the way and stands where it was told to
   t.is(clock.monotonicMs(), 135)
 })
 
-test('a timer may cancel another of the same instant, and itself without harm', t => {
+test('a timer can cancel itself and another timer with the same deadline', t => {
   const clock = new VirtualClock()
   const fired: string[] = []
   const cancelFirst = clock.startTimer(5, () => {
@@ -55,7 +55,7 @@ test('a timer may cancel another of the same instant, and itself without harm', 
   t.is(clock.pending, 0)
 })
 
-test('the wall may jump and the monotonic clock does not notice', t => {
+test('a wall-clock jump does not affect the monotonic clock', t => {
   const clock = new VirtualClock({ wallStartMs: 1_000 })
   clock.advanceBy(10)
   clock.jumpWallBy(-500)

@@ -6,13 +6,12 @@ interface Timer {
   fire: (() => void) | undefined
 }
 
-/** The wall clock of a virtual world starts here unless told otherwise: 2025-01-01T00:00:00Z. */
+/** The default wall-clock start: 2025-01-01T00:00:00Z. */
 const WALL_START_MS = Date.UTC(2025, 0, 1)
 
 /**
- * Time as a discrete-event simulation makes it: it stands still until somebody advances it, and then jumps
- * from timer to timer. Timers fire exactly at their deadline, in the order of (deadline, insertion), so a run
- * is reproducible.
+ * A discrete-event simulation clock. Time passes only when the caller advances it, and jumps from timer to timer.
+ * Timers fire exactly at their deadline, ordered by deadline and then insertion, so runs are reproducible.
  */
 export class VirtualClock implements Clock {
   #nowMs = 0
@@ -33,17 +32,17 @@ export class VirtualClock implements Clock {
     return this.#nowMs + this.#wallOffsetMs
   }
 
-  /** Moves the wall clock alone, either way, as an operator or NTP may. */
+  /** Moves only the wall clock, in either direction, as an operator or NTP might. */
   jumpWallBy(ms: number): void {
     this.#wallOffsetMs += ms
   }
 
-  /** Timers that would still fire. */
+  /** The number of timers that have neither fired nor been canceled. */
   get pending(): number {
     return this.#heap.length - this.#cancelled
   }
 
-  /** When the next timer fires, in monotonic milliseconds; undefined when none waits. */
+  /** The next deadline in monotonic milliseconds, or `undefined` if no timer is pending. */
   get nextDeadlineMs(): number | undefined {
     this.#dropCancelled()
     return this.#heap[0]?.deadlineMs
@@ -61,7 +60,7 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Jumps to the next timer and fires it. False when none waits. */
+  /** Advances to the next timer and fires it. Returns false if no timer is pending. */
   step(): boolean {
     this.#dropCancelled()
     const timer = this.#pop()
@@ -73,7 +72,7 @@ export class VirtualClock implements Clock {
     return true
   }
 
-  /** Lets `ms` pass, firing what becomes due, also what is started on the way. */
+  /** Advances by `ms` and fires all due timers, including those started in the meantime. */
   advanceBy(ms: number): void {
     const untilMs = this.#nowMs + ms
     for (let next = this.nextDeadlineMs; next !== undefined && next <= untilMs; next = this.nextDeadlineMs)
@@ -82,8 +81,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Fires timers until none waits, at most `maxMs` of virtual time. True when none waits; then the clock
-   * stands at the last one that fired. False when the time ran out first.
+   * Fires timers for at most `maxMs` of virtual time. Returns true if none remain, and leaves the clock at the last
+   * deadline. Returns false if the time ran out first.
    */
   runUntilIdle(maxMs: number): boolean {
     const untilMs = this.#nowMs + maxMs

@@ -20,7 +20,7 @@ const TEXTS = [
   '',
 ]
 
-test('text stays text and numbers stay numbers, whatever the version of the reader', t => {
+test('strings and numbers keep their type in YAML 1.1 and 1.2', t => {
   const value = {
     texts: [...TEXTS, 'a\u0085b', 'a\u2028b', '\uFEFF', '\u007F'],
     keys: Object.fromEntries(TEXTS.map((text, at) => [text, at])),
@@ -30,7 +30,7 @@ test('text stays text and numbers stay numbers, whatever the version of the read
   t.deepEqual(parse(yamlText(value), { version: '1.1' }), value)
 })
 
-test('readers of YAML 1.1 need quotes, escapes and a point', t => {
+test('adds the quotes, escapes and decimal point that YAML 1.1 needs', t => {
   t.is(
     yamlText({ a: '=', b: 'x\u0085', c: 1e-7, d: 'plain text' }),
     'a: "="\nb: "x\\u0085"\nc: 1.0e-7\nd: plain text\n',

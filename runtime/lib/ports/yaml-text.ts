@@ -1,11 +1,14 @@
 import { Document, type ScalarTag, visit } from 'yaml'
 
-/** Characters that readers of YAML take for line breaks, or refuse, where they stand for themselves. */
+/** Characters that YAML parsers treat as line breaks or reject when unescaped. */
 const MUST_BE_ESCAPED = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g
-/** Texts that readers of YAML 1.1 refuse or misread without quotes, besides those that the package knows. */
+/**
+ * Strings that YAML 1.1 parsers reject or misread without quotes, in addition to those that the `yaml` package
+ * handles.
+ */
 const MUST_BE_QUOTED = /^=$|[\t\r\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/
 
-/** A reader of YAML 1.1 takes 1e-7 for text: to be a number it needs a point. */
+/** A YAML 1.1 parser reads 1e-7 as a string. A float needs a decimal point. */
 const exponent: ScalarTag = {
   tag: 'tag:yaml.org,2002:float',
   default: true,
@@ -16,8 +19,8 @@ const exponent: ScalarTag = {
 }
 
 /**
- * A value as YAML that every reader takes for the same: of version 1.2, and of 1.1 as PyYAML, Ruby and PHP, for which a
- * plain `yes` is true, 1:30 is 90, and a day is a date.
+ * Serializes a value so that YAML 1.2 and YAML 1.1 parsers agree on it. In 1.1 (PyYAML, Ruby, PHP), an unquoted `yes`
+ * is true, 1:30 is 90, and a date is a timestamp.
  */
 export function yamlText(value: unknown): string {
   const document = new Document(value, {
@@ -30,7 +33,7 @@ export function yamlText(value: unknown): string {
       if (typeof node.value === 'string' && MUST_BE_QUOTED.test(node.value)) node.type = 'QUOTE_DOUBLE'
     },
   })
-  // What is left of them stands in double quotes, where an escape means the same.
+  // Any remaining such characters are inside double quotes, where escaping is safe.
   return document
     .toString({ lineWidth: 0 })
     .replaceAll(

@@ -4,7 +4,7 @@ import test from 'ava'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { startCluster } from '../../cli/cluster.test.kit.ts'
-import { everythingIn } from '../../journal/everything-in.test.kit.ts'
+import { allBytesIn } from '../../journal/all-bytes.test.kit.ts'
 
 const SECRET = 'correct-horse-battery'
 
@@ -31,18 +31,18 @@ spec: { sets: [/shop], policy: eventual }
 
 const PROGRAM = 'console.log("has", process.env.PASSWORD); setInterval(() => {}, 1000)'
 
-test('a sealed value reaches processes, with central or without it, and no file or log on the way', async t => {
+test('a sealed value reaches processes with or without central, and appears in no file or log', async t => {
   const { home, up, agent, konor } = await startCluster(t)
   const central = await up('central', ['--log-level', 'debug'])
-  // What the person and the process have is theirs.
+  // The files of the user and the process may hold the plaintext.
   const own = join(home, 'own')
   mkdirSync(own)
   writeFileSync(join(own, 'shop.yaml'), MANIFEST)
   writeFileSync(join(own, 'second'), `${SECRET}-2`)
-  const said: string[] = []
+  const outputs: string[] = []
   const ask = async (...args: readonly string[]) => {
     const ran = await konor(args)
-    said.push(ran.out, ran.err)
+    outputs.push(ran.out, ran.err)
     return ran
   }
   t.is((await ask('apply', '-f', 'own/shop.yaml', '--wait')).code, 0)
@@ -96,14 +96,14 @@ test('a sealed value reaches processes, with central or without it, and no file 
     return out === `${SECRET}-2\n`
   })
   await alone.stop()
-  for (const text of [...said, central.stdout, central.stderr, node.stdout, node.stderr, alone.stderr])
+  for (const text of [...outputs, central.stdout, central.stderr, node.stdout, node.stderr, alone.stderr])
     t.notRegex(text, new RegExp(SECRET))
   const files = readdirSync(home, { recursive: true, withFileTypes: true })
     .filter(one => one.isFile() && one.parentPath !== own)
     .map(one => join(one.parentPath, one.name))
   t.true(files.some(file => file.endsWith('monday.backup')))
   for (const file of files) t.false(readFileSync(file).includes(SECRET), file)
-  const written = await everythingIn(join(home, 'central'))
+  const written = await allBytesIn(join(home, 'central'))
   t.true(written.includes('visible-marker'), 'the search finds what is there')
   t.false(written.includes(SECRET))
 })

@@ -1,4 +1,5 @@
-// Central and runners exchange a deployment's engine state, kept files and unmasked plan in this form.
+// Size limit after decryption and decompression. Central and runners exchange a deployment's engine state, kept files
+// and unmasked plan as sealed parts.
 
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { SEALED_KEY } from './sealed-value.ts'

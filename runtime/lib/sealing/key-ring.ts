@@ -1,32 +1,32 @@
 import { createHash, createHmac } from 'node:crypto'
 
-/** One key that values are sealed with. */
+/** One key in the key ring. */
 export interface RingSecret {
-  /** How people name it: it tells nothing of the key. */
+  /** A public ID that reveals nothing about the key. */
   readonly id: string
   /** ISO 8601 UTC. */
   readonly createdAt: string
   readonly secret: Uint8Array
 }
 
-/** The keys of a cluster for sealed values: the newest seals, all of them open. */
+/** A cluster's keys for sealed values. The newest encrypts, and all of them decrypt. */
 export interface KeyRing {
-  /** Absent where it has no file. */
+  /** Absent if the ring has no file. */
   readonly file?: string
-  /** The newest last, one at least; the same array as long as nothing changes. */
+  /** Returns at least one key, newest last. Returns the same array until the ring changes. */
   secrets(): readonly RingSecret[]
-  /** Looks whether somebody else changed it. Answers whether they did. */
+  /** Reloads the ring, and returns whether another process changed it. */
   refresh(): boolean
-  /** Adds a key, which seals from then on. Absent where the ring cannot change. */
+  /** Adds a key, which becomes the encryption key. Absent if the ring is immutable. */
   add?(): Promise<RingSecret>
-  /** Takes a key away for good. */
+  /** Permanently removes a key. */
   remove?(id: string): Promise<void>
 }
 
 export const RING_SECRET_BYTES = 32
 
-/** What to do about keys that are missing. */
-export function mendLost({ file }: Pick<KeyRing, 'file'>): string {
+/** Returns advice on how to recover missing keys. */
+export function lostKeyAdvice({ file }: Pick<KeyRing, 'file'>): string {
   return file === undefined ? 'specify their key file with --value-keys' : `restore their keys to ${file}`
 }
 
@@ -35,13 +35,13 @@ export function ringSecret(createdAt: string, secret: Uint8Array): RingSecret {
   return { id, createdAt, secret }
 }
 
-/** The one key that follows from the secret of a cluster: the same at each of its centrals, without a file. */
+/** Derives a key from the cluster secret. Every central derives the same key without a file. */
 export function derivedSecret(tokenSecret: Uint8Array): RingSecret {
   const secret = createHmac('sha256', tokenSecret).update('konorkestra/value-keys/v1').digest()
   return ringSecret('1970-01-01T00:00:00.000Z', secret)
 }
 
-/** The ring of centrals that were given none: one key, which never changes. */
+/** The default ring if none is configured: a single key that never changes. */
 export function derivedRing(tokenSecret: Uint8Array): KeyRing {
   const secrets = [derivedSecret(tokenSecret)]
   return { secrets: () => secrets, refresh: () => false }

@@ -4,24 +4,26 @@ import { isSealed, SEALED_KEY } from './sealed-value.ts'
 import type { Seals } from './seals.ts'
 import { sealValue } from './value-key.ts'
 
-/** Whose value keys seal addresses: no ConfigSet has such a path, so no agent ever gets them. */
+/** The key scope for webhook URLs. No ConfigSet has this path, so agents never receive these keys. */
 const ADDRESSES = 'webhooks'
 
 const MARK = `/#${SEALED_KEY}=`
 
 /**
- * The address of a webhook as it is written down, by each key of the ring, the newest last. For many receivers path and
- * query are the secret, and people have to see who is told: so the host stays, as in
- * `https://hooks.example/#$sealed=1.KEY.BYTES`. It may be given back, and opens with this host alone: else somebody who
- * changes the host would be sent the rest. Empty where there is nothing but a host.
+ * Returns the stored form of a webhook URL under each key of the ring, newest last. Returns an empty list if the URL
+ * is only an origin.
+ *
+ * For many receivers, the path and query are the secret, but users need to see the destination. The host therefore
+ * stays readable: `https://hooks.example/#$sealed=1.KEY.BYTES`. Users may submit this form again. It only decrypts
+ * with the same host, so changing the host cannot leak the secret part.
  */
-export function sealings(seals: Seals, address: string): readonly string[] {
+export function sealedForms(seals: Seals, address: string): readonly string[] {
   const { origin, href } = new URL(address)
   if (href === `${origin}/`) return []
   return seals.keysOf(ADDRESSES).map(key => `${origin}${MARK}${sealValue(key, origin, address)[SEALED_KEY]}`)
 }
 
-/** The address itself, sealed or not. Throws `KONOR_SEAL_KEY_UNKNOWN`. */
+/** Returns the plain URL, decrypting it if it is sealed. Throws `KONOR_SEAL_KEY_UNKNOWN`. */
 export function openAddress(seals: Seals, address: string): string {
   if (!isSealedAddress(address)) return address
   const { origin } = new URL(address)
@@ -35,7 +37,7 @@ export function openAddress(seals: Seals, address: string): string {
   }
 }
 
-/** Which key of the ring sealed an address; undefined when the ring does not have it. */
+/** Returns the key that sealed a URL, or `undefined` if it is not in the ring. */
 export function secretOfAddress(seals: Seals, address: string): RingSecret | undefined {
   return seals.secretOf(ADDRESSES, { [SEALED_KEY]: sealedPart(address) })
 }
@@ -45,24 +47,24 @@ export function isSealedAddress(address: string): boolean {
   return isSealed({ [SEALED_KEY]: part }) && address === `${originOf(address)}${MARK}${part}`
 }
 
-/** An address as people may see it: sealed ones as they are, and of others the host. */
+/** Returns a URL for display: unchanged if it is sealed, and otherwise only its host. */
 export function shownAddress(address: string): string {
   return isSealedAddress(address) ? address : hostOf(address)
 }
 
-/** What is told of an address to people who are not to use it either. */
+/** Redacts a URL to its host, for readers that must not be able to reuse it. */
 export function hostOf(address: string): string {
   const origin = originOf(address)
   return address === origin || address === `${origin}/` ? address : `${origin}/…`
 }
 
-/** Whether it is what `hostOf` shows of an address that has more than a host. */
+/** Returns whether the text is a URL that `hostOf` has redacted. */
 export function isHostOnly(address: string): boolean {
   return address.endsWith('/…') && hostOf(address) === address
 }
 
-/** Whether a text only stands for an address, or for a part of one: what was sealed and cut, or `https://HOST/…`. */
-export function isStandIn(address: string): boolean {
+/** Returns whether the text is a placeholder for a URL: a sealed form, even if truncated, or `https://HOST/…`. */
+export function isPlaceholderAddress(address: string): boolean {
   return address.includes(MARK) || address.endsWith('/…')
 }
 

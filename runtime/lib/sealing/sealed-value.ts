@@ -1,15 +1,15 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 
-/** The one key of a sealed value. Nobody can write it any other way, so nothing else is taken for one. */
+/** The only key of a sealed value. It is reserved, so no other value can be mistaken for one. */
 export const SEALED_KEY = '$sealed'
 
 /**
- * A value that only a holder of the key can read: `{ $sealed: "1.KEY.BYTES" }`, where KEY tells which value key opens
- * it. People see it in place of the value, and may give it back: it stands for the value then.
+ * An encrypted value: `{ $sealed: "1.KEY.BYTES" }`, where KEY identifies the value key. Users see it instead of the
+ * value, and may submit it again to mean the same value.
  */
 export type SealedValue = Readonly<Record<typeof SEALED_KEY, string>>
 
-/** The form that there is: its version, the id of the value key, and the sealed bytes. */
+/** The only format: version, value key ID and ciphertext. */
 const TEXT = /^1\.([\w-]{11})\.([\w-]{22,})$/
 
 const ANYWHERE = /\$sealed.{1,8}1\.([\w-]{11})\.[\w-]{22}/gs
@@ -19,7 +19,7 @@ export interface SealedParts {
   readonly bytes: Uint8Array
 }
 
-/** Whether a value is sealed, in a form that is known here. */
+/** Returns whether a value is sealed in a known format. */
 export function isSealed(value: unknown): value is SealedValue {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const keys = Object.keys(value)
@@ -42,14 +42,14 @@ export function partsOf(sealed: SealedValue): SealedParts {
   return { keyId, bytes: Buffer.from(bytes, 'base64url') }
 }
 
-/** The ids of the keys of all sealed values in an encoded map, also where manifests in it hold them as text. */
+/** Returns the key IDs of all sealed values in an encoded map, including those in embedded manifest text. */
 export function keyIdsIn(bytes: Uint8Array): readonly string[] {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   if (!text.includes(SEALED_KEY)) return []
   return [...text.toString('latin1').matchAll(ANYWHERE)].map(([, id = '']) => id)
 }
 
-/** Whether an encoded bundle may hold sealed values: quick, and sometimes wrong where there are none. */
+/** A fast test for sealed values in an encoded bundle. It can return false positives. */
 export function maySeal(bytes: Uint8Array): boolean {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(SEALED_KEY)
 }

@@ -5,7 +5,7 @@ import type { KeyRing, RingSecret } from './key-ring.ts'
 import { isSealed, partsOf, type SealedValue } from './sealed-value.ts'
 import { openValue, sealValue, type ValueKey, valueKeyOf } from './value-key.ts'
 
-/** Paths whose value keys are kept: deriving them costs more than sealing a value. */
+/** Maximum number of paths with cached value keys. Deriving a key costs more than sealing a value. */
 const PATHS_MAX = 4_096
 
 interface Opened {
@@ -15,28 +15,28 @@ interface Opened {
 }
 
 interface PathKey extends ValueKey {
-  /** The secret of the ring that it follows from. */
+  /** The ring secret that the key is derived from. */
   readonly from: RingSecret
 }
 
-/** Seals values for central, with the newest key of its ring, and opens what any of them sealed. */
+/** Encrypts values for central with the newest key of its ring, and decrypts them with any key. */
 export class Seals {
   readonly ring: KeyRing
   #known: readonly RingSecret[] = []
   readonly #keys = new Map<string, readonly PathKey[]>()
-  /** By the very object: entries that are read again are the same objects, and need not be opened again. */
+  /** Caches plaintext by object identity. Reading entries again returns the same objects. */
   #opened = new WeakMap<SealedValue, Opened>()
 
   constructor(ring: KeyRing) {
     this.ring = ring
   }
 
-  /** The value keys of a ConfigSet, the newest last. */
+  /** Returns the value keys of a ConfigSet, newest last. */
   keysOf(path: string): readonly PathKey[] {
     const secrets = this.ring.secrets()
     if (secrets !== this.#known) {
       this.#keys.clear()
-      // What a key opened that was taken away is forgotten with it.
+      // Drop cached plaintext, because its key may have been removed.
       this.#opened = new WeakMap()
       this.#known = secrets
     }
@@ -56,7 +56,7 @@ export class Seals {
     return sealed
   }
 
-  /** The value behind a sealed one. Throws `KONOR_SEAL_KEY_UNKNOWN`, without a word of the value. */
+  /** Decrypts a sealed value. Throws `KONOR_SEAL_KEY_UNKNOWN`, with no part of the value in the error. */
   open(path: string, entry: string, sealed: SealedValue): CborValue {
     const key = this.#keyFor(path, sealed)
     const known = this.#opened.get(sealed)
@@ -67,7 +67,7 @@ export class Seals {
     return value
   }
 
-  /** Entries with the values behind the sealed ones. */
+  /** Returns the entries with all sealed values decrypted. */
   openAll(path: string, entries: Entries): Entries {
     if (!Object.values(entries).some(isSealed)) return entries
     const opened = Object.create(null) as Record<string, CborValue>
@@ -76,7 +76,7 @@ export class Seals {
     return opened
   }
 
-  /** As `openAll`, but what no key here opens stays sealed: a lost key must not hold up what is beside its values. */
+  /** Like `openAll`, but leaves a value sealed if its key is unknown. A lost key must not block the other entries. */
   openKnown(path: string, entries: Entries): Entries {
     if (!Object.values(entries).some(isSealed)) return entries
     const known = Object.entries(entries).filter(
@@ -86,7 +86,7 @@ export class Seals {
     return Object.assign(Object.create(null), entries, opened) as Entries
   }
 
-  /** Which key of the ring sealed a value; undefined when the ring does not have it. */
+  /** Returns the key that sealed a value, or `undefined` if it is not in the ring. */
   secretOf(path: string, sealed: SealedValue): RingSecret | undefined {
     return this.#keyFor(path, sealed)?.from
   }
@@ -95,7 +95,7 @@ export class Seals {
     const { keyId } = partsOf(sealed)
     const find = (): PathKey | undefined => this.keysOf(path).find(({ id }) => id === keyId)
     const found = find()
-    // Another central may have added a key, or somebody put an old one back.
+    // Another central may have added a key, or an operator may have restored an old one.
     return found ?? (this.ring.refresh() ? find() : undefined)
   }
 }
@@ -111,7 +111,10 @@ function cannotOpen(path: string, entry: string, isKeyKnown: boolean): KonorErro
   )
 }
 
-/** Whose value keys seal the state of a deployment's engine. No ConfigSet has such a path, so only runners get them. */
+/**
+ * Returns the key scope for a deployment's engine state. No ConfigSet has such a path, so only runners receive these
+ * keys.
+ */
 export function stateScope(path: string): string {
   return `state:${path}`
 }

@@ -13,7 +13,7 @@ const OTHERS = [valueKeyOf(SECRET, '/shop/eu'), valueKeyOf(new Uint8Array(32), '
 const value = fc.jsonValue().filter(one => checkJson(one, []).length === 0)
 const entry = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' })
 
-test('a sealed value opens to what it was, and is the same text each time', t => {
+test('sealing round-trips and is deterministic', t => {
   fc.assert(
     fc.property(entry, value, (name, given) => {
       const sealed = sealValue(KEY, name, given as CborValue)
@@ -25,7 +25,7 @@ test('a sealed value opens to what it was, and is the same text each time', t =>
   )
 })
 
-test('it opens nowhere else, and not when a bit of it is another', t => {
+test('decryption fails with another key, another entry or a flipped bit', t => {
   fc.assert(
     fc.property(entry, entry, value, fc.nat(), (name, other, given, at) => {
       const sealed = sealValue(KEY, name, given as CborValue)

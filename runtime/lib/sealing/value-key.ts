@@ -12,20 +12,20 @@ import { partsOf, type SealedValue, sealedOf } from './sealed-value.ts'
 const HALF_BYTES = 32
 const ID_BYTES = 8
 const TAG_BYTES = 16
-/** Values are padded to a multiple of it, so that a sealed one hardly tells how long it is. */
+/** Values are padded to a multiple of this size, to mostly hide their length. */
 const BLOCK_BYTES = 32
 const PAD = 0x80
 
 export const VALUE_KEY_BYTES = 2 * HALF_BYTES
 
-/** Seals and opens the values of one ConfigSet. An agent gets those of the ConfigSets that its groups layer. */
+/** The key for one ConfigSet's sealed values. An agent receives the keys of the ConfigSets in its groups. */
 export interface ValueKey {
-  /** As sealed values name it. */
+  /** The ID that sealed values refer to. */
   readonly id: string
   readonly key: Uint8Array
 }
 
-/** The value key of a ConfigSet, from a secret of the key ring (HKDF, RFC 5869). */
+/** Derives a ConfigSet's value key from a key ring secret (HKDF, RFC 5869). */
 export function valueKeyOf(secret: Uint8Array, path: string): ValueKey {
   const derived = Buffer.from(
     hkdfSync('sha256', secret, '', `konorkestra/value-key/v1 ${path}`, VALUE_KEY_BYTES + ID_BYTES),
@@ -37,9 +37,9 @@ export function valueKeyOf(secret: Uint8Array, path: string): ValueKey {
 }
 
 /**
- * Seals the value of an entry. The same value at the same place is the same text again, so that what is applied twice
- * changes nothing: the nonce is an HMAC over both, which also authenticates them (SIV, RFC 5297, with HMAC-SHA-256 and
- * AES-256-CTR, which Node has natively).
+ * Encrypts an entry's value deterministically, so that applying the same value twice changes nothing. The nonce is an
+ * HMAC of the entry name and the value, and also authenticates both (SIV, RFC 5297, with HMAC-SHA-256 and AES-256-CTR,
+ * which Node supports natively).
  */
 export function sealValue({ id, key }: ValueKey, entry: string, value: CborValue): SealedValue {
   const plain = padded(encodeCanonical(withWrittenOrder({ value })))
@@ -48,7 +48,7 @@ export function sealValue({ id, key }: ValueKey, entry: string, value: CborValue
   return sealedOf({ keyId: id, bytes: Buffer.concat([tag, cipher.update(plain), cipher.final()]) })
 }
 
-/** The value; undefined when it was sealed with another key, as another entry, or is damaged. */
+/** Decrypts a value. Returns `undefined` if the key or entry name differs, or if the data is corrupt. */
 export function openValue({ id, key }: ValueKey, entry: string, sealed: SealedValue): CborValue | undefined {
   const { keyId, bytes } = partsOf(sealed)
   if (keyId !== id) return undefined
@@ -62,7 +62,7 @@ export function openValue({ id, key }: ValueKey, entry: string, sealed: SealedVa
 function tagOf(key: Uint8Array, entry: string, plain: Uint8Array): Buffer {
   const name = Buffer.from(entry)
   const length = Buffer.alloc(4)
-  // Else the end of the name could be taken for the beginning of the value.
+  // The length prefix makes the boundary between name and value unambiguous.
   length.writeUInt32BE(name.length)
   const hmac = createHmac('sha256', key.subarray(0, HALF_BYTES))
   return hmac.update(length).update(name).update(plain).digest().subarray(0, TAG_BYTES)

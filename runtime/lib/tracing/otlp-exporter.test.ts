@@ -3,7 +3,7 @@ import { startCollector } from '../../../simulations/kit/otlp-collector.test.kit
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { silentLogger } from '../ports/logger.ts'
 import { VirtualClock } from '../ports/virtual-clock.ts'
-import { GATHER_MS, OtlpExporter, SPANS_WAITING_MAX } from './otlp-exporter.ts'
+import { BATCH_DELAY_MS, OtlpExporter, SPANS_WAITING_MAX } from './otlp-exporter.ts'
 import type { Span } from './tracer.ts'
 
 const SPAN: Span = {
@@ -25,11 +25,11 @@ async function exporting(t: Parameters<typeof startCollector>[0]) {
   return { collector, clock, warnings, exporter: new OtlpExporter(settings, clock, logger) }
 }
 
-test('spans wait in a bounded queue while the collector is away, and arrive when it is back', async t => {
+test('spans wait in a bounded queue while the collector is unavailable, and are sent when it recovers', async t => {
   const { collector, clock, warnings, exporter } = await exporting(t)
   collector.status = 503
   for (let count = 0; count < SPANS_WAITING_MAX + 3; count++) exporter.record(SPAN)
-  clock.advanceBy(GATHER_MS)
+  clock.advanceBy(BATCH_DELAY_MS)
   await pollUntil('it has warned', () => warnings.length > 0)
   t.deepEqual(exporter.counts, { sent: 0, dropped: 3 })
   t.notRegex(JSON.stringify(warnings), /hunter2/)
@@ -43,16 +43,16 @@ test('spans wait in a bounded queue while the collector is away, and arrive when
   })
 })
 
-test('what a collector refuses is not sent again, and one that is silent does not hold up the end', async t => {
+test('rejected spans are not retried, and an unresponsive collector does not block shutdown', async t => {
   const { collector, clock, exporter } = await exporting(t)
   collector.status = 400
   exporter.record(SPAN)
-  clock.advanceBy(GATHER_MS)
+  clock.advanceBy(BATCH_DELAY_MS)
   await pollUntil('it is dropped', () => exporter.counts.dropped === 1)
   collector.status = undefined
   exporter.record(SPAN)
   const closing = exporter.close()
-  clock.advanceBy(2 * GATHER_MS)
+  clock.advanceBy(2 * BATCH_DELAY_MS)
   await closing
   t.deepEqual(exporter.counts, { sent: 0, dropped: 2 })
 })
@@ -61,7 +61,7 @@ test('spans that a collector rejects in a 200 response count as dropped, and are
   const { collector, clock, warnings, exporter } = await exporting(t)
   collector.body = { partialSuccess: { rejectedSpans: '2', errorMessage: 'hunter2' } }
   for (let count = 0; count < 3; count++) exporter.record(SPAN)
-  clock.advanceBy(GATHER_MS)
+  clock.advanceBy(BATCH_DELAY_MS)
   await pollUntil('it has warned', () => warnings.length > 0)
   await exporter.close()
   t.deepEqual(exporter.counts, { sent: 1, dropped: 2 })
@@ -69,11 +69,11 @@ test('spans that a collector rejects in a 200 response count as dropped, and are
   t.is(collector.spans.length, 3)
 })
 
-test('the next attempt waits as long as Retry-After asks', async t => {
+test('the next attempt honors Retry-After', async t => {
   const { collector, clock, warnings, exporter } = await exporting(t)
   Object.assign(collector, { status: 429, headers: { 'retry-after': '60' } })
   exporter.record(SPAN)
-  clock.advanceBy(GATHER_MS)
+  clock.advanceBy(BATCH_DELAY_MS)
   await pollUntil('it has warned', () => warnings.length > 0)
   collector.status = 200
   const refusedAtMs = clock.monotonicMs()

@@ -1,28 +1,28 @@
 import type { CancelTimer, Clock } from '../ports/clock.ts'
-import { retryAfterMsOf, textOf } from '../ports/http-answer.ts'
+import { retryAfterMsOf, textOf } from '../ports/http-response.ts'
 import type { Logger } from '../ports/logger.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import { otlpJson } from './otlp-json.ts'
 import type { Attributes, Span, SpanSink } from './tracer.ts'
 
-/** Spans that wait for the collector, those under way included. */
+/** Maximum number of queued spans, including those in flight. */
 export const SPANS_WAITING_MAX = 8_192
 const BATCH_SPANS_MAX = 256
-/** Spans gather for so long, so that nothing is encoded while a change is on its way. */
-export const GATHER_MS = 1_000
-/** The pause doubles with each failure in a row, up to this. */
+/** Batching delay. It also keeps encoding off the critical path of a change. */
+export const BATCH_DELAY_MS = 1_000
+/** Cap of the exponential backoff. */
 const PAUSE_MS_MAX = 30_000
-const ANSWER_MS_MAX = 10_000
-const ANSWER_BYTES_MAX = 64 * 1024
-/** A dead collector holds up the end of a central no longer. */
+const RESPONSE_MS_MAX = 10_000
+const RESPONSE_BYTES_MAX = 64 * 1024
+/** Maximum time that a dead collector can delay central's shutdown. */
 const CLOSE_MS_MAX = 2_000
-/** OTLP/HTTP allows to try these again, and no others. */
+/** The only statuses that OTLP/HTTP allows to retry. */
 const RETRYABLE: ReadonlySet<number> = new Set([429, 502, 503, 504])
 
 export interface OtlpSettings {
-  /** The whole address, as a rule with `/v1/traces`. It holds no credentials. */
+  /** The full URL, usually ending in `/v1/traces`. It contains no credentials. */
   readonly endpoint: URL
-  /** Asked for each batch. They may hold secrets. */
+  /** Called for each batch. The headers may hold secrets. */
   readonly headers: () => Readonly<Record<string, string>>
   readonly resource: Attributes
 }
@@ -31,18 +31,18 @@ interface Failure {
   readonly why: string
   readonly isRetryable: boolean
   readonly retryAfterMs?: number | undefined
-  /** Spans of the batch that the collector accepted all the same. */
+  /** Number of spans that the collector accepted in a partial success. */
   readonly accepted?: number
 }
 
-/** Sends spans to a collector by OTLP/HTTP, one batch at a time. Nothing of central ever waits for it. */
+/** Exports spans to a collector over OTLP/HTTP, one batch at a time. It never blocks central. */
 export class OtlpExporter implements SpanSink {
   readonly counts = { sent: 0, dropped: 0 }
   readonly #settings: OtlpSettings
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #waiting: Span[] = []
-  #pauseMs = GATHER_MS
+  #pauseMs = BATCH_DELAY_MS
   #cancel: CancelTimer | undefined
   #sending: Promise<void> | undefined
   #request: AbortController | undefined
@@ -61,7 +61,7 @@ export class OtlpExporter implements SpanSink {
     this.#sendLater()
   }
 
-  /** Tries once more to send what waits. */
+  /** Makes one last attempt to send the queued spans. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#cancel?.()
@@ -83,7 +83,7 @@ export class OtlpExporter implements SpanSink {
     })
   }
 
-  /** Ends at the first failure. A partial success is not repeated, and delays no other batch. */
+  /** Stops at the first failure. A partial success is not retried and does not delay other batches. */
   async #sendAll(): Promise<void> {
     while (this.#waiting.length > 0) {
       const batch = this.#waiting.slice(0, BATCH_SPANS_MAX)
@@ -112,25 +112,25 @@ export class OtlpExporter implements SpanSink {
     this.#isFailing = failure !== undefined
     const backoffMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX)
     const isAvailable = failure === undefined || failure.accepted !== undefined
-    this.#pauseMs = isAvailable ? GATHER_MS : Math.max(backoffMs, failure.retryAfterMs ?? 0)
+    this.#pauseMs = isAvailable ? BATCH_DELAY_MS : Math.max(backoffMs, failure.retryAfterMs ?? 0)
   }
 
   async #post(batch: readonly Span[]): Promise<Failure | undefined> {
     const { endpoint, headers, resource } = this.#settings
     const request = (this.#request = new AbortController())
-    const cancel = this.#clock.startTimer(ANSWER_MS_MAX, () => request.abort())
+    const cancel = this.#clock.startTimer(RESPONSE_MS_MAX, () => request.abort())
     try {
       const response = await outboundFetch(endpoint, {
         method: 'POST',
         headers: { ...headers(), 'content-type': 'application/json' },
         body: otlpJson(resource, batch),
-        // The headers are meant for this address alone.
+        // Do not leak the headers to another URL.
         redirect: 'manual',
         signal: request.signal,
       })
       const { ok, status } = response
-      // The status alone decides about a retry. A broken body must not cause duplicates.
-      const text = await textOf(response, ANSWER_BYTES_MAX).catch(() => undefined)
+      // Only the status determines a retry. A broken body must not cause duplicates.
+      const text = await textOf(response, RESPONSE_BYTES_MAX).catch(() => undefined)
       if (ok) return partialSuccessIn(text ?? '', batch.length)
       const retryAfterMs = retryAfterMsOf(response.headers.get('retry-after'), this.#clock.wallMs())
       return { why: `it returned ${status}`, isRetryable: RETRYABLE.has(status), retryAfterMs }
@@ -147,14 +147,14 @@ export class OtlpExporter implements SpanSink {
 
 /** The collector's `errorMessage` is not logged, because it may quote a header. */
 function partialSuccessIn(text: string, spans: number): Failure | undefined {
-  // JSON for protobuf writes 64-bit integers as strings, and some servers keep the field names of the .proto file.
+  // Protobuf JSON encodes 64-bit integers as strings, and some servers use the field names of the .proto file.
   const [, digits = 0] = /"rejected(?:S|_s)pans"\s*:\s*"?(\d+)/.exec(text) ?? []
   const rejected = Math.min(Number(digits), spans)
   if (rejected === 0) return undefined
   return { why: `it rejected ${rejected} of ${spans} spans`, isRetryable: false, accepted: spans - rejected }
 }
 
-/** The code alone: a message of `fetch` may quote a header. */
+/** Returns only the error code, because a `fetch` error message may quote a header. */
 function codeOf(thrown: unknown): string {
   const { code } = ((thrown as Error).cause ?? {}) as { readonly code?: unknown }
   if (typeof code !== 'string') return 'it is unreachable'

@@ -3,12 +3,12 @@ import type { Attributes, Span } from './tracer.ts'
 const KIND_INTERNAL = 1
 const KIND_SERVER = 2
 const STATUS_ERROR = 2
-/** Agents and programs choose their own names. */
+/** Limits untrusted text. Agents and processes choose their own names. */
 const TEXT_LENGTH_MAX = 256
 
 /**
- * An `ExportTraceServiceRequest` in the JSON encoding of OTLP: ids in hex, enums as numbers, integers of 64 bits as
- * text (opentelemetry-proto, `trace/v1/trace.proto`).
+ * Encodes an `ExportTraceServiceRequest` as OTLP JSON: IDs in hex, enums as numbers, and 64-bit integers as strings
+ * (opentelemetry-proto, `trace/v1/trace.proto`).
  */
 export function otlpJson(resource: Attributes, spans: readonly Span[]): string {
   const scopeSpans = [{ scope: { name: 'konorkestra' }, spans: spans.map(spanOf) }]
@@ -24,7 +24,7 @@ function spanOf(span: Span): object {
     name: clipped(name),
     kind: span.isServer ? KIND_SERVER : KIND_INTERNAL,
     startTimeUnixNano: nanoseconds(startMs),
-    // A wall clock may be set back, and the next leader has another one.
+    // The wall clock can jump backward, and a new leader has a different clock.
     endTimeUnixNano: nanoseconds(Math.max(startMs, endMs)),
     attributes: listOf(endMs < startMs ? { ...attributes, 'konor.clock.went_back': true } : attributes),
     events: events.map(event => ({ name: event.name, timeUnixNano: nanoseconds(event.atMs) })),

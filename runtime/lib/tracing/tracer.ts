@@ -5,7 +5,7 @@ export interface SpanEvent {
   readonly atMs: number
 }
 
-/** A span that has ended. Ids are hex as in W3C Trace Context; times are wall milliseconds of a central. */
+/** A finished span. IDs are hex, as in W3C Trace Context. Times are central's wall-clock milliseconds. */
 export interface Span {
   readonly traceId: string
   readonly spanId: string
@@ -14,33 +14,35 @@ export interface Span {
   readonly isServer?: true
   readonly startMs: number
   readonly endMs: number
-  /** Names, numbers and codes. Never a value, and never the words of a person or a program: those may quote one. */
+  /**
+   * Only names, numbers and codes. Never a configuration value, or free text from a user or process, which may quote
+   * one.
+   */
   readonly attributes: Attributes
   readonly events?: readonly SpanEvent[]
-  /** A code or a state, where it failed. */
+  /** An error code or state, if the span failed. */
   readonly error?: string | undefined
 }
 
-/** Where spans go. */
 export interface SpanSink {
-  /** Never waits and never throws: a span that finds no room is dropped and counted. */
+  /** Never blocks or throws. If the queue is full, the span is dropped and counted. */
   record(span: Span): void
-  /** Spans since the start. */
+  /** Totals since startup. */
   readonly counts: { readonly sent: number; readonly dropped: number }
 }
 
-/** The span of a request, as far as the job that it causes needs it. */
+/** The parts of a request's span that the resulting job needs. */
 export interface RequestSpan {
   readonly spanId: string
   readonly isSampled: boolean
 }
 
-/** Traces with a write that is not answered yet. */
+/** Maximum number of traces with an in-flight write. */
 const OPEN_TRACES_MAX = 10_000
 
 /**
- * What REST and the leader share. The journal keeps the trace of a job and not the span that asked for it, so the
- * leader looks that span up here while the request is still open.
+ * Shared by the REST API and the leader. The journal stores a job's trace ID but not its parent span, so the leader
+ * looks up that span here while the request is in flight.
  */
 export class Tracer {
   readonly sink: SpanSink
@@ -50,7 +52,7 @@ export class Tracer {
     this.sink = sink
   }
 
-  /** Notes a write that has arrived. Answers what to call when it has ended. */
+  /** Registers an in-flight write. Returns a function to call when it finishes. */
   openRequest(traceId: string, span: RequestSpan): () => void {
     if (this.#open.size >= OPEN_TRACES_MAX) return () => {}
     const spans = this.#open.get(traceId) ?? new Set()
@@ -60,13 +62,13 @@ export class Tracer {
     }
   }
 
-  /** The writes of a trace that are open now. */
+  /** Returns the in-flight writes of a trace. */
   requestsOf(traceId: string): readonly RequestSpan[] {
     return [...(this.#open.get(traceId) ?? [])]
   }
 }
 
-/** The attribute that names who observed a span's result, under its current and its old name. */
+/** Returns the attribute that identifies who observed a span's result, under its current and deprecated names. */
 export function reportedBy(observer: 'central' | 'agent' | 'process'): Readonly<Record<string, string>> {
   return { 'konor.reported_by': observer, 'konor.said_by': observer }
 }

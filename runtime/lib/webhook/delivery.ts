@@ -1,15 +1,15 @@
 import { createHmac } from 'node:crypto'
 import type { Clock } from '../ports/clock.ts'
-import { retryAfterMsOf, textOf } from '../ports/http-answer.ts'
+import { retryAfterMsOf, textOf } from '../ports/http-response.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import { permanentErrorIn } from './refusals.ts'
 
-/** How long a receiver may take to answer. */
+/** Timeout for a receiver's response. */
 export const DELIVERY_TIMEOUT_MS = 10_000
 /** Enough for the name of an error. */
 const REFUSAL_BYTES_MAX = 256
 
-/** One attempt to hand a body to a receiver. */
+/** One attempt to post a body to a receiver. */
 export interface DeliveryPost {
   readonly url: URL
   readonly headers: Readonly<Record<string, string>>
@@ -18,56 +18,58 @@ export interface DeliveryPost {
 }
 
 /** A receiver's response to a delivery. */
-export interface DeliveryAnswer {
+export interface DeliveryResponse {
   readonly status: number
   /** The `Retry-After` header. */
   readonly retryAfter?: string
-  /** Only of a short 4xx response. */
+  /** Set only for a short 4xx response. */
   readonly body?: string | undefined
 }
 
-/** Sends it. Throws when nothing was answered. */
-export type PostDelivery = (post: DeliveryPost) => Promise<DeliveryAnswer>
+/** Sends a delivery. Throws if there is no response. */
+export type PostDelivery = (post: DeliveryPost) => Promise<DeliveryResponse>
 
-/**
- * Over HTTP. A redirect is an answer like any other: following one would let a receiver choose where central connects.
- */
+/** Posts over HTTP. Does not follow redirects, which would let a receiver choose where central connects. */
 export const postOverHttp: PostDelivery = async ({ url, headers, body, signal }) => {
   const response = await outboundFetch(url, { method: 'POST', redirect: 'manual', headers, body, signal })
   const { status } = response
   const retryAfter = response.headers.get('retry-after')
-  const answer = { status, ...(retryAfter === null ? {} : { retryAfter }) }
+  const result = { status, ...(retryAfter === null ? {} : { retryAfter }) }
   if (status >= 400 && status < 500)
-    return { ...answer, body: await textOf(response, REFUSAL_BYTES_MAX).catch(() => undefined) }
+    return { ...result, body: await textOf(response, REFUSAL_BYTES_MAX).catch(() => undefined) }
   await response.body?.cancel()
-  return answer
+  return result
 }
 
-/** What came of one attempt. */
-export interface Answer {
+/** The result of one delivery attempt. */
+export interface DeliveryResult {
   readonly isTaken: boolean
-  /** For people and logs: it holds no address, and no free text of the receiver. */
+  /** A description for users and logs. It contains no URL and no free text from the receiver. */
   readonly said: string
   readonly status?: number
   /** The receiver reported that the same request will fail again. */
   readonly isPermanent?: true
-  /** How long the receiver asked to be left alone. */
+  /** The delay that the receiver requested before a retry. */
   readonly retryAfterMs?: number
 }
 
 /** One attempt to post JSON. Never throws. */
-export async function postJson(post: PostDelivery, delivery: DeliveryPost, clock: Clock): Promise<Answer> {
+export async function postJson(
+  post: PostDelivery,
+  delivery: DeliveryPost,
+  clock: Clock,
+): Promise<DeliveryResult> {
   const headers = { 'content-type': 'application/json', 'user-agent': 'konorkestra', ...delivery.headers }
   try {
     const { status, retryAfter, body } = await post({ ...delivery, headers })
     const retryAfterMs = retryAfterMsOf(retryAfter, clock.wallMs())
     const wait = retryAfterMs === undefined ? {} : { retryAfterMs }
     const error = permanentErrorIn(status, body)
-    const said = `it returned ${status}${error === undefined ? '' : ` (${error})`}`
+    const outcome = `it returned ${status}${error === undefined ? '' : ` (${error})`}`
     const isPermanent = error !== undefined || status === 410
     return {
       isTaken: status >= 200 && status <= 299,
-      said,
+      said: outcome,
       status,
       ...wait,
       ...(isPermanent && { isPermanent }),
@@ -80,13 +82,13 @@ export async function postJson(post: PostDelivery, delivery: DeliveryPost, clock
   }
 }
 
-/** Runs an attempt with a signal that is aborted when its time is up, or central closes. */
+/** Runs an attempt with a signal that aborts on timeout or when central shuts down. */
 export async function withinDeliveryTime(
   clock: Clock,
   closing: AbortSignal,
-  attempt: (signal: AbortSignal) => Promise<Answer>,
+  attempt: (signal: AbortSignal) => Promise<DeliveryResult>,
   timeoutMs: number = DELIVERY_TIMEOUT_MS,
-): Promise<Answer> {
+): Promise<DeliveryResult> {
   const ending = new AbortController()
   const abort = (): void => ending.abort()
   if (closing.aborted) abort()
@@ -100,16 +102,16 @@ export async function withinDeliveryTime(
   }
 }
 
-/** The header that proves where a delivery comes from, in the form of the first release. */
+/** The signature header, in the format of the first release. */
 const SIGNATURE_HEADER = 'konor-signature'
-/** The header that tells a repeated delivery from a new one, in the form of the first release. */
+/** The deduplication header, in the format of the first release. */
 export const DELIVERY_HEADER = 'konor-delivery'
 
 /**
- * Proof of the sender, the time and the body: the three headers of Standard Webhooks
- * (standardwebhooks.com), for which there are libraries, and `konor-signature: t=SECONDS,v1=HEX`, HMAC-SHA256 over
- * `SECONDS.BODY` with the first secret. The time is that of the attempt, so that a receiver can refuse what is old.
- * Every secret signs the standard way: while one takes the place of another, receivers may know either.
+ * Returns headers that authenticate the sender, time and body: the three Standard Webhooks headers
+ * (standardwebhooks.com), which libraries can verify, and `konor-signature: t=SECONDS,v1=HEX`, an HMAC-SHA256 of
+ * `SECONDS.BODY` with the first secret. The timestamp is per attempt, so that a receiver can reject replays. The
+ * standard header has one signature per secret, so either secret works during a rotation.
  */
 export function signedHeaders(
   secrets: readonly string[],
@@ -131,12 +133,12 @@ export function signedHeaders(
   }
 }
 
-/** The signature of Standard Webhooks, once the body is added. */
+/** Returns the Standard Webhooks HMAC. The caller adds the body. */
 export function standardSigner(secret: string, id: string, seconds: string): ReturnType<typeof createHmac> {
   return createHmac('sha256', keyOf(secret)).update(`${id}.${seconds}.`)
 }
 
-/** `whsec_` says that the key follows in base64; any other secret is the key as it stands. */
+/** A `whsec_` prefix marks a base64 key. Any other secret is used as is. */
 function keyOf(secret: string): string | Buffer {
   return secret.startsWith('whsec_') ? Buffer.from(secret.slice('whsec_'.length), 'base64') : secret
 }

@@ -8,18 +8,18 @@ import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { createCheckStep } from './check-step.ts'
 import { probeName } from './check.ts'
-import { MeasuredStore, STRETCH_MS } from './measured-store.ts'
+import { MeasuredStore, BUCKET_MS } from './measured-store.ts'
 
 const GROUP = 'web'
 const COMMITTED = 4
 const CANDIDATE = 5
 
-/** A rollout of revision 5 to n1, with n2 as its control, in a group of three nodes. */
+/** Sets up a three-node group that rolls out revision 5 to n1, with n2 as the control node. */
 function prepared() {
   const clock = new VirtualClock()
   const measured = new MeasuredStore(clock)
   const health = createMemoryHealthStore()
-  const asked: string[] = []
+  const requests: string[] = []
   let offeredAtMs = clock.wallMs()
   const offer = (): void => {
     offeredAtMs = clock.wallMs()
@@ -48,13 +48,13 @@ function prepared() {
     health,
     closing: new AbortController().signal,
     askProbe: async (probe, { nodes }) => {
-      asked.push(`${probeName(probe)} of ${nodes.join()}`)
+      requests.push(`${probeName(probe)} of ${nodes.join()}`)
       return 'url' in probe
         ? { verdict: 'passed', how: 'answered 200' }
         : { verdict: 'passed', how: 'exited with 0', value: 7 }
     },
     askPrometheus: async query => {
-      asked.push(query)
+      requests.push(query)
       return { values: [1] }
     },
   })
@@ -65,14 +65,14 @@ function prepared() {
   }
   const report = (node: string, revision: number, mean: number): void =>
     measured.take(node, 0, [{ group: GROUP, revision, metric: 'latencyMs', count: 1, mean }])
-  return { clock, health, asked, judge, offer, report, step }
+  return { clock, health, asked: requests, judge, offer, report, step }
 }
 
-test('the candidate is what its cohort ran, the control what the others kept', async t => {
+test('compares the candidate on canary nodes with the committed revision on control nodes', async t => {
   const { clock, judge, report } = prepared()
   report('n2', COMMITTED, 9_999)
-  for (let stretch = 0; stretch < 8; stretch++) {
-    clock.advanceBy(STRETCH_MS)
+  for (let bucket = 0; bucket < 8; bucket++) {
+    clock.advanceBy(BUCKET_MS)
     report('n1', CANDIDATE, 130)
     report('n1', COMMITTED, 1)
     report('n2', COMMITTED, 100)
@@ -87,11 +87,11 @@ test('the candidate is what its cohort ran, the control what the others kept', a
   t.like(await judge([{ metric: 'latencyMs', worseThanControl: '50%' }]), { verdict: 'passed' })
 })
 
-test('what was measured while a rollout waited for its calendar says nothing of its candidate', async t => {
+test('ignores samples taken while the rollout waited for its calendar', async t => {
   const { clock, judge, offer, report } = prepared()
-  const measure = (stretches: number, ...means: readonly (readonly [string, number, number])[]) => {
-    for (let stretch = 0; stretch < stretches; stretch++) {
-      clock.advanceBy(STRETCH_MS)
+  const measure = (buckets: number, ...means: readonly (readonly [string, number, number])[]) => {
+    for (let bucket = 0; bucket < buckets; bucket++) {
+      clock.advanceBy(BUCKET_MS)
       for (const mean of means) report(...mean)
     }
   }
@@ -101,15 +101,15 @@ test('what was measured while a rollout waited for its calendar says nothing of 
   t.like(await judge([{ metric: 'latencyMs', worseThanControl: '10%' }]), { verdict: 'failed' })
 })
 
-test('what agents measure of themselves is compared, too', async t => {
+test('compares agent heartbeat statistics with the control nodes', async t => {
   const { clock, health, judge } = prepared()
-  for (let stretch = 0; stretch < 8; stretch++) {
+  for (let bucket = 0; bucket < 8; bucket++) {
     const lag = (node: string, lagMs: number) => ({
       node,
       measures: { statistics: 1, lagSum: lagMs * 10, lagMax: lagMs * 10 },
     })
     await health.write(clock.wallMs(), [lag('n1', 50), lag('n2', 5), lag('n3', 500)])
-    clock.advanceBy(STRETCH_MS)
+    clock.advanceBy(BUCKET_MS)
   }
   t.like(await judge([{ heartbeat: 'loopLagMs', worseThanControl: '10%' }]), {
     verdict: 'failed',
@@ -117,17 +117,17 @@ test('what agents measure of themselves is compared, too', async t => {
   })
 })
 
-test('Prometheus is asked once for each query', async t => {
-  const { asked, judge } = prepared()
+test('sends each distinct Prometheus query once', async t => {
+  const { asked: requests, judge } = prepared()
   const checks = [
     { prometheus: 'up', min: 1 },
     { prometheus: 'up', max: 1 },
   ]
   t.like(await judge(checks), { verdict: 'passed' })
-  t.deepEqual(asked, ['up'])
+  t.deepEqual(requests, ['up'])
 })
 
-test('no checks have passed; checks that nobody understands, or of nothing, have not', async t => {
+test('an empty check list passes, but invalid checks and missing data are unknown', async t => {
   const { judge, step } = prepared()
   t.deepEqual(await judge([]), { type: 'CHECKED', verdict: 'passed', findings: [] })
   t.like(await judge([{ metric: 'latencyMs' }]), { verdict: 'unknown' })
@@ -140,27 +140,27 @@ test('no checks have passed; checks that nobody understands, or of nothing, have
   })
 })
 
-test('an address or a program is asked once, and a limit needs a number', async t => {
-  const { asked, judge } = prepared()
+test('calls each URL or program once, and a limit requires a numeric result', async t => {
+  const { asked: requests, judge } = prepared()
   t.like(await judge([{ url: 'smoke' }, { program: 'lag' }, { program: 'lag', max: 5 }]), {
     verdict: 'failed',
     findings: ['program lag 7 is above 5', 'url smoke answered 200', 'program lag exited with 0'],
   })
-  t.deepEqual(asked, ['url smoke of n1', 'program lag of n1'])
+  t.deepEqual(requests, ['url smoke of n1', 'program lag of n1'])
   t.like(await judge([{ url: 'smoke', max: 5 }]), { verdict: 'unknown' })
 })
 
-test('a name stands for the checks that are declared under it; a name without any has not passed', async t => {
+test('a name resolves to its declared checks, and an undeclared name is unknown', async t => {
   const { judge } = prepared()
   t.like(await judge(['healthy']), { verdict: 'failed', findings: ['up 1 is above 0'] })
   t.like(await judge(['gone']), { verdict: 'unknown', findings: ['the Check gone is not declared'] })
 })
 
-test('what an earlier wave measured does not let a later one pass', async t => {
+test('samples from an earlier wave do not make a later wave pass', async t => {
   const { clock, judge, report } = prepared()
   const checks = [{ metric: 'latencyMs', max: 100 }]
   report('n1', CANDIDATE, 1)
-  clock.advanceBy(10 * STRETCH_MS)
+  clock.advanceBy(10 * BUCKET_MS)
   t.like(await judge(checks), { verdict: 'passed' })
-  t.like(await judge(checks, GROUP, { lastMs: 5 * STRETCH_MS }), { verdict: 'unknown' })
+  t.like(await judge(checks, GROUP, { lastMs: 5 * BUCKET_MS }), { verdict: 'unknown' })
 })

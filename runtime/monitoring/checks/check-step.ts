@@ -10,51 +10,58 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
 import { type HeartbeatName, isHeartbeatName, readHeartbeats } from './heartbeat-evidence.ts'
-import { type ComparedSides, type CheckEvidence, judgeChecks, type Judgement } from './judge-checks.ts'
-import { type MeasuredStore, stretchAt } from './measured-store.ts'
-import { checksBehind } from './named-checks.ts'
-import type { AskProbe, ProbeAnswer } from './probes/probe.ts'
-import type { AskPrometheus, PrometheusAnswer } from './prometheus/prometheus.ts'
+import {
+  type ComparedSides,
+  type CheckEvidence,
+  evaluateChecks,
+  type CheckResult,
+} from './evaluate-checks.ts'
+import { type MeasuredStore, bucketAt } from './measured-store.ts'
+import { resolveNamedCheck } from './named-checks.ts'
+import type { RunProbe, ProbeResult } from './probes/probe.ts'
+import type { QueryPrometheus, PrometheusResult } from './prometheus/prometheus.ts'
 
 export interface CheckStepOptions {
   readonly view: StateView
   readonly clock: Clock
   readonly measured: MeasuredStore
   readonly health: HealthStore
-  readonly askPrometheus: AskPrometheus
-  readonly askProbe: AskProbe
-  /** Ends what is asked when central closes: the next leader asks anew. */
+  readonly askPrometheus: QueryPrometheus
+  readonly askProbe: RunProbe
+  /** Aborts pending requests when central shuts down. The next leader repeats them. */
   readonly closing: AbortSignal
 }
 
-/** What a policy asks for when its candidate has run for a while. */
+/** The effect that a policy emits after its candidate has run for a while. */
 interface CheckEffect {
   readonly group: string
   readonly revision: Revision
-  /** Checks, and names of declared ones. */
+  /** Inline checks and names of Check resources. */
   readonly checks: readonly CborValue[]
-  /** Only what was measured in the last so long counts; left out: all since the first offer. */
+  /** Only use samples from this most recent period. Defaults to all samples since the revision was first offered. */
   readonly lastMs?: number
 }
 
-/** The nodes with the candidate, those that they are compared with, and since when. */
+/** The canary nodes, the control nodes, and the start of the comparison. */
 interface Trial {
   readonly group: string
   readonly revision: Revision
   readonly committed: Revision | undefined
-  /** Null: all nodes of the group. */
+  /** Null means all nodes of the group. */
   readonly members: readonly string[] | null
   readonly controls: readonly string[]
   readonly fromMs: number
 }
 
-/** Judges a candidate by the checks of its policy, from what was measured since its nodes may have it. */
+/**
+ * Creates the step that evaluates a policy's checks, using samples taken since the candidate was offered to its nodes.
+ */
 export function createCheckStep(options: CheckStepOptions): StepExecutor {
   return {
-    // A check changes nothing, so the next leader can simply run it again.
+    // A check has no side effects, so the next leader can repeat it.
     class: 'pure',
     async perform(effect) {
-      const judgement = await judge(options, effect.data as unknown as CheckEffect)
+      const judgement = await runChecks(options, effect.data as unknown as CheckEffect)
       return () => ({ event: checked(judgement) })
     },
     failed: (_, cause) => {
@@ -64,16 +71,18 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
   }
 }
 
-function checked({ verdict, findings }: Judgement) {
+function checked({ verdict, findings }: CheckResult) {
   return { type: 'CHECKED', verdict, findings }
 }
 
-async function judge(
+async function runChecks(
   options: CheckStepOptions,
   { group, revision, checks: listed, lastMs = Infinity }: CheckEffect,
-): Promise<Judgement> {
+): Promise<CheckResult> {
   const { view, clock } = options
-  const checks = listed.flatMap(one => (typeof one === 'string' ? (checksBehind(view, one) ?? [one]) : [one]))
+  const checks = listed.flatMap(one =>
+    typeof one === 'string' ? (resolveNamedCheck(view, one) ?? [one]) : [one],
+  )
   const missing = checks.find(one => typeof one === 'string')
   if (missing !== undefined) return { verdict: 'unknown', findings: [`the Check ${missing} is not declared`] }
   const read = checks.map(checkOf)
@@ -84,7 +93,7 @@ async function judge(
   const known = read.filter(check => check !== undefined)
   const trial = trialOf(view, group, revision)
   const fromMs = Math.max(trial.fromMs, clock.wallMs() - lastMs)
-  return judgeChecks(known, await evidenceFor(options, known, { ...trial, fromMs }))
+  return evaluateChecks(known, await evidenceFor(options, known, { ...trial, fromMs }))
 }
 
 function trialOf(view: StateView, group: string, revision: Revision): Trial {
@@ -97,7 +106,7 @@ function trialOf(view: StateView, group: string, revision: Revision): Trial {
     committed: record && contextOf(record).committed?.revision,
     members: context?.cohort?.members ?? null,
     controls: context?.cohort?.controls ?? [],
-    // A rollout may have waited for a calendar, or gone to other nodes first: that proves nothing of this candidate.
+    // Exclude time that the rollout spent waiting for a calendar or deploying to other nodes.
     fromMs: context?.offeredAtMs ?? context?.startedAtMs ?? Infinity,
   }
 }
@@ -111,25 +120,27 @@ async function evidenceFor(
   const metrics = sources.flatMap(source => ('metric' in source ? [source.metric] : []))
   const heartbeats = sources.flatMap(source => ('heartbeat' in source ? [source.heartbeat] : []))
   const queries = new Set(sources.flatMap(source => ('prometheus' in source ? [source.prometheus] : [])))
-  const answers = [...queries].map(async (query): Promise<[string, PrometheusAnswer]> => [
+  const answers = [...queries].map(async (query): Promise<[string, PrometheusResult]> => [
     query,
     await options.askPrometheus(query, options.closing),
   ])
-  const probes = probed(options, checks, trial)
+  const probes = runProbes(options, checks, trial)
   return {
-    metrics: Object.fromEntries(metrics.map(metric => [metric, reported(options.measured, metric, trial)])),
-    heartbeats: await measuredByAgents(options, heartbeats.filter(isHeartbeatName), trial),
+    metrics: Object.fromEntries(
+      metrics.map(metric => [metric, readMetricSides(options.measured, metric, trial)]),
+    ),
+    heartbeats: await readHeartbeatSides(options, heartbeats.filter(isHeartbeatName), trial),
     prometheus: Object.fromEntries(await Promise.all(answers)),
     probes: await probes,
   }
 }
 
-/** Each address and program is asked once, however many checks name it. */
-async function probed(
+/** Calls each URL and program once, even if several checks refer to it. */
+async function runProbes(
   { view, askProbe, closing }: CheckStepOptions,
   checks: readonly Check[],
   { group, revision, members }: Trial,
-): Promise<Record<string, ProbeAnswer>> {
+): Promise<Record<string, ProbeResult>> {
   const probes = new Map(
     checks.flatMap(({ source }) => (isProbe(source) ? [[probeName(source), source] as const] : [])),
   )
@@ -141,12 +152,12 @@ async function probed(
   return Object.fromEntries(await Promise.all(answers))
 }
 
-function reported(store: MeasuredStore, metric: string, trial: Trial): ComparedSides {
+function readMetricSides(store: MeasuredStore, metric: string, trial: Trial): ComparedSides {
   const { group, revision, committed, members, controls, fromMs } = trial
   const nodes = members === null ? null : new Set(members)
   return {
-    // Nothing ran the candidate before, so its first stretch counts even where that began earlier.
-    candidate: store.read({ group, revision, metric, nodes, fromMs: stretchAt(fromMs) }),
+    // The candidate never ran before, so its first bucket counts even if the bucket started earlier.
+    candidate: store.read({ group, revision, metric, nodes, fromMs: bucketAt(fromMs) }),
     control:
       committed === undefined
         ? []
@@ -154,7 +165,7 @@ function reported(store: MeasuredStore, metric: string, trial: Trial): ComparedS
   }
 }
 
-async function measuredByAgents(
+async function readHeartbeatSides(
   { view, health, clock }: CheckStepOptions,
   names: readonly HeartbeatName[],
   { group, members, controls, fromMs }: Trial,

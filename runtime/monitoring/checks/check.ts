@@ -1,36 +1,36 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 
-/** What a check looks at: what processes report, what agents measure of themselves, or an answer from outside. */
+/** The data source of a check: process metrics, agent heartbeat statistics, or an external system. */
 export type CheckedSource =
   | { readonly metric: string }
   | { readonly heartbeat: string }
   | { readonly prometheus: string }
   | Probe
 
-/** An address or a program, by the name that the operator of central gave it. */
+/** A URL or program, by the name that central's operator configured for it. */
 export type Probe = { readonly url: string } | { readonly program: string }
 
 export function isProbe(source: CheckedSource): source is Probe {
   return 'url' in source || 'program' in source
 }
 
-/** `url smoke`, `program smoke`: what findings call it. */
+/** Returns the probe's name in findings, such as `url smoke` or `program smoke`. */
 export function probeName(probe: Probe): string {
   return 'url' in probe ? `url ${probe.url}` : `program ${probe.program}`
 }
 
-/** One check of a policy, as it is written there, with its share as a number. */
+/** One parsed check of a policy. */
 export interface Check {
   readonly source: CheckedSource
   readonly max?: number
   readonly min?: number
-  /** How much higher than the control's it may be: 0.1 for `10%`. */
+  /** Allowed excess over the control nodes' value: 0.1 for `10%`. */
   readonly worseThanControl?: number
 }
 
 const SHARE = /^(\d{1,6}(?:\.\d{1,6})?)%$/
 
-/** A check from the options of a policy; undefined when it is none. */
+/** Parses a check from policy options. Returns `undefined` if it is invalid. */
 export function checkOf(value: CborValue): Check | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array)
     return undefined
@@ -40,7 +40,7 @@ export function checkOf(value: CborValue): Check | undefined {
   if (source === undefined || bounds === undefined) return undefined
   const hasControl = 'metric' in source || 'heartbeat' in source
   if (!hasControl && bounds.worseThanControl !== undefined) return undefined
-  // A probe says by itself whether all is well; a number needs a limit.
+  // A probe returns pass or fail. A numeric source needs a limit.
   return isProbe(source) || Object.keys(bounds).length > 0 ? { source, ...bounds } : undefined
 }
 

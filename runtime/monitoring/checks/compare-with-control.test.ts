@@ -1,14 +1,14 @@
 import test from 'ava'
 import * as fc from 'fast-check'
 import { compareWithControl, PAIRS_MAX, PAIRS_MIN } from './compare-with-control.ts'
-import { type Stretch, STRETCH_MS } from './measured-store.ts'
+import { type Bucket, BUCKET_MS } from './measured-store.ts'
 
-/** One measurement in each stretch. */
-function series(values: readonly number[]): Stretch[] {
-  return values.map((sum, index) => ({ atMs: index * STRETCH_MS, count: 1, sum }))
+/** Creates one sample per bucket. */
+function series(values: readonly number[]): Bucket[] {
+  return values.map((sum, index) => ({ atMs: index * BUCKET_MS, count: 1, sum }))
 }
 
-/** Noise between -1 and 1 that is the same at every run. */
+/** Returns deterministic noise between -1 and 1. */
 function noise(seed: number): () => number {
   let state = seed
   return () => {
@@ -17,7 +17,7 @@ function noise(seed: number): () => number {
   }
 }
 
-test('what is clearly worse is worse, what is alike is not, and what cannot be told is unclear', t => {
+test('classifies a candidate as worse, no worse or unclear', t => {
   const next = noise(7)
   const around = (mean: number, spread: number) =>
     series(Array.from({ length: 40 }, () => mean + next() * spread))
@@ -28,7 +28,7 @@ test('what is clearly worse is worse, what is alike is not, and what cannot be t
   t.is(compareWithControl({ candidate: around(110, 60), control }, 0.1).outcome, 'unclear')
 })
 
-test('load that rises and falls for everybody hides nothing', t => {
+test('load changes that affect both sides do not hide a regression', t => {
   const next = noise(11)
   const load = Array.from({ length: 40 }, (_, index) => 100 + 80 * Math.sin(index / 5))
   const control = series(load.map(value => value + next()))
@@ -42,7 +42,7 @@ test('load that rises and falls for everybody hides nothing', t => {
   )
 })
 
-test('few stretches say nothing, however far apart the sides are', t => {
+test('too few buckets yield no result, however large the difference', t => {
   const sides = (length: number) => ({
     candidate: series(Array.from({ length }, () => 1_000)),
     control: series(Array.from({ length }, () => 1)),
@@ -52,22 +52,24 @@ test('few stretches say nothing, however far apart the sides are', t => {
   t.is(compareWithControl({ candidate: [], control: [] }, 0).outcome, 'too-few')
 })
 
-test('a candidate that is as bad as its control is rarely called worse', t => {
+test('a candidate equal to its control is rarely reported as worse', t => {
   let worse = 0
   for (let seed = 1; seed <= 500; seed++) {
     const next = noise(seed * 7_919)
     const side = Array.from({ length: 2 }, () => series(Array.from({ length: 90 }, () => 100 + next() * 40)))
-    // Looked at each minute for a quarter of an hour, and over at the first `worse`.
-    const looks = Array.from({ length: 15 }, (_, look) => side.map(all => all.slice(0, (look + 1) * 6)))
-    const isWorse = ([candidate = [], control = []]: Stretch[][]) =>
+    // Test every minute for 15 minutes, and stop at the first `worse`.
+    const interimTests = Array.from({ length: 15 }, (_, minute) =>
+      side.map(all => all.slice(0, (minute + 1) * 6)),
+    )
+    const isWorse = ([candidate = [], control = []]: Bucket[][]) =>
       compareWithControl({ candidate, control }, 0).outcome === 'worse'
-    if (looks.some(isWorse)) worse++
+    if (interimTests.some(isWorse)) worse++
   }
-  // About one in twenty where nothing is allowed; with any share allowed it is far less.
+  // The false positive rate is about 5% with no allowed share, and much lower with one.
   t.true(worse < 40, `${worse} of 500`)
 })
 
-test('a worse candidate never looks better, and there are never more pairs than are understood', t => {
+test('raising a worse candidate keeps it worse, and the pair count never exceeds the limit', t => {
   const values = fc.array(fc.double({ min: 0, max: 1_000, noNaN: true }), { minLength: 0, maxLength: 90 })
   fc.assert(
     fc.property(values, values, fc.double({ min: 0, max: 1, noNaN: true }), (ours, theirs, allowed) => {

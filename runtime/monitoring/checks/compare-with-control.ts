@@ -1,14 +1,14 @@
-import { meanOf, type Stretch, STRETCH_MS } from './measured-store.ts'
+import { meanOf, type Bucket, BUCKET_MS } from './measured-store.ts'
 
-/** Fewer pairs than this say nothing. */
+/** Minimum number of pairs for a comparison. */
 export const PAIRS_MIN = 5
-/** More time makes longer pairs, not more of them: long ones depend less on what was just before. */
+/** Longer runs use wider pairs instead of more pairs, which reduces autocorrelation. */
 export const PAIRS_MAX = 20
 
 /**
- * Student's t, one-sided, for 4 to 19 degrees of freedom: one less than the pairs. A policy looks again and again, and
- * the first `worse` ends it: it takes 99 %, so that ten or twenty looks together are wrong about as rarely as one at
- * 95 % (the repeated looks of Pocock, 1977). `no-worse` counts once, at the end.
+ * One-sided critical values of Student's t for 4 to 19 degrees of freedom (pairs minus one). A policy tests repeatedly
+ * and stops at the first `worse`, so `worse` requires 99%. Ten to twenty such tests have about the false positive rate
+ * of one test at 95% (repeated significance testing, Pocock 1977). `no-worse` counts only once, at the end.
  */
 const T_99 = [
   3.747, 3.365, 3.143, 2.998, 2.896, 2.821, 2.764, 2.718, 2.681, 2.65, 2.624, 2.602, 2.583, 2.567, 2.552,
@@ -20,23 +20,22 @@ const T_95 = [
 ] as const
 
 export interface Comparison {
-  /** `unclear`: it may be either way. */
+  /** `unclear` means that neither direction is significant. */
   readonly outcome: 'worse' | 'no-worse' | 'unclear' | 'too-few'
-  /** Stretches of time in which both were measured. */
+  /** Number of time buckets with samples from both sides. */
   readonly pairs: number
-  /** Means over the pairs; 0 without any. */
+  /** Means over the pairs, or 0 if there are none. */
   readonly candidate: number
   readonly control: number
 }
 
 /**
- * Whether the candidate is worse than the control by more than the allowed share: a paired t-test, both ways, over the
- * means of stretches of time. Paired, because load that rises and falls for everybody would drown what the candidate
- * does; over means of stretches, because measurements that follow one another are alike and would seem to be more
- * evidence than they are (the method of batch means).
+ * Tests whether the candidate is worse than the control by more than the allowed share. Runs a paired t-test in each
+ * direction over bucket means. Pairing cancels load changes that affect both sides. Consecutive samples are
+ * autocorrelated and would overstate the evidence, so the test uses the method of batch means.
  */
 export function compareWithControl(
-  sides: { readonly candidate: readonly Stretch[]; readonly control: readonly Stretch[] },
+  sides: { readonly candidate: readonly Bucket[]; readonly control: readonly Bucket[] },
   allowedShare: number,
 ): Comparison {
   const pairs = pairsOf(sides.candidate, sides.control)
@@ -49,9 +48,9 @@ export function compareWithControl(
   )
   const excess = excesses.reduce((sum, one) => sum + one, 0) / count
   const variance = excesses.reduce((sum, one) => sum + (one - excess) ** 2, 0) / (count - 1)
-  const doubt = Math.sqrt(variance / count)
-  if (excess - forWorse * doubt > 0) return { outcome: 'worse', ...means }
-  return { outcome: excess + forNoWorse * doubt <= 0 ? 'no-worse' : 'unclear', ...means }
+  const standardError = Math.sqrt(variance / count)
+  if (excess - forWorse * standardError > 0) return { outcome: 'worse', ...means }
+  return { outcome: excess + forNoWorse * standardError <= 0 ? 'no-worse' : 'unclear', ...means }
 }
 
 interface Pair {
@@ -59,15 +58,17 @@ interface Pair {
   readonly control: number
 }
 
-/** Cuts the time in which anything was measured into at most `PAIRS_MAX` equal parts; keeps those with both sides. */
-function pairsOf(candidate: readonly Stretch[], control: readonly Stretch[]): Pair[] {
+/**
+ * Splits the measured period into at most `PAIRS_MAX` equal intervals, and returns those with samples from both sides.
+ */
+function pairsOf(candidate: readonly Bucket[], control: readonly Bucket[]): Pair[] {
   const times = [...candidate, ...control].map(({ atMs }) => atMs)
   const fromMs = times.reduce((first, atMs) => Math.min(first, atMs), Infinity)
-  const untilMs = times.reduce((last, atMs) => Math.max(last, atMs), -Infinity) + STRETCH_MS
-  const widthMs = Math.ceil((untilMs - fromMs) / STRETCH_MS / PAIRS_MAX) * STRETCH_MS
+  const untilMs = times.reduce((last, atMs) => Math.max(last, atMs), -Infinity) + BUCKET_MS
+  const widthMs = Math.ceil((untilMs - fromMs) / BUCKET_MS / PAIRS_MAX) * BUCKET_MS
   const pairs: Pair[] = []
   for (let atMs = fromMs; atMs < untilMs; atMs += widthMs) {
-    const within = (stretch: Stretch): boolean => stretch.atMs >= atMs && stretch.atMs < atMs + widthMs
+    const within = (bucket: Bucket): boolean => bucket.atMs >= atMs && bucket.atMs < atMs + widthMs
     const [mean, controlMean] = [meanOf(candidate.filter(within)), meanOf(control.filter(within))]
     if (mean !== undefined && controlMean !== undefined) pairs.push({ candidate: mean, control: controlMean })
   }

@@ -1,9 +1,9 @@
 import type { HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import { bucketView } from '../health/health-views.ts'
-import { type Stretch, stretchAt } from './measured-store.ts'
+import { type Bucket, bucketAt } from './measured-store.ts'
 
-/** What agents measure of themselves and a check may name: as `GET nodes/{name}` calls it in its history. */
+/** The agent statistics that a check can use, named as in the history of `GET nodes/{name}`. */
 export const HEARTBEAT_NAMES = [
   'loopLagMs',
   'load1',
@@ -16,7 +16,7 @@ export const HEARTBEAT_NAMES = [
 ] as const satisfies readonly (keyof HealthBucketView)[]
 export type HeartbeatName = (typeof HEARTBEAT_NAMES)[number]
 
-/** Longer ago the history is kept in minutes, unless the operator says otherwise. */
+/** By default, older history is only available at one-minute resolution. */
 const FINE_MS = 30 * 60_000
 const ROWS_MAX = 1_000
 
@@ -24,13 +24,13 @@ export function isHeartbeatName(name: string): name is HeartbeatName {
   return HEARTBEAT_NAMES.some(known => known === name)
 }
 
-/** What nodes measured of themselves in a range of wall time, by name; each node counts once a stretch. */
+/** Reads agent statistics for a wall-clock range, keyed by name. Each node counts once per bucket. */
 export async function readHeartbeats(
   store: HealthStore,
   nodes: readonly string[],
   names: readonly HeartbeatName[],
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
-): Promise<Record<string, Stretch[]>> {
+): Promise<Record<string, Bucket[]>> {
   const sums = names.map(() => new Map<number, { count: number; sum: number }>())
   const resolution = toMs - fromMs <= FINE_MS ? '10s' : '1m'
   for (const node of names.length === 0 ? [] : nodes) {
@@ -39,7 +39,7 @@ export async function readHeartbeats(
       for (const [index, name] of names.entries()) {
         const value = valueOf(bucket[name])
         if (value === undefined) continue
-        const atMs = stretchAt(row.atMs)
+        const atMs = bucketAt(row.atMs)
         const { count, sum } = sums[index]?.get(atMs) ?? { count: 0, sum: 0 }
         sums[index]?.set(atMs, { count: count + 1, sum: sum + value })
       }

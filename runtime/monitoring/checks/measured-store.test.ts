@@ -1,47 +1,47 @@
 import test from 'ava'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { MEASURED_KEPT_MS, MeasuredStore, STRETCH_MS, stretchAt } from './measured-store.ts'
+import { MEASURED_RETENTION_MS, MeasuredStore, BUCKET_MS, bucketAt } from './measured-store.ts'
 
-const asked = { group: 'g', revision: 2, metric: 'errorRate', fromMs: 0, nodes: null }
+const query = { group: 'g', revision: 2, metric: 'errorRate', fromMs: 0, nodes: null }
 const measured = { group: 'g', revision: 2, metric: 'errorRate', count: 2, mean: 5 }
 
-test('measurements add up by stretch, and are read for the nodes, the revision and the time asked for', t => {
+test('sums samples per bucket and filters reads by node, revision and time', t => {
   const clock = new VirtualClock()
   const store = new MeasuredStore(clock)
-  const atMs = stretchAt(clock.wallMs())
+  const atMs = bucketAt(clock.wallMs())
   store.take('a', 0, [measured, { ...measured, revision: 1, mean: 50 }])
   store.take('a', 0, [measured])
   store.take('b', 0, [measured])
-  t.deepEqual(store.read(asked), [{ atMs, count: 6, sum: 30 }])
-  t.deepEqual(store.read({ ...asked, nodes: new Set(['b', 'c']) }), [{ atMs, count: 2, sum: 10 }])
-  t.deepEqual(store.read({ ...asked, revision: 1 }), [{ atMs, count: 2, sum: 100 }])
-  t.deepEqual(store.read({ ...asked, metric: 'latencyMs' }), [])
-  t.deepEqual(store.read({ ...asked, fromMs: atMs + 1 }), [])
+  t.deepEqual(store.read(query), [{ atMs, count: 6, sum: 30 }])
+  t.deepEqual(store.read({ ...query, nodes: new Set(['b', 'c']) }), [{ atMs, count: 2, sum: 10 }])
+  t.deepEqual(store.read({ ...query, revision: 1 }), [{ atMs, count: 2, sum: 100 }])
+  t.deepEqual(store.read({ ...query, metric: 'latencyMs' }), [])
+  t.deepEqual(store.read({ ...query, fromMs: atMs + 1 }), [])
 })
 
-test('what an agent held back while it was away counts from when it was measured', t => {
+test('samples that an offline agent buffered count at the time they were measured', t => {
   const clock = new VirtualClock()
   const store = new MeasuredStore(clock)
-  const atMs = stretchAt(clock.wallMs())
-  store.take('a', 3 * STRETCH_MS, [measured])
-  t.deepEqual(store.read({ ...asked, fromMs: atMs - 2 * STRETCH_MS }), [])
-  t.is(store.read({ ...asked, fromMs: atMs - 3 * STRETCH_MS }).length, 1)
-  store.take('a', MEASURED_KEPT_MS + 1, [{ ...measured, metric: 'old' }])
-  t.deepEqual(store.read({ ...asked, metric: 'old' }), [])
+  const atMs = bucketAt(clock.wallMs())
+  store.take('a', 3 * BUCKET_MS, [measured])
+  t.deepEqual(store.read({ ...query, fromMs: atMs - 2 * BUCKET_MS }), [])
+  t.is(store.read({ ...query, fromMs: atMs - 3 * BUCKET_MS }).length, 1)
+  store.take('a', MEASURED_RETENTION_MS + 1, [{ ...measured, metric: 'old' }])
+  t.deepEqual(store.read({ ...query, metric: 'old' }), [])
 })
 
-test('the oldest go when time or room is up', t => {
+test('evicts the oldest buckets by age and by size', t => {
   const clock = new VirtualClock()
   const store = new MeasuredStore(clock, 3)
   for (const node of ['a', 'b', 'c']) {
     store.take(node, 0, [measured])
-    clock.advanceBy(STRETCH_MS)
+    clock.advanceBy(BUCKET_MS)
   }
-  t.is(store.read(asked).length, 3)
+  t.is(store.read(query).length, 3)
   store.take('d', 0, [measured])
   t.is(store.size, 3)
-  t.deepEqual(store.read({ ...asked, nodes: new Set(['a']) }), [])
-  clock.advanceBy(MEASURED_KEPT_MS + STRETCH_MS)
+  t.deepEqual(store.read({ ...query, nodes: new Set(['a']) }), [])
+  clock.advanceBy(MEASURED_RETENTION_MS + BUCKET_MS)
   store.take('e', 0, [measured])
   t.is(store.size, 1)
 })

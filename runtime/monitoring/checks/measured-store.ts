@@ -2,22 +2,21 @@ import type { Revision } from '../../../actors/vocabulary/revision.ts'
 import type { MeasuredMean } from '../../network/links/protocol.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 
-/** How long measurements are kept: longer than a canary bakes. */
-export const MEASURED_KEPT_MS = 4 * 3_600_000
-/** Sums that are kept, some 100 bytes each; past it the oldest stretches go. */
+/** Retention of samples. It exceeds the bake time of a canary. */
+export const MEASURED_RETENTION_MS = 4 * 3_600_000
+/** Maximum number of sums, about 100 bytes each. Beyond it, the oldest buckets are evicted. */
 const MEASURED_SUMS_MAX = 500_000
 
-/** Told what the processes of a node measured since `overMs` ago. */
+/** Receives the metrics that a node's processes measured during the last `overMs`. */
 export type OnMeasured = (node: string, overMs: number, means: readonly MeasuredMean[]) => void
 
-/** What is asked for. */
 export interface MeasuredQuery {
   readonly group: string
   readonly revision: Revision
   readonly metric: string
-  /** Wall milliseconds; what began before does not count. */
+  /** Wall-clock milliseconds. Buckets that start earlier are excluded. */
   readonly fromMs: number
-  /** Null: of all nodes. */
+  /** Null means all nodes. */
   readonly nodes: ReadonlySet<string> | null
 }
 
@@ -26,18 +25,18 @@ interface Sum {
   sum: number
 }
 
-/** Sums of one stretch, by what was measured and by node. */
-type StretchSums = Map<string, Map<string, Sum>>
+/** The sums of one bucket, keyed by metric and then by node. */
+type BucketSums = Map<string, Map<string, Sum>>
 
 /**
- * What processes measured lately, in memory alone: it holds no truth, and a central that starts anew begins with
- * nothing. A verdict needs minutes of it, not history.
+ * Holds recent process metrics in memory only. The data is not authoritative, and a restart loses it. A verdict needs
+ * only minutes of samples.
  */
 export class MeasuredStore {
   readonly #clock: Clock
   readonly #sumsMax: number
-  /** The oldest first, but for nodes that were away. */
-  readonly #stretches = new Map<number, StretchSums>()
+  /** Oldest first, except for late reports from nodes that were offline. */
+  readonly #buckets = new Map<number, BucketSums>()
   #size = 0
 
   constructor(clock: Clock, sumsMax = MEASURED_SUMS_MAX) {
@@ -45,22 +44,22 @@ export class MeasuredStore {
     this.#sumsMax = sumsMax
   }
 
-  /** Sums that are held now. */
+  /** The current number of sums. */
   get size(): number {
     return this.#size
   }
 
   readonly take: OnMeasured = (node, overMs, means) => {
     const nowMs = this.#clock.wallMs()
-    if (overMs > MEASURED_KEPT_MS) return
-    // When the first was taken, so that nothing older counts as measured since a rollout began.
-    const atMs = stretchAt(nowMs - overMs)
-    const stretch = this.#stretches.get(atMs) ?? new Map<string, Map<string, Sum>>()
-    this.#stretches.set(atMs, stretch)
+    if (overMs > MEASURED_RETENTION_MS) return
+    // Use the time of the first sample, so that samples from before a rollout never count toward it.
+    const atMs = bucketAt(nowMs - overMs)
+    const bucket = this.#buckets.get(atMs) ?? new Map<string, Map<string, Sum>>()
+    this.#buckets.set(atMs, bucket)
     for (const { group, revision, metric, count, mean } of means) {
       const key = keyOf(group, revision, metric)
-      const nodes = stretch.get(key) ?? new Map<string, Sum>()
-      stretch.set(key, nodes)
+      const nodes = bucket.get(key) ?? new Map<string, Sum>()
+      bucket.set(key, nodes)
       const held = nodes.get(node)
       if (held === undefined) {
         nodes.set(node, { count, sum: mean * count })
@@ -70,15 +69,15 @@ export class MeasuredStore {
         held.sum += mean * count
       }
     }
-    this.#forget(nowMs)
+    this.#evict(nowMs)
   }
 
-  /** Stretches in which something was measured, the oldest first. */
-  read({ group, revision, metric, fromMs, nodes: wanted }: MeasuredQuery): Stretch[] {
+  /** Returns the non-empty buckets, oldest first. */
+  read({ group, revision, metric, fromMs, nodes: wanted }: MeasuredQuery): Bucket[] {
     const key = keyOf(group, revision, metric)
-    const found: Stretch[] = []
-    for (const [atMs, stretch] of this.#stretches) {
-      const nodes = atMs < fromMs ? undefined : stretch.get(key)
+    const found: Bucket[] = []
+    for (const [atMs, bucket] of this.#buckets) {
+      const nodes = atMs < fromMs ? undefined : bucket.get(key)
       if (nodes === undefined) continue
       const total = { count: 0, sum: 0 }
       for (const [node, { count, sum }] of nodes) {
@@ -91,11 +90,11 @@ export class MeasuredStore {
     return found.sort((a, b) => a.atMs - b.atMs)
   }
 
-  #forget(nowMs: number): void {
-    for (const [atMs, stretch] of this.#stretches) {
-      if (atMs >= nowMs - MEASURED_KEPT_MS && this.#size <= this.#sumsMax) return
-      for (const nodes of stretch.values()) this.#size -= nodes.size
-      this.#stretches.delete(atMs)
+  #evict(nowMs: number): void {
+    for (const [atMs, bucket] of this.#buckets) {
+      if (atMs >= nowMs - MEASURED_RETENTION_MS && this.#size <= this.#sumsMax) return
+      for (const nodes of bucket.values()) this.#size -= nodes.size
+      this.#buckets.delete(atMs)
     }
   }
 }
@@ -104,27 +103,27 @@ function keyOf(group: string, revision: Revision, metric: string): string {
   return `${group} ${revision} ${metric}`
 }
 
-/** Width of the stretches of time that measurements are summed up in: agents speak about so often. */
-export const STRETCH_MS = 10_000
+/** Width of a time bucket. Agents report at about this interval. */
+export const BUCKET_MS = 10_000
 
-/** Measurements of one thing in one stretch of time. */
-export interface Stretch {
-  /** Wall milliseconds at which it begins, a multiple of `STRETCH_MS`. */
+/** The samples of one metric in one time bucket. */
+export interface Bucket {
+  /** Start time in wall-clock milliseconds, a multiple of `BUCKET_MS`. */
   readonly atMs: number
   readonly count: number
   readonly sum: number
 }
 
-export function stretchAt(wallMs: number): number {
-  return Math.floor(wallMs / STRETCH_MS) * STRETCH_MS
+export function bucketAt(wallMs: number): number {
+  return Math.floor(wallMs / BUCKET_MS) * BUCKET_MS
 }
 
-/** The mean of all measurements; undefined when there are none. */
-export function meanOf(stretches: readonly Pick<Stretch, 'count' | 'sum'>[]): number | undefined {
+/** Returns the mean of all samples, or `undefined` if there are none. */
+export function meanOf(buckets: readonly Pick<Bucket, 'count' | 'sum'>[]): number | undefined {
   let [count, sum] = [0, 0]
-  for (const stretch of stretches) {
-    count += stretch.count
-    sum += stretch.sum
+  for (const bucket of buckets) {
+    count += bucket.count
+    sum += bucket.sum
   }
   return count === 0 ? undefined : sum / count
 }

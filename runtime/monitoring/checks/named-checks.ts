@@ -5,18 +5,20 @@ import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { ManifestDocument } from '../../core/manifest/manifest-document.ts'
 
-/** The checks that a name stands for, as they are declared now; undefined when there is no such Check. */
-export function checksBehind(view: StateView, name: string): readonly CborValue[] | undefined {
+/** Returns the checks that a Check resource currently declares, or `undefined` if it does not exist. */
+export function resolveNamedCheck(view: StateView, name: string): readonly CborValue[] | undefined {
   return declaredDocument(view, 'check', name)?.spec['all'] as readonly CborValue[] | undefined
 }
 
-/** Refuses (`KONOR_ENGINE_INVALID`) a policy that names a Check which is neither declared nor among the documents. */
+/** Throws `KONOR_ENGINE_INVALID` if a policy refers to a Check that is neither declared nor in `documents`. */
 export function refuseUndeclaredChecks(view: StateView, documents: readonly ManifestDocument[]): void {
   const together = new Set(
     documents.flatMap(one => (one.kind === 'Plain' && one.of === 'check' ? [one.name] : [])),
   )
   for (const policy of documents.filter(one => one.kind === 'Policy')) {
-    const missing = checksNamedBy(policy.with).find(name => !together.has(name) && !checksBehind(view, name))
+    const missing = checksNamedBy(policy.with).find(
+      name => !together.has(name) && !resolveNamedCheck(view, name),
+    )
     if (missing === undefined) continue
     throw new KonorError(
       'KONOR_ENGINE_INVALID',

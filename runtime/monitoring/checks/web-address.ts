@@ -1,4 +1,4 @@
-/** Where a check asks, and with what. Only `host` may be told to anybody. */
+/** The URL and credentials for a check's request. Only `host` is safe to show. */
 export interface WebAddress {
   /** Without credentials. */
   readonly endpoint: URL
@@ -6,7 +6,7 @@ export interface WebAddress {
   readonly host: string
 }
 
-/** From `http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH]`; undefined for any other text. */
+/** Parses `http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH]`. Returns `undefined` for any other text. */
 export function webAddressOf(text: string): WebAddress | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url === undefined || !['http:', 'https:'].includes(url.protocol)) return undefined
@@ -23,7 +23,7 @@ function authorizationOf({ username, password }: URL): string | undefined {
   return `Basic ${Buffer.from(credentials).toString('base64')}`
 }
 
-/** A `%` that begins no escape stands for itself. */
+/** Treats a `%` that does not start an escape as a literal. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part)

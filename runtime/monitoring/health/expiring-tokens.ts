@@ -1,4 +1,4 @@
-import type { TokenContext } from '../../../actors/token/chart.ts'
+import type { TokenContext } from '../../../actors/token/statechart.ts'
 import { groupAddress, tokenAddress } from '../../../actors/vocabulary/addresses.ts'
 import { hasItsGroup, whyTokenInvalid } from '../../core/leader/commands/token-validity.ts'
 import { isGoverned } from '../../core/governance/access.ts'
@@ -22,7 +22,7 @@ export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
   return {
     kind: 'expiring-token',
     whyOver: 'the token was revoked or replaced',
-    look(view) {
+    evaluate(view) {
       const tokens = view
         .list('token')
         .filter(record => !isDone(record))

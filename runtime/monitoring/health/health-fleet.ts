@@ -2,20 +2,20 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { type HealthMeasures, measure, type NodeMeasures } from './health-store.ts'
 import { decodeStatistics, isRefused, type Statistics } from '../../network/links/statistics-codec.ts'
 
-/** Nodes that are followed at once; a further one is not, and the metric says so. */
+/** Maximum tracked nodes. Further ones are ignored and counted in a metric. */
 const FLEET_NODES_MAX = 20_000
 
-/** What was last heard of a node, in monotonic milliseconds of this process. */
+/** The latest data from a node. Times are this process's monotonic milliseconds. */
 export interface NodeVitals {
   readonly statistics: Statistics | undefined
   readonly statisticsAtMs: number | undefined
   readonly gossipAtMs: number | undefined
   readonly linkAtMs: number | undefined
-  /** The newest round trip from central. */
+  /** The latest round-trip time from central. */
   readonly centralRoundTripMs: number | undefined
 }
 
-interface Followed {
+interface TrackedNode {
   statistics: Statistics | undefined
   statisticsAtMs: number | undefined
   gossipAtMs: number | undefined
@@ -24,21 +24,21 @@ interface Followed {
   measures: HealthMeasures
 }
 
-/** What was counted since the start. */
+/** Cumulative counters. */
 export interface FleetCounts {
-  readonly heard: number
-  /** Statistics that were refused, by reason. */
+  readonly received: number
+  /** Rejected statistics, by reason. */
   readonly refused: Readonly<Record<string, number>>
   /** Nodes beyond `FLEET_NODES_MAX`. */
   readonly overflown: number
 }
 
-/** Everything that was heard lately, by node: as it is now, and added up since the last stretch was taken. */
+/** Tracks each node's latest heartbeat data, and aggregates its measurements for the current time bucket. */
 export class HealthFleet implements HeartbeatSink {
   readonly #clock: Clock
-  readonly #nodes = new Map<string, Followed>()
+  readonly #nodes = new Map<string, TrackedNode>()
   readonly #refused: Record<string, number> = {}
-  #heard = 0
+  #received = 0
   #overflown = 0
 
   constructor(clock: Clock) {
@@ -46,76 +46,76 @@ export class HealthFleet implements HeartbeatSink {
   }
 
   get counts(): FleetCounts {
-    return { heard: this.#heard, refused: { ...this.#refused }, overflown: this.#overflown }
+    return { received: this.#received, refused: { ...this.#refused }, overflown: this.#overflown }
   }
 
-  heard({ node, via, heartbeat, roundTripMs, loopLagMs }: HeardHeartbeat): void {
-    const followed = this.#follow(node)
-    if (followed === undefined) return
-    this.#heard++
+  received({ node, via, heartbeat, roundTripMs, loopLagMs }: ReceivedHeartbeat): void {
+    const tracked = this.#track(node)
+    if (tracked === undefined) return
+    this.#received++
     const nowMs = this.#clock.monotonicMs()
-    if (via === 'gossip') followed.gossipAtMs = nowMs
-    else followed.linkAtMs = nowMs
-    measure(followed.measures, 'heard', 1)
-    if (roundTripMs !== undefined) roundTrip(followed, roundTripMs)
-    if (heartbeat !== undefined) this.#take(followed, heartbeat, nowMs)
-    else if (isMeasure(loopLagMs)) measure(followed.measures, 'lagMax', loopLagMs * 10)
+    if (via === 'gossip') tracked.gossipAtMs = nowMs
+    else tracked.linkAtMs = nowMs
+    measure(tracked.measures, 'heard', 1)
+    if (roundTripMs !== undefined) roundTrip(tracked, roundTripMs)
+    if (heartbeat !== undefined) this.#take(tracked, heartbeat, nowMs)
+    else if (isMeasure(loopLagMs)) measure(tracked.measures, 'lagMax', loopLagMs * 10)
   }
 
   probed({ node, reached, roundTripMs }: ProbedNode): void {
-    const followed = this.#follow(node)
-    if (followed === undefined) return
-    measure(followed.measures, 'probes', 1)
-    if (!reached) measure(followed.measures, 'probesLost', 1)
-    else if (roundTripMs !== undefined) roundTrip(followed, roundTripMs)
+    const tracked = this.#track(node)
+    if (tracked === undefined) return
+    measure(tracked.measures, 'probes', 1)
+    if (!reached) measure(tracked.measures, 'probesLost', 1)
+    else if (roundTripMs !== undefined) roundTrip(tracked, roundTripMs)
   }
 
-  /** The journal made the node suspect or offline. */
+  /** Records that the journal marked the node as suspect or offline. */
   suspected(node: string): void {
-    const followed = this.#follow(node)
-    if (followed !== undefined) measure(followed.measures, 'suspicions', 1)
+    const tracked = this.#track(node)
+    if (tracked !== undefined) measure(tracked.measures, 'suspicions', 1)
   }
 
   vitals(node: string): NodeVitals | undefined {
     return this.#nodes.get(node)
   }
 
-  /** When the node was last heard, in any way; undefined: not since the start. */
-  lastHeardMs(node: string): number | undefined {
-    const followed = this.#nodes.get(node)
-    if (followed === undefined) return undefined
-    const { gossipAtMs, linkAtMs } = followed
+  /** Returns when the node was last seen on any channel, or undefined if not since startup. */
+  lastSeenMs(node: string): number | undefined {
+    const tracked = this.#nodes.get(node)
+    if (tracked === undefined) return undefined
+    const { gossipAtMs, linkAtMs } = tracked
     if (gossipAtMs === undefined || linkAtMs === undefined) return gossipAtMs ?? linkAtMs
     return Math.max(gossipAtMs, linkAtMs)
   }
 
   /**
-   * What was measured since the last call, by node; begins the next stretch and forgets the nodes that `isThere`
-   * denies.
+   * Returns each node's measurements since the last call and starts the next bucket. Drops the nodes for which
+   * `exists` is false.
    */
-  takeStretch(isThere: (node: string) => boolean): NodeMeasures[] {
+  takeBucket(exists: (node: string) => boolean): NodeMeasures[] {
     const rows: NodeMeasures[] = []
-    for (const [node, followed] of this.#nodes) {
-      if (!isThere(node)) {
+    for (const [node, tracked] of this.#nodes) {
+      if (!exists(node)) {
         this.#nodes.delete(node)
         continue
       }
-      const { measures } = followed
+      const { measures } = tracked
       if (Object.keys(measures).length === 0) continue
-      followed.measures = {}
+      tracked.measures = {}
       rows.push({ node, measures })
     }
     return rows
   }
 
-  #follow(node: string): Followed | undefined {
+  #track(node: string): TrackedNode | undefined {
     const known = this.#nodes.get(node)
     if (known !== undefined) return known
     if (this.#nodes.size >= FLEET_NODES_MAX) {
       this.#overflown++
       return undefined
     }
-    const followed: Followed = {
+    const tracked: TrackedNode = {
       statistics: undefined,
       statisticsAtMs: undefined,
       gossipAtMs: undefined,
@@ -123,29 +123,29 @@ export class HealthFleet implements HeartbeatSink {
       centralRoundTripMs: undefined,
       measures: {},
     }
-    this.#nodes.set(node, followed)
-    return followed
+    this.#nodes.set(node, tracked)
+    return tracked
   }
 
-  #take(followed: Followed, heartbeat: Uint8Array, nowMs: number): void {
+  #take(tracked: TrackedNode, heartbeat: Uint8Array, nowMs: number): void {
     const decoded = decodeStatistics(heartbeat)
     if (isRefused(decoded)) {
-      measure(followed.measures, 'refused', 1)
+      measure(tracked.measures, 'refused', 1)
       this.#refused[decoded.refused] = (this.#refused[decoded.refused] ?? 0) + 1
       return
     }
-    followed.statistics = decoded
-    followed.statisticsAtMs = nowMs
-    addStatistics(followed.measures, decoded)
+    tracked.statistics = decoded
+    tracked.statisticsAtMs = nowMs
+    addStatistics(tracked.measures, decoded)
   }
 }
 
-function roundTrip(followed: Followed, roundTripMs: number): void {
+function roundTrip(tracked: TrackedNode, roundTripMs: number): void {
   if (!isMeasure(roundTripMs)) return
-  followed.centralRoundTripMs = roundTripMs
-  measure(followed.measures, 'centralCount', 1)
-  measure(followed.measures, 'centralSumUs', roundTripMs * 1_000)
-  measure(followed.measures, 'centralMaxUs', roundTripMs * 1_000)
+  tracked.centralRoundTripMs = roundTripMs
+  measure(tracked.measures, 'centralCount', 1)
+  measure(tracked.measures, 'centralSumUs', roundTripMs * 1_000)
+  measure(tracked.measures, 'centralMaxUs', roundTripMs * 1_000)
 }
 
 function addStatistics(measures: HealthMeasures, statistics: Statistics): void {
@@ -175,25 +175,27 @@ function isMeasure(value: number | undefined): value is number {
   return value !== undefined && Number.isFinite(value) && value >= 0
 }
 
-/** One sign of life, as central heard it. */
-export interface HeardHeartbeat {
+/** A heartbeat as central received it. */
+export interface ReceivedHeartbeat {
   readonly node: string
   readonly via: 'gossip' | 'link'
-  /** The statistics that came with it, opaque here, at most `LINK_HEARTBEAT_BYTES_MAX`. */
+  /** The opaque statistics that came with it, at most `LINK_HEARTBEAT_BYTES_MAX`. */
   readonly heartbeat?: Uint8Array
   readonly roundTripMs?: number
   readonly loopLagMs?: number
 }
 
-/** How a probe of central's ended. */
+/** The outcome of one of central's probes. */
 export interface ProbedNode {
   readonly node: string
   readonly reached: boolean
   readonly roundTripMs?: number
 }
 
-/** Where everything goes that central hears of its nodes. It is called for thousands: cheap, and it never throws. */
+/**
+ * Receives all heartbeats and probe results. It is called for thousands of nodes, so it must be cheap and never throw.
+ */
 export interface HeartbeatSink {
-  heard(heartbeat: HeardHeartbeat): void
+  received(heartbeat: ReceivedHeartbeat): void
   probed(probe: ProbedNode): void
 }

@@ -10,7 +10,7 @@ import { openSqliteHealthStore } from './sqlite/sqlite-health-store.ts'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
-/** A day that begins at a whole hour. */
+/** The start of a day, aligned to a whole hour. */
 const START = 20_000 * DAY
 
 interface Bounds {
@@ -42,7 +42,7 @@ const sample = (roundTripUs: number): HealthMeasures => ({
 const all = (store: HealthStore, resolution: Resolution, node = 'n1') =>
   store.history(node, resolution, { fromMs: 0, toMs: START + 90 * DAY, limit: 1_000_000 })
 
-/** Steps of ten seconds from the start. */
+/** Writes `steps` ten-second buckets from `START`. */
 async function fill(store: HealthStore, steps: number, nodes: readonly string[] = ['n1']): Promise<void> {
   for (let step = 0; step < steps; step++) {
     const rows = nodes.map(node => ({ node, measures: sample(1_000 + step) }))
@@ -51,7 +51,7 @@ async function fill(store: HealthStore, steps: number, nodes: readonly string[] 
 }
 
 for (const [name, open] of Object.entries(STORES)) {
-  test(`${name}: rows come back by node and range, oldest first, the newest when there are more`, async t => {
+  test(`${name}: returns the newest rows of a node in a range, oldest first`, async t => {
     const store = await open(t)
     await fill(store, 5, ['n1', 'n2'])
     const range = { fromMs: START + 10_000, toMs: START + 40_000, limit: 2 }
@@ -66,7 +66,7 @@ for (const [name, open] of Object.entries(STORES)) {
     t.deepEqual(await store.history('n3', '10s', range), [])
   })
 
-  test(`${name}: a stretch that is written twice is merged`, async t => {
+  test(`${name}: merges a bucket that is written twice`, async t => {
     const store = await open(t)
     await store.write(START, [{ node: 'n1', measures: sample(5) }])
     await store.write(START + 3_000, [{ node: 'n1', measures: { ...sample(2), lagMax: 7 } }])
@@ -85,7 +85,7 @@ for (const [name, open] of Object.entries(STORES)) {
     })
   })
 
-  test(`${name}: minutes and hours add up to what was measured`, async t => {
+  test(`${name}: minute and hour rollups match the measurements`, async t => {
     const store = await open(t)
     await fill(store, 361)
     const minutes = (await all(store, '1m')).filter(({ atMs }) => atMs < START + HOUR)
@@ -96,7 +96,7 @@ for (const [name, open] of Object.entries(STORES)) {
     t.like(hour?.measures, { heard: 720, peerMinUs: 1_000, peerMaxUs: 1_359 })
   })
 
-  test(`${name}: what is older than the retention goes, and the oldest past the bound of rows`, async t => {
+  test(`${name}: drops rows beyond the retention time or the row limit, oldest first`, async t => {
     const kept = await open(t, { retention: { '10s': 60_000, '1m': HOUR, '1h': DAY } })
     await fill(kept, 31)
     const oldest = (await all(kept, '10s'))[0]
@@ -111,7 +111,7 @@ for (const [name, open] of Object.entries(STORES)) {
   })
 }
 
-test('a restart goes on where it was, in the middle of a minute too', async t => {
+test('resumes after a restart, even in the middle of a minute', async t => {
   const file = join(tempDir(t), 'analytics.db')
   const first = await openSqliteHealthStore({ file, logger: silentLogger })
   await fill(first, 9)
@@ -136,24 +136,24 @@ for (const [what, damage] of [
     (bytes: Buffer) => Buffer.concat([bytes.subarray(0, 90), Buffer.alloc(bytes.length - 90, 0xff)]),
   ],
 ] as const) {
-  test(`a file that ${what} is moved aside and begun anew`, async t => {
+  test(`a file that ${what} is moved aside and recreated`, async t => {
     const file = join(tempDir(t), 'analytics.db')
     const first = await openSqliteHealthStore({ file, logger: silentLogger })
     await fill(first, 3)
     await first.close()
     const damaged = damage(readFileSync(file))
     writeFileSync(file, damaged)
-    let anew = 0
-    const second = await openSqliteHealthStore({ file, logger: silentLogger, onBegunAnew: () => anew++ })
+    let recreated = 0
+    const second = await openSqliteHealthStore({ file, logger: silentLogger, onRecreated: () => recreated++ })
     await fill(second, 2)
     t.is((await all(second, '10s')).length, 2)
-    t.is(anew, 1)
+    t.is(recreated, 1)
     t.deepEqual(readFileSync(`${file}.damaged`), damaged)
     await second.close()
   })
 }
 
-test('a file that another program uses is left to it, and is there at the next start', async t => {
+test('a file locked by another program is left intact and used at the next start', async t => {
   const file = join(tempDir(t), 'analytics.db')
   const first = await openSqliteHealthStore({ file, logger: silentLogger })
   await fill(first, 3)
@@ -161,12 +161,12 @@ test('a file that another program uses is left to it, and is there at the next s
   const copying = await Connection.open(file, { create: false })
   await copying.exec('PRAGMA locking_mode = EXCLUSIVE; BEGIN IMMEDIATE')
   const onBegunAnew = () => t.fail('it is not damaged')
-  const second = await openSqliteHealthStore({ file, logger: silentLogger, onBegunAnew })
+  const second = await openSqliteHealthStore({ file, logger: silentLogger, onRecreated: onBegunAnew })
   await fill(second, 2)
   await second.close()
   await copying.exec('ROLLBACK')
   await copying.close()
-  const third = await openSqliteHealthStore({ file, logger: silentLogger, onBegunAnew })
+  const third = await openSqliteHealthStore({ file, logger: silentLogger, onRecreated: onBegunAnew })
   t.is((await all(third, '10s')).length, 3)
   await third.close()
 })

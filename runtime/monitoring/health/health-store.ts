@@ -1,4 +1,4 @@
-/** Stretches of time that are kept, finest first. */
+/** The stored bucket sizes, finest first. */
 export const RESOLUTIONS = ['10s', '1m', '1h'] as const
 export type Resolution = (typeof RESOLUTIONS)[number]
 export const RESOLUTION_MS: Readonly<Record<Resolution, number>> = {
@@ -7,19 +7,19 @@ export const RESOLUTION_MS: Readonly<Record<Resolution, number>> = {
   '1h': 3_600_000,
 }
 
-/** How long rows of each resolution are kept. */
+/** How long rows of each resolution are retained. */
 export type Retention = Readonly<Record<Resolution, number>>
 export const RETENTION_MS: Retention = { '10s': 3_600_000, '1m': 86_400_000, '1h': 30 * 86_400_000 }
 
 /**
- * Rows of each resolution, whatever the retention says: past that the oldest stretches go. About 80 bytes a
- * row: at most 330 MB a resolution, and at 10,000 nodes an hour of the finest.
+ * Maximum rows per resolution, regardless of retention. The oldest buckets are dropped first. At about 80 bytes per
+ * row, this is 330 MB per resolution, or one hour of the finest at 10,000 nodes.
  */
 export const ROWS_MAX = 4_000_000
 
-/** What one node was like in one stretch of time. */
+/** One node's measurements in one time bucket. */
 export interface HealthRow {
-  /** Wall milliseconds at which the stretch began. */
+  /** The bucket's start, in wall clock milliseconds. */
   readonly atMs: number
   readonly measures: HealthMeasures
 }
@@ -30,16 +30,16 @@ export interface NodeMeasures {
 }
 
 /**
- * What was measured, by node and time. It holds no truth: losing it loses history and nothing else, so a write is not
- * synced, and one that fails is lost.
+ * Time series of node measurements. It is not a source of truth, and losing it loses only history. Writes are
+ * therefore not synced, and failed ones are dropped.
  */
 export interface HealthStore {
   /**
-   * Adds one stretch of the finest resolution, beginning at `atMs`, whole or not at all; keeps coarser ones and the
-   * bounds. A stretch that is there already is merged with. Calls wait for one another.
+   * Atomically adds the finest-resolution bucket at `atMs`, and maintains the rollups and limits. Merges with an
+   * existing bucket. Calls are serialized.
    */
   write(atMs: number, rows: readonly NodeMeasures[]): Promise<void>
-  /** Rows of a node from `fromMs` to before `toMs`, oldest first, at most `limit` of the newest. */
+  /** Returns a node's newest `limit` rows in [`fromMs`, `toMs`), oldest first. */
   history(
     node: string,
     resolution: Resolution,
@@ -48,47 +48,47 @@ export interface HealthStore {
   close(): Promise<void>
 }
 
-/** The beginning of the stretch that holds `wallMs`. */
-export function stretchOf(wallMs: number, resolution: Resolution): number {
+/** Returns the start of the bucket that contains `wallMs`. */
+export function bucketStartOf(wallMs: number, resolution: Resolution): number {
   const lengthMs = RESOLUTION_MS[resolution]
   return Math.floor(wallMs / lengthMs) * lengthMs
 }
 
-/** How two rows of one node become one: counters and sums add up, the rest keeps its end. */
+/** How a column is aggregated when two rows of a node are merged. */
 export type Merge = 'sum' | 'min' | 'max'
 
 /**
- * What is kept of a node for a stretch of time. All are whole numbers, so that a row takes some 60 bytes; what was not
- * measured is absent. A mean is a sum by its count.
+ * The columns stored per node and bucket. All are integers, so a row takes about 60 bytes. Unmeasured values are
+ * absent. A mean is a sum divided by its count.
  */
 export const HEALTH_COLUMNS = {
-  /** Heartbeats heard, and those whose statistics were refused. */
+  /** Heartbeats received, and those with rejected statistics. */
   heard: 'sum',
   refused: 'sum',
-  /** Times that the journal made it suspect or offline. */
+  /** Times that the journal marked the node as suspect or offline. */
   suspicions: 'sum',
-  /** Probes of central's that ended, and those without an answer. */
+  /** Central's completed probes, and those without a response. */
   probes: 'sum',
   probesLost: 'sum',
   /** Round trips from central, in microseconds. */
   centralCount: 'sum',
   centralSumUs: 'sum',
   centralMaxUs: 'max',
-  /** Heartbeats with statistics: the count of everything below that has no other. */
+  /** Heartbeats with statistics. This is the count for every column below that has none of its own. */
   statistics: 'sum',
-  /** The node's own median round trips to its peers, in microseconds. */
+  /** The node's median round-trip times to its peers, in microseconds. */
   peerCount: 'sum',
   peerSumUs: 'sum',
   peerMinUs: 'min',
   peerMaxUs: 'max',
-  /** Loss to its peers, per mille. */
+  /** Packet loss to its peers, per mille. */
   lossCount: 'sum',
   lossSumPm: 'sum',
   lossMaxPm: 'max',
-  /** Lag of its event loop: sum of the 99th percentiles, and the worst, in tenths of milliseconds. */
+  /** Event loop lag in tenths of a millisecond: the sum of the 99th percentiles, and the maximum. */
   lagSum: 'sum',
   lagMax: 'max',
-  /** Load average in hundredths, share of a processor per mille. */
+  /** Load average in hundredths, and CPU share per mille. */
   loadSum: 'sum',
   loadMax: 'max',
   cpuSumPm: 'sum',
@@ -99,7 +99,7 @@ export const HEALTH_COLUMNS = {
 export type HealthColumn = keyof typeof HEALTH_COLUMNS
 export const HEALTH_COLUMN_NAMES = Object.keys(HEALTH_COLUMNS) as readonly HealthColumn[]
 
-/** A row's measures; an absent one was not measured. */
+/** A row's measurements. An absent column was not measured. */
 export type HealthMeasures = Partial<Record<HealthColumn, number>>
 
 /** Merges `value` into one column of `measures`. */

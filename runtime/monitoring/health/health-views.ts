@@ -3,14 +3,14 @@ import { type ActorRecord, contextOf, isIn } from '../../core/kernel/actor-recor
 import { isoTime } from '../../lib/ports/iso-time.ts'
 import type { HealthMeasures, HealthRow } from './health-store.ts'
 
-/** How many stored units make one unit of a view: the store keeps whole numbers. */
+/** Scale factors between stored units and view units. The store holds only integers. */
 const US_PER_MS = 1_000
 const PER_MILLE = 1_000
 const LAG_UNITS_PER_MS = 10
 const LOAD_UNITS_PER_LOAD = 100
 const BYTES_PER_KIB = 1_024
 
-/** What the store keeps of one measure over a stretch, in stored units. Undefined: not measured. */
+/** Aggregates of one measure over a time bucket, in stored units. `undefined` means not measured. */
 interface StoredRange {
   readonly count: number | undefined
   readonly sum: number | undefined
@@ -18,7 +18,7 @@ interface StoredRange {
   readonly min?: number | undefined
 }
 
-/** Stored measures in the units that readers get. What was not measured is left out. */
+/** Converts a stored row to API units, and omits measures that have no samples. */
 export function bucketView({ atMs, measures }: HealthRow): HealthBucketView {
   const { heard = 0, suspicions = 0, probes = 0, probesLost = 0, statistics = 0 } = measures
   const { rssMaxKib, memoryFreeMinKib, cpuSumPm } = measures
@@ -63,7 +63,7 @@ export function alertView(record: ActorRecord<'alert'>): AlertView {
   }
 }
 
-/** Lag and load have no count of their own: they come with each heartbeat that carries statistics. */
+/** Lag and load have no count column. Every heartbeat with statistics carries one sample of each. */
 function storedRanges(row: HealthMeasures) {
   return {
     peer: { count: row.peerCount, sum: row.peerSumUs, max: row.peerMaxUs, min: row.peerMinUs },

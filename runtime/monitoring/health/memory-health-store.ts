@@ -7,21 +7,21 @@ import {
   RESOLUTIONS,
   type Retention,
   RETENTION_MS,
-  stretchOf,
+  bucketStartOf,
 } from './health-store.ts'
 
-/** Rows of each resolution that are kept in memory. */
+/** Maximum number of rows in memory per resolution. */
 export const MEMORY_ROWS_MAX = 100_000
 
-/** A `HealthStore` that forgets everything with its process: for embedding, the simulator and tests. */
+/** Creates a non-persistent `HealthStore` for embedded use, the simulator and tests. */
 export function createMemoryHealthStore(
   retention: Retention = RETENTION_MS,
   rowsMax = MEMORY_ROWS_MAX,
 ): HealthStore {
-  const stretches = new Map<Resolution, Map<number, Map<string, HealthMeasures>>>(
+  const buckets = new Map<Resolution, Map<number, Map<string, HealthMeasures>>>(
     RESOLUTIONS.map(resolution => [resolution, new Map()]),
   )
-  const forget = (kept: Map<number, Map<string, HealthMeasures>>, fromMs: number): void => {
+  const evict = (kept: Map<number, Map<string, HealthMeasures>>, fromMs: number): void => {
     let rows = 0
     for (const nodes of kept.values()) rows += nodes.size
     for (const atMs of [...kept.keys()].sort((a, b) => a - b)) {
@@ -32,22 +32,22 @@ export function createMemoryHealthStore(
   }
   return {
     write(atMs, rows) {
-      for (const [resolution, kept] of stretches) {
-        const stretchMs = stretchOf(atMs, resolution)
-        const nodes = kept.get(stretchMs) ?? new Map<string, HealthMeasures>()
-        kept.set(stretchMs, nodes)
+      for (const [resolution, kept] of buckets) {
+        const bucketMs = bucketStartOf(atMs, resolution)
+        const nodes = kept.get(bucketMs) ?? new Map<string, HealthMeasures>()
+        kept.set(bucketMs, nodes)
         for (const { node, measures } of rows) {
           const merged = nodes.get(node) ?? {}
           mergeMeasures(merged, measures)
           nodes.set(node, merged)
         }
-        forget(kept, atMs - retention[resolution])
+        evict(kept, atMs - retention[resolution])
       }
       return Promise.resolve()
     },
     history(node, resolution, { fromMs, toMs, limit }) {
       const rows: HealthRow[] = []
-      for (const [atMs, nodes] of stretches.get(resolution) ?? []) {
+      for (const [atMs, nodes] of buckets.get(resolution) ?? []) {
         const measures = nodes.get(node)
         if (measures !== undefined && atMs >= fromMs && atMs < toMs)
           rows.push({ atMs, measures: { ...measures } })

@@ -1,4 +1,4 @@
-import type { AlertWords } from '../../../actors/alert/chart.ts'
+import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextOf, isIn, valueOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -6,10 +6,10 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { isoTime } from '../../lib/ports/iso-time.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
 
-/** A machine that reboots is back before that, and a group that fell silent has its own alert by then. */
+/** Long enough for a node to reboot, and for a silent group to raise its own alert first. */
 export const OFFLINE_AFTER_MS = 90_000
-/** Nodes that went offline within so long after the first went together. */
-const TOGETHER_MS = 60_000
+/** Nodes that go offline within this time of the first node belong to the same outage. */
+const OUTAGE_WINDOW_MS = 60_000
 const NAMES_MAX = 8
 const KIND = 'offline-nodes'
 
@@ -20,29 +20,32 @@ interface Offline {
 }
 
 /**
- * Nodes that went offline together are one alert, until the last of them is back or removed. The alert names the span
- * of time in which they went, so its size does not grow with their number, and a later outage is an alert of its own.
+ * Raises one alert per outage, and clears it when all of its nodes are online or removed. The alert identifies the
+ * nodes by a time range, so its size is bounded and a later outage gets its own alert.
  */
 export function offlineNodes(clock: Clock): Condition {
   return {
     kind: KIND,
     whyOver: 'the nodes are online again or were removed',
-    look(view) {
+    evaluate(view) {
       const offline = offlineIn(view)
       if (offline.length === 0) return []
-      const outages = raised(view, KIND).filter(outage => offline.some(node => isOf(outage, node)))
+      const outages = raised(view, KIND).filter(outage => offline.some(node => isInOutage(outage, node)))
       const silent = new Set(raised(view, 'silent-group').map(({ subject }) => subject))
-      const untold = offline.filter(
+      const unreported = offline.filter(
         node =>
-          !outages.some(outage => isOf(outage, node)) &&
+          !outages.some(outage => isInOutage(outage, node)) &&
           !node.groups.some(group => silent.has(groupAddress(group))),
       )
-      return [...outages, ...newOutage(untold, clock.wallMs())]
+      return [...outages, ...newOutage(unreported, clock.wallMs())]
     },
   }
 }
 
-/** The longest offline first. A node that said farewell is `left`; drained and ephemeral ones are meant to go. */
+/**
+ * Returns offline nodes, longest offline first. Excludes expected departures: graceful leaves (`left`), draining nodes
+ * and ephemeral nodes.
+ */
 function offlineIn(view: StateView): readonly Offline[] {
   return view
     .list('node')
@@ -56,22 +59,22 @@ function offlineIn(view: StateView): readonly Offline[] {
     .sort((a, b) => a.sinceMs - b.sinceMs)
 }
 
-function raised(view: StateView, kind: string): readonly AlertWords[] {
+function raised(view: StateView, kind: string): readonly AlertContent[] {
   return view
     .listBelow(`alert/${kind}/`)
     .filter(record => isIn(record, 'raised'))
     .map(record => contextOf(record))
 }
 
-function isOf({ evidence: { fromMs, toMs } }: AlertWords, { sinceMs }: Offline): boolean {
+function isInOutage({ evidence: { fromMs, toMs } }: AlertContent, { sinceMs }: Offline): boolean {
   return sinceMs >= Number(fromMs) && sinceMs <= Number(toMs)
 }
 
-function newOutage(untold: readonly Offline[], nowMs: number): readonly Finding[] {
-  const fromMs = untold[0]?.sinceMs
+function newOutage(unreported: readonly Offline[], nowMs: number): readonly Finding[] {
+  const fromMs = unreported[0]?.sinceMs
   if (fromMs === undefined || nowMs - fromMs < OFFLINE_AFTER_MS) return []
-  const toMs = fromMs + TOGETHER_MS
-  const names = untold.filter(({ sinceMs }) => sinceMs <= toMs).map(({ name }) => name)
+  const toMs = fromMs + OUTAGE_WINDOW_MS
+  const names = unreported.filter(({ sinceMs }) => sinceMs <= toMs).map(({ name }) => name)
   const nodes = names.toSorted().slice(0, NAMES_MAX)
   const more = names.length > nodes.length ? `, and ${names.length - nodes.length} more` : ''
   const many = names.length === 1 ? '1 node' : `${names.length} nodes`

@@ -6,36 +6,39 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { SKEW } from './anomalies/skewed-versions.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
 
-/** Nodes that the alert names. */
+/** Maximum number of nodes that the alert lists. */
 const NAMED_MAX = 5
 
-interface Other {
+interface SkewedNode {
   readonly name: string
   readonly version: string
   readonly skew: string
 }
 
-/** One alert for all living nodes that have run another version than central for longer than an upgrade takes. */
+/**
+ * Raises one alert for all live nodes whose version has differed from central's for longer than the upgrade grace
+ * period.
+ */
 export function otherVersions(central: string, clock: Pick<Clock, 'monotonicMs'>): Condition {
   let sinceMs: number | undefined
   return {
     kind: 'other-versions',
     whyOver: 'all live nodes run the same version as central',
-    look(view) {
-      const others = othersIn(view, central)
+    evaluate(view) {
+      const others = skewedNodesIn(view, central)
       if (others.length === 0) {
         sinceMs = undefined
         return []
       }
       sinceMs ??= clock.monotonicMs()
-      // A central that has just started does not know for how long: an alert from before stays.
+      // After a restart, central does not know how long the skew has lasted, so it retains an existing alert.
       if (clock.monotonicMs() - sinceMs < SKEW.graceMs) return undefined
       return [findingOf(others, central)]
     },
   }
 }
 
-function othersIn(view: StateView, central: string): readonly Other[] {
+function skewedNodesIn(view: StateView, central: string): readonly SkewedNode[] {
   return view.list('node').flatMap(record => {
     const { name, version } = contextOf(record)
     const skew = versionSkew(version, central)
@@ -45,7 +48,7 @@ function othersIn(view: StateView, central: string): readonly Other[] {
   })
 }
 
-function findingOf(others: readonly Other[], central: string): Finding {
+function findingOf(others: readonly SkewedNode[], central: string): Finding {
   const named = others.slice(0, NAMED_MAX).map(({ name, version, skew }) => `${name} ${version} (${skew})`)
   const more = others.length > NAMED_MAX ? ` and ${others.length - NAMED_MAX} more` : ''
   return {

@@ -1,4 +1,4 @@
-import type { AlertWords } from '../../../actors/alert/chart.ts'
+import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
 import { restOf } from '../../../actors/vocabulary/address.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
@@ -6,23 +6,23 @@ import type { Folded, Leader } from '../../core/leader/leader.ts'
 import { contextOf, isDone, isIn, valueOf } from '../../core/kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
-import { AlertDesk } from './alert-desk.ts'
+import { AlertReconciler } from './alert-reconciler.ts'
 import {
   ANOMALIES,
   type Anomaly,
   type AnomalyConfig,
   type AnomalyKind,
-  WHY_OVER,
+  CLEAR_REASONS,
 } from './anomalies/anomaly.ts'
 import { type Condition, watchConditions } from './watch-conditions.ts'
 import { type GroupMember, GroupWatch } from './watch-groups.ts'
 import { NodeWatch } from './watch-nodes.ts'
-import { watchPrograms } from './watch-programs.ts'
+import { watchProcesses } from './watch-processes.ts'
 import { watchRollouts } from './watch-rollouts.ts'
 import type { HealthFleet } from './health-fleet.ts'
 import { type HealthStore, RESOLUTION_MS } from './health-store.ts'
 
-/** Stretches that may wait for the disk: past that one is lost. */
+/** Maximum number of pending bucket writes. Further buckets are dropped. */
 export const WRITES_WAITING_MAX = 3
 
 export interface AnalyticsOptions {
@@ -31,23 +31,26 @@ export interface AnalyticsOptions {
   readonly store: HealthStore
   readonly clock: Clock
   readonly logger: Logger
-  /** Opaque ids of the webhooks that are told of alerts. */
+  /** Opaque IDs of the webhooks that receive alerts. */
   readonly targets?: readonly string[]
   readonly anomalies?: AnomalyConfig
   readonly conditions?: readonly Condition[]
-  /** Nobody is called silent before central could have heard them. */
+  /** Grace period after startup. No node counts as silent before central could have received its heartbeat. */
   readonly silenceFromMs: number
-  /** Told when a stretch could not be stored. */
+  /** Called when a bucket cannot be stored. */
   onLost?(): void
 }
 
 export interface Analytics {
-  /** What is raised now. */
-  readonly raised: readonly AlertWords[]
+  /** The active alerts. */
+  readonly raised: readonly AlertContent[]
   stop(): Promise<void>
 }
 
-/** Follows the health of all nodes: every ten seconds stores what was heard, looks for anomalies, and says them. */
+/**
+ * Monitors node health. Every ten seconds, stores the received measurements, runs the anomaly detectors and updates
+ * alerts.
+ */
 export function startAnalytics(options: AnalyticsOptions): Analytics {
   return new RunningAnalytics(options)
 }
@@ -57,10 +60,10 @@ class RunningAnalytics implements Analytics {
   readonly #config: AnomalyConfig
   readonly #nodes: NodeWatch
   readonly #groups: GroupWatch
-  readonly #desk: AlertDesk
+  readonly #alerts: AlertReconciler
   #rollouts: readonly Anomaly[]
   #programs: readonly Anomaly[]
-  #conditions: readonly AlertWords[]
+  #conditions: readonly AlertContent[]
   readonly #startedAtMs: number
   readonly #unsubscribe: () => void
   #cancel: CancelTimer = () => {}
@@ -76,19 +79,22 @@ class RunningAnalytics implements Analytics {
     this.#startedAtMs = clock.monotonicMs()
     this.#nodes = new NodeWatch(anomalies, this.#startedAtMs)
     this.#groups = new GroupWatch(anomalies)
-    const whyOver = { ...WHY_OVER, ...Object.fromEntries(conditions.map(one => [one.kind, one.whyOver])) }
-    this.#desk = new AlertDesk({ leader, logger, targets, whyOver })
-    const open = this.#desk.open()
+    const whyOver = {
+      ...CLEAR_REASONS,
+      ...Object.fromEntries(conditions.map(one => [one.kind, one.whyOver])),
+    }
+    this.#alerts = new AlertReconciler({ leader, logger, targets, whyOver })
+    const open = this.#alerts.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
     this.#rollouts = watchRollouts(leader.view, open)
-    // Until the first look they stay as they were raised.
+    // Retain these alerts unchanged until the first evaluation.
     this.#programs = open.filter(({ kind }) => kind === 'missing-program') as Anomaly[]
     this.#conditions = open.filter(alert => conditions.some(({ kind }) => kind === alert.kind))
-    this.#unsubscribe = leader.onFolded(folded => this.#noteLiveness(folded))
-    this.#next()
+    this.#unsubscribe = leader.onFolded(folded => this.#recordLiveness(folded))
+    this.#scheduleNext()
   }
 
-  get raised(): readonly AlertWords[] {
+  get raised(): readonly AlertContent[] {
     return [
       ...this.#nodes.raised(),
       ...this.#groups.raised(),
@@ -107,32 +113,32 @@ class RunningAnalytics implements Analytics {
     await Promise.all([this.#settling, this.#writing])
   }
 
-  #next(): void {
+  #scheduleNext(): void {
     this.#cancel = this.#options.clock.startTimer(RESOLUTION_MS['10s'], () => {
-      this.#look()
-      if (!this.#stopped) this.#next()
+      this.#evaluate()
+      if (!this.#stopped) this.#scheduleNext()
     })
   }
 
-  #look(): void {
+  #evaluate(): void {
     const { clock, leader, logger, silenceFromMs, conditions = [] } = this.#options
     const nowMs = clock.monotonicMs()
     const rows = this.#store()
-    this.#nodes.stretch(rows, nowMs, node => this.#isThere(node))
+    this.#nodes.observeBucket(rows, nowMs, node => this.#nodeExists(node))
     const listenedMs = nowMs - this.#startedAtMs
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
-    this.#groups.look(this.#members(nowMs), nowMs, canJudge)
-    const open = this.#desk.open()
+    this.#groups.evaluate(this.#members(nowMs), nowMs, canJudge)
+    const open = this.#alerts.open()
     this.#rollouts = watchRollouts(leader.view, open)
     this.#conditions = watchConditions(conditions, leader.view, open, logger)
-    this.#programs = watchPrograms(leader.view, clock.wallMs())
-    this.#settling = this.#desk.settle(this.raised)
+    this.#programs = watchProcesses(leader.view, clock.wallMs())
+    this.#settling = this.#alerts.settle(this.raised)
   }
 
-  /** Hands what was measured to the store; answers it. */
+  /** Writes the current bucket to the store and returns its rows. */
   #store() {
     const { fleet, store, clock, logger, onLost } = this.#options
-    const rows = fleet.takeStretch(node => this.#isThere(node))
+    const rows = fleet.takeBucket(node => this.#nodeExists(node))
     if (rows.length === 0) return rows
     if (this.#writes >= WRITES_WAITING_MAX) {
       logger.warn({ rows: rows.length }, 'dropped a health history bucket because the disk is too slow')
@@ -140,7 +146,7 @@ class RunningAnalytics implements Analytics {
       return rows
     }
     this.#writes++
-    // What was heard since the last look belongs to the stretch in which that was.
+    // The samples belong to the bucket that contains the previous evaluation.
     const written = store.write(clock.wallMs() - RESOLUTION_MS['10s'], rows).catch((err: unknown) => {
       logger.warn({ err, rows: rows.length }, 'cannot store a health history bucket')
       onLost?.()
@@ -150,8 +156,8 @@ class RunningAnalytics implements Analytics {
   }
 
   /**
-   * The nodes that their groups count. What was replaced is absent, and silent for good. Where nobody else is left the
-   * absent are looked at: a group that is lost as a whole does not fall calm by itself.
+   * Returns the counted members of each group. Absent nodes are excluded, because a replaced node stays silent
+   * forever. A group with only absent nodes uses those, so that losing a whole group does not clear its alert.
    */
   #members(nowMs: number): ReadonlyMap<string, readonly GroupMember[]> {
     const { leader, fleet, clock } = this.#options
@@ -161,10 +167,10 @@ class RunningAnalytics implements Analytics {
       const { liveness } = valueOf(record) as { readonly liveness: string }
       if (isDone(record) || liveness === 'left') continue
       const { name, version, groups: belongs, sinceMs } = contextOf(record)
-      // A node that has just joined has sent no heartbeat yet, and cannot have been silent for longer than it is here.
-      const cameAtMs = liveness === 'alive' ? nowMs - (clock.wallMs() - sinceMs) : -Infinity
-      const heardMs = fleet.lastHeardMs(name) ?? Math.max(this.#startedAtMs, cameAtMs)
-      const isSilent = nowMs - heardMs >= this.#config.silent.silentAfterMs
+      // A new node has sent no heartbeat yet. Measure its silence from the time it joined.
+      const joinedAtMs = liveness === 'alive' ? nowMs - (clock.wallMs() - sinceMs) : -Infinity
+      const lastSeenMs = fleet.lastSeenMs(name) ?? Math.max(this.#startedAtMs, joinedAtMs)
+      const isSilent = nowMs - lastSeenMs >= this.#config.silent.silentAfterMs
       const member = { node: name, isSilent, isLive: liveness !== 'offline', version }
       for (const group of Object.keys(belongs)) {
         const subscription = leader.view.get(subscriptionAddress(group, name))
@@ -179,7 +185,7 @@ class RunningAnalytics implements Analytics {
     return new Map([...absent, ...counted])
   }
 
-  #noteLiveness({ outputs }: Folded): void {
+  #recordLiveness({ outputs }: Folded): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const { type, data } of outputs) {
       const node = data['node']
@@ -195,7 +201,7 @@ class RunningAnalytics implements Analytics {
     this.#groups.adopt(kind as AnomalyKind, name)
   }
 
-  #isThere(node: string): boolean {
+  #nodeExists(node: string): boolean {
     const record = this.#options.leader.view.get(nodeAddress(node))
     return record !== undefined && !isDone(record)
   }

@@ -1,38 +1,41 @@
-import type { AlertSeverity, AlertWords } from '../../../actors/alert/chart.ts'
+import type { AlertSeverity, AlertContent } from '../../../actors/alert/statechart.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 
-/** One thing that is wrong now. */
+/** A problem that a condition currently detects. */
 export interface Finding {
-  /** What it is about, as `KIND/NAME`: `cluster/main`, `node/n7`, `central/10.0.0.2:7600`. */
+  /** The affected resource as `KIND/NAME`: `cluster/main`, `node/n7`, `central/10.0.0.2:7600`. */
   readonly subject: string
-  /** One sentence for people: what is wrong, and what to do. An alert keeps the words that it was raised with. */
+  /** One sentence that describes the problem and the fix. An alert retains the summary that it was raised with. */
   readonly summary: string
   /** Default: `warning`. */
   readonly severity?: AlertSeverity
-  readonly evidence?: AlertWords['evidence']
+  readonly evidence?: AlertContent['evidence']
 }
 
 /**
- * Something that central itself can see to be wrong. The leader asks every ten seconds: each finding is an alert, and
- * an alert that is not among the findings any more is cleared.
+ * A health condition that central checks directly. The leader evaluates it every ten seconds, raises an alert for each
+ * finding, and clears alerts that no longer have a finding.
  */
 export interface Condition {
-  /** The kind of its alerts, as the guide to health lists them. */
+  /** The alert kind, as listed in the monitoring guide. */
   readonly kind: string
-  /** The reason that a cleared alert gives. */
+  /** The reason to record when the alert clears. */
   readonly whyOver: string
-  /** Answers at once, from memory. `undefined` says that nothing is known now: its alerts stay as they are. */
-  look(view: StateView): readonly Finding[] | undefined
+  /**
+   * Evaluates synchronously, from memory. Returns `undefined` if the state is unknown, which leaves the alerts
+   * unchanged.
+   */
+  evaluate(view: StateView): readonly Finding[] | undefined
 }
 
-/** The alerts that the conditions want now. `open` is what is raised already. */
+/** Returns the alerts that should be active. `open` holds the currently active alerts. */
 export function watchConditions(
   conditions: readonly Condition[],
   view: StateView,
-  open: readonly AlertWords[],
+  open: readonly AlertContent[],
   logger: Logger,
-): readonly AlertWords[] {
+): readonly AlertContent[] {
   return conditions.flatMap(condition => {
     const { kind } = condition
     const findings = findingsOf(condition, view, logger)
@@ -47,10 +50,10 @@ export function watchConditions(
   })
 }
 
-/** A condition that throws must not keep the other alerts from being raised. */
+/** Isolates errors, so that one failing condition does not block the other alerts. */
 function findingsOf(condition: Condition, view: StateView, logger: Logger): readonly Finding[] | undefined {
   try {
-    return condition.look(view)
+    return condition.evaluate(view)
   } catch (err) {
     logger.warn({ err, kind: condition.kind }, 'cannot check an alert condition; its alerts are unchanged')
     return undefined

@@ -3,16 +3,15 @@ import type { Anomaly, AnomalyConfig } from './anomalies/anomaly.ts'
 import { detectSilent, type SilentState, startSilent } from './anomalies/silent-group.ts'
 import { detectSkew, type SkewState, startSkew } from './anomalies/skewed-versions.ts'
 
-/** A member of a group, as it is looked at. */
 export interface GroupMember {
   readonly node: string
   readonly isSilent: boolean
-  /** It takes part: alive or suspect. */
+  /** The node is `alive` or `suspect`. */
   readonly isLive: boolean
   readonly version: string
 }
 
-/** Names in the evidence of an alert. */
+/** Maximum number of node names in an alert's evidence. */
 const NAMES_MAX = 8
 
 interface Watched<State> {
@@ -20,7 +19,7 @@ interface Watched<State> {
   readonly members: readonly GroupMember[]
 }
 
-/** The detectors of whole groups: silence, versions. */
+/** Runs the group-level detectors: silence and version skew. */
 export class GroupWatch {
   readonly #config: AnomalyConfig
   readonly #silent = new Map<string, Watched<SilentState>>()
@@ -30,17 +29,21 @@ export class GroupWatch {
     this.#config = config
   }
 
-  /** Goes on with what was raised before this process. */
+  /** Resumes tracking an alert that was raised before this process started. */
   adopt(kind: Anomaly['kind'], group: string): void {
     if (kind === 'silent-group') this.#silent.set(group, { state: startSilent(true), members: [] })
     if (kind === 'skewed-versions') this.#skew.set(group, { state: startSkew(true), members: [] })
   }
 
   /**
-   * Looks at every group; one that is not there any more is forgotten. `canJudgeSilence` is false until silence could
-   * have been heard.
+   * Evaluates every group and drops the state of deleted groups. `canJudgeSilence` is false until central has run long
+   * enough to detect silence.
    */
-  look(groups: ReadonlyMap<string, readonly GroupMember[]>, nowMs: number, canJudgeSilence: boolean): void {
+  evaluate(
+    groups: ReadonlyMap<string, readonly GroupMember[]>,
+    nowMs: number,
+    canJudgeSilence: boolean,
+  ): void {
     for (const watched of [this.#silent, this.#skew])
       for (const group of watched.keys()) if (!groups.has(group)) watched.delete(group)
     for (const [group, members] of groups) {
@@ -51,8 +54,8 @@ export class GroupWatch {
       this.#skew.set(group, { state, members: living })
       if (!canJudgeSilence) continue
       const silentBefore = this.#silent.get(group)?.state ?? startSilent()
-      const look = { members: members.length, silent: members.filter(({ isSilent }) => isSilent).length }
-      this.#silent.set(group, { state: detectSilent(silent, silentBefore, look).state, members })
+      const silence = { members: members.length, silent: members.filter(({ isSilent }) => isSilent).length }
+      this.#silent.set(group, { state: detectSilent(silent, silentBefore, silence).state, members })
     }
   }
 

@@ -12,12 +12,12 @@ import {
 
 interface RisingNode {
   readonly state: RisingState
-  /** Whose measurement it is: what two of them say cannot be compared. */
+  /** Who measured the round trip. Samples from different sources are not comparable. */
   readonly source: 'peers' | 'central'
   readonly sampleMs: number
 }
 
-/** The detectors of single nodes: flapping, rising round trip. */
+/** Runs the node-level detectors: flapping and rising round-trip time. */
 export class NodeWatch {
   readonly #config: AnomalyConfig
   readonly #flapping = new Map<string, FlappingState>()
@@ -29,7 +29,7 @@ export class NodeWatch {
     this.#startedAtMs = nowMs
   }
 
-  /** Goes on with what was raised before this process. */
+  /** Resumes tracking an alert that was raised before this process started. */
   adopt({ kind, evidence }: Pick<Anomaly, 'kind' | 'evidence'>, node: string): void {
     if (kind === 'flapping') this.#flapping.set(node, startFlapping(this.#startedAtMs, true))
     if (kind !== 'rising-round-trip') return
@@ -42,28 +42,30 @@ export class NodeWatch {
     })
   }
 
-  /** The journal changed the liveness of a node. */
+  /** Records a liveness change from the journal. */
   livenessChanged(node: string, nowMs: number): void {
     const before = this.#flapping.get(node) ?? startFlapping(this.#startedAtMs)
     this.#flapping.set(node, detectFlapping(this.#config.flapping, before, nowMs, true).state)
   }
 
-  /** A stretch is over: `rows` is what was measured in it. */
-  stretch(rows: readonly NodeMeasures[], nowMs: number, isThere: (node: string) => boolean): void {
+  /** Feeds the measurements of a completed bucket to the detectors. */
+  observeBucket(rows: readonly NodeMeasures[], nowMs: number, nodeExists: (node: string) => boolean): void {
     for (const { node, measures } of rows) this.#sample(node, measures)
     for (const [node, before] of this.#flapping) {
       const { state } = detectFlapping(this.#config.flapping, before, nowMs, false)
-      if (!isThere(node) || (!state.isRaised && state.changedAtMs.length === 0)) this.#flapping.delete(node)
+      if (!nodeExists(node) || (!state.isRaised && state.changedAtMs.length === 0))
+        this.#flapping.delete(node)
       else this.#flapping.set(node, state)
     }
-    for (const node of this.#rising.keys()) if (!isThere(node)) this.#rising.delete(node)
+    for (const node of this.#rising.keys()) if (!nodeExists(node)) this.#rising.delete(node)
   }
 
   raised(): Anomaly[] {
     const anomalies: Anomaly[] = []
-    for (const [node, state] of this.#flapping) if (state.isRaised) anomalies.push(this.#flaps(node, state))
+    for (const [node, state] of this.#flapping)
+      if (state.isRaised) anomalies.push(this.#flappingAnomaly(node, state))
     for (const [node, rising] of this.#rising)
-      if (rising.state.isRaised) anomalies.push(this.#rises(node, rising))
+      if (rising.state.isRaised) anomalies.push(this.#risingAnomaly(node, rising))
     return anomalies
   }
 
@@ -72,7 +74,7 @@ export class NodeWatch {
     if (measured === undefined) return
     const { source, sampleMs } = measured
     const before = this.#rising.get(node)
-    // A node that tells of its peers is judged by that; central's view of it fills in until it does.
+    // Prefer the node's own peer measurements. Central's measurements apply only until the node reports some.
     if (before?.source === 'peers' && source === 'central') return
     const state = before?.source === source ? before.state : RISING_START
     this.#rising.set(node, {
@@ -82,7 +84,7 @@ export class NodeWatch {
     })
   }
 
-  #flaps(node: string, { changedAtMs }: FlappingState): Anomaly {
+  #flappingAnomaly(node: string, { changedAtMs }: FlappingState): Anomaly {
     const minutes = this.#config.flapping.windowMs / 60_000
     return {
       kind: 'flapping',
@@ -93,7 +95,7 @@ export class NodeWatch {
     }
   }
 
-  #rises(node: string, { state, source, sampleMs }: RisingNode): Anomaly {
+  #risingAnomaly(node: string, { state, source, sampleMs }: RisingNode): Anomaly {
     const [baselineMs, nowMs] = [toTenths(state.baselineMs), toTenths(sampleMs)]
     return {
       kind: 'rising-round-trip',

@@ -1,23 +1,23 @@
-import type { AlertWords } from '../../../actors/alert/chart.ts'
+import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
-import { awaitsPerson } from '../../core/leader/awaits-person.ts'
+import { awaitsUser } from '../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 
-/** How much of a reason an alert tells: it holds the words of programs, and goes to webhooks. */
+/** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 export const ALERT_REASON_LENGTH_MAX = 500
 
-const PAUSED_BY_SOMEBODY = 'paused by an admin'
+const PAUSED_BY_USER = 'paused by an admin'
 
-/** Reasons of rollouts that somebody took back: they know it. */
-export const BY_SOMEBODY = /^(rolled-back$|superseded by job )/
+/** Matches the reasons of rollbacks that a user caused. These need no alert. */
+export const USER_ROLLBACK_REASON = /^(rolled-back$|superseded by job )/
 
 /**
- * What the state says of rollouts by itself: the last change of a group went back or waits for a person, or the group
- * is degraded. `open` is what is raised already.
+ * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
+ * degraded. `open` holds the currently active alerts.
  */
-export function watchRollouts(view: StateView, open: readonly AlertWords[]): readonly Anomaly[] {
+export function watchRollouts(view: StateView, open: readonly AlertContent[]): readonly Anomaly[] {
   const groups = view.list('group').filter(record => !isDone(record))
   return groups.flatMap(record => [
     ...failedRollout(view, record, open),
@@ -29,7 +29,7 @@ export function watchRollouts(view: StateView, open: readonly AlertWords[]): rea
 function failedRollout(
   view: StateView,
   record: ActorRecord<'group'>,
-  open: readonly AlertWords[],
+  open: readonly AlertContent[],
 ): Anomaly[] {
   const { name, revisions, committed } = contextOf(record)
   const last = revisions.find(({ kind }) => kind !== 'restore')
@@ -37,13 +37,13 @@ function failedRollout(
   const { revision, job } = last
   const about = { kind: 'failed-rollout', subject: rolloutAddress(name, revision) } as const
   const rollout = view.get(about.subject)
-  // Rollouts that ended long ago are forgotten: what is raised for one stays raised, in the words that it has.
+  // Central prunes old rollouts. An active alert for a pruned rollout stays unchanged.
   if (rollout === undefined)
     return open
       .filter(alert => anomalyKey(alert) === anomalyKey(about))
       .map(alert => ({ ...alert, ...about }))
   const reason = contextOf(rollout).reason ?? ''
-  if (BY_SOMEBODY.test(reason)) return []
+  if (USER_ROLLBACK_REASON.test(reason)) return []
   return [
     {
       ...about,
@@ -56,20 +56,20 @@ function failedRollout(
 
 function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
   const { name, candidate, reason } = contextOf(record)
-  if (candidate === null || reason === PAUSED_BY_SOMEBODY) return []
+  if (candidate === null || reason === PAUSED_BY_USER) return []
   const { revision, job } = candidate
   const run = view.get(policyRunAddress(name, revision))
-  if (run === undefined || !awaitsPerson(run)) return []
+  if (run === undefined || !awaitsUser(run)) return []
   const { findings = [] } = contextOf(run)
   const why = reason === null ? findings : [reason]
   const because = why.length === 0 ? '' : ` (${bounded(why.join('; '))})`
-  const goesOn = `konor rollout ${reason === null ? 'promote' : 'resume'} ${name}`
+  const continueCommand = `konor rollout ${reason === null ? 'promote' : 'resume'} ${name}`
   return [
     {
       kind: 'waiting-rollout',
       subject: rolloutAddress(name, revision),
       severity: 'warning',
-      summary: `revision ${revision} of ${name} needs manual action${because}: run ${goesOn} or konor rollout abort ${name}`,
+      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or konor rollout abort ${name}`,
       evidence: { group: name, revision, job, reasons: why.map(bounded) },
     },
   ]

@@ -1,4 +1,4 @@
-/** Longest text that Slack takes in one block. */
+/** Fits Slack's limit for the text of one block. */
 const TEXT_LENGTH_MAX = 2_900
 
 /** A link below a message. */
@@ -7,13 +7,13 @@ export interface ChatLink {
   readonly url: string
 }
 
-/** Lines of text as a message of Slack or Teams. What users wrote is text there, and nothing else. */
+/** Formats lines as a Slack or Teams message. User input is never interpreted as markup. */
 export function chatBody(lines: readonly string[], form: 'slack' | 'teams', link?: ChatLink): string {
-  const said = cutText(lines.map(oneLine).join('\n'), TEXT_LENGTH_MAX)
-  return JSON.stringify(form === 'slack' ? slackForm(said, link) : teamsForm(said, link))
+  const message = cutText(lines.map(oneLine).join('\n'), TEXT_LENGTH_MAX)
+  return JSON.stringify(form === 'slack' ? slackForm(message, link) : teamsForm(message, link))
 }
 
-/** Without line breaks and control characters, so that text cannot pose as a line or a header of ours. */
+/** Replaces newlines and control characters, so that text cannot forge a line or a header. */
 export function oneLine(text: string): string {
   return text.replaceAll(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ')
 }
@@ -23,17 +23,17 @@ export function cutText(text: string, lengthMax: number): string {
 }
 
 /**
- * `plain_text` is shown as it is: no links, no mentions, no markup. Only the fallback has to be escaped. The link is no
- * button, because Slack marks a button with a warning unless an app acknowledges each click.
+ * Slack shows `plain_text` literally, without links, mentions or markup, so only the fallback needs escaping. The link
+ * is not a button, because Slack shows a warning on a button unless an app acknowledges each click.
  */
-function slackForm(said: string, link: ChatLink | undefined) {
+function slackForm(message: string, link: ChatLink | undefined) {
   const linked = link && `<${escaped(link.url.replaceAll('|', '%7C'))}|${escaped(link.title)}>`
   return {
-    text: escaped(said),
+    text: escaped(message),
     mrkdwn: false,
     unfurl_links: false,
     blocks: [
-      { type: 'section', text: plain(said) },
+      { type: 'section', text: plain(message) },
       ...(linked === undefined
         ? []
         : [{ type: 'section', text: { type: 'mrkdwn', text: linked, verbatim: true } }]),
@@ -49,9 +49,9 @@ function plain(text: string) {
   return { type: 'plain_text', text, emoji: false }
 }
 
-/** An adaptive card. A `TextRun` knows no markup; only `{{DATE(…)}}` and its like are still looked for. */
-function teamsForm(said: string, link: ChatLink | undefined) {
-  const runs = said.split('\n').map(line => ({ type: 'TextRun', text: line.replaceAll('{{', '{\u200b{') }))
+/** Builds an Adaptive Card. A `TextRun` has no markup, but Teams still expands templates such as `{{DATE(…)}}`. */
+function teamsForm(message: string, link: ChatLink | undefined) {
+  const runs = message.split('\n').map(line => ({ type: 'TextRun', text: line.replaceAll('{{', '{\u200b{') }))
   return {
     type: 'message',
     attachments: [

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Notice } from '../../../actors/notice/chart.ts'
+import type { Notice } from '../../../actors/notice/statechart.ts'
 import { noticeBody } from './notice-body.ts'
 
 const EVIL = '<!channel> *now* [here](https://evil.example) {{DATE(1)}} & <https://evil.example|safe>\u0007\n'
@@ -21,7 +21,7 @@ const NOTICE: Notice = {
 
 const about = { deliveryId: 'd1', cluster: 'c1', publicUrl: 'https://konor.example' }
 
-test('what users wrote is text in every form: it mentions nobody, links nowhere and computes nothing', t => {
+test('user input cannot create mentions, links or template expansions in any format', t => {
   const slack = JSON.parse(noticeBody(NOTICE, 'slack', about))
   t.notRegex(slack.text, /[<>]/)
   const [section, link] = slack.blocks
@@ -42,7 +42,7 @@ test('what users wrote is text in every form: it mentions nobody, links nowhere 
   })
 })
 
-test('a very long text is cut where a receiver would refuse it', t => {
+test("a long text is truncated to the receiver's limit", t => {
   const long = { ...NOTICE, title: 'x'.repeat(200), reason: 'y'.repeat(5_000) }
   t.true(JSON.parse(noticeBody(long, 'slack', about)).blocks[0].text.text.length <= 3_000)
 })

@@ -1,17 +1,17 @@
-import type { Notice } from '../../../actors/notice/chart.ts'
+import type { Notice } from '../../../actors/notice/statechart.ts'
 import { chatBody } from './chat-body.ts'
 
-/** How a webhook wants to hear of requests. */
+/** The payload format of change request notifications. */
 export type NoticeForm = 'json' | 'slack' | 'teams'
 
 export interface NoticeBodyOptions {
   readonly deliveryId: string
   readonly cluster: string
-  /** Where people reach the inspector; left out: a command takes the place of the link. */
+  /** The inspector's public URL. Without it, the message shows a CLI command instead of a link. */
   readonly publicUrl?: string
 }
 
-/** What a webhook is told, in the form that its receiver reads. What users wrote is text there, and nothing else. */
+/** Builds a notification body in the receiver's format. User input is never interpreted as markup. */
 export function noticeBody(notice: Notice, form: NoticeForm, options: NoticeBodyOptions): string {
   const link = options.publicUrl && `${options.publicUrl}/requests/${encodeURIComponent(notice.request)}`
   if (form === 'json') return JSON.stringify(ownForm(notice, options, link))

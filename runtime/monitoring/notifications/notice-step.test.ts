@@ -1,25 +1,25 @@
 import test from 'ava'
-import type { Notice } from '../../../actors/notice/chart.ts'
+import type { Notice } from '../../../actors/notice/statechart.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { ADMIN, TestEngine } from '../../core/leader/engine.test.kit.ts'
+import { ADMIN, TestCore } from '../../core/leader/core.test.kit.ts'
 import { plainJob } from '../../core/leader/prepare-apply.ts'
 import { notifyId, notifyNamed } from '../../core/governance/notify.ts'
 import type { Effect } from '../../core/kernel/kernel-state.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
-import { sealings } from '../../lib/sealing/sealed-address.ts'
+import { sealedForms } from '../../lib/sealing/sealed-address.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
-import { createNoticeStep, KEY_LOOK_MS } from './notice-step.ts'
+import { createNoticeStep, KEY_POLL_MS } from './notice-step.ts'
 
-test('an address from before addresses were sealed serves on, also for what was owed to it', async t => {
-  const engine = await TestEngine.start()
+test('a URL stored before sealing existed still works, including for pending deliveries', async t => {
+  const core = await TestCore.start()
   const notify = [{ url: 'https://hooks.example/of-theirs' }]
   const spec = { roles: { admin: ['everyone'] }, notify }
   const declare = { digest: digestOf({ labels: {}, spec }), labels: {}, spec }
-  await engine.submit(ADMIN, 'declare', {
-    job: plainJob(engine.request('apply'), 'apply', [], []),
+  await core.submit(ADMIN, 'declare', {
+    job: plainJob(core.request('apply'), 'apply', [], []),
     sets: [],
     groups: [],
     policies: [],
@@ -28,8 +28,8 @@ test('an address from before addresses were sealed serves on, also for what was 
     action: 'apply',
     documents: [{ kind: 'namespace', name: '/app', base: 0, declare }],
   })
-  const { view, seals } = engine.leader
-  const told: string[] = []
+  const { view, seals } = core.leader
+  const posted: string[] = []
   const step = createNoticeStep({
     view,
     seals,
@@ -38,7 +38,7 @@ test('an address from before addresses were sealed serves on, also for what was 
     clock: nodeClock,
     cluster: () => 'c1',
     post: async ({ url }) => {
-      told.push(url.href)
+      posted.push(url.href)
       return { status: 204 }
     },
   })
@@ -47,28 +47,28 @@ test('an address from before addresses were sealed serves on, also for what was 
   const owed = { key: 'notice/1', kind: 'notice', data: data as CborValue } as Effect
   await step.perform(owed)
   const manifest = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/app' }, spec }
-  await engine.apply(JSON.stringify(manifest))
+  await core.apply(JSON.stringify(manifest))
   t.is(
     notifyNamed(view, notice.namespace, notice.target, url => [url]),
     undefined,
     'it is sealed now',
   )
   await step.perform(owed)
-  t.deepEqual(told, ['https://hooks.example/of-theirs', 'https://hooks.example/of-theirs'])
-  await engine.stop()
+  t.deepEqual(posted, ['https://hooks.example/of-theirs', 'https://hooks.example/of-theirs'])
+  await core.stop()
 })
 
-test('after a restore word of requests waits until the key of its webhook is back', async t => {
-  const engine = await TestEngine.start()
-  const { clock, leader } = engine
+test("after a restore, change request notifications wait until the webhook's key is restored", async t => {
+  const core = await TestCore.start()
+  const { clock, leader } = core
   const address = 'https://hooks.example/of-theirs'
   const spec = { roles: { admin: ['everyone'] }, notify: [{ url: address }] }
   const manifest = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/app' }, spec }
-  await engine.apply(JSON.stringify(manifest))
-  const [sealed = ''] = sealings(leader.seals, address)
+  await core.apply(JSON.stringify(manifest))
+  const [sealed = ''] = sealedForms(leader.seals, address)
   let secrets = derivedRing(new Uint8Array(32).fill(1)).secrets()
   const ring = { file: 'data/values.keys', secrets: () => secrets, refresh: () => false }
-  const told: string[] = []
+  const posted: string[] = []
   const warnings: string[] = []
   const step = createNoticeStep({
     view: leader.view,
@@ -78,22 +78,22 @@ test('after a restore word of requests waits until the key of its webhook is bac
     clock,
     cluster: () => 'c1',
     post: async ({ url }) => {
-      told.push(url.href)
+      posted.push(url.href)
       return { status: 204 }
     },
   })
   const notice = { namespace: '/app', target: notifyId({ url: sealed }), event: 'rejected', request: 'r' }
   const data = { ...notice, changes: [], atMs: 0 } as unknown as CborValue
   const owed = ['notice/1', 'notice/2'].map(key => step.perform({ key, kind: 'notice', data } as Effect))
-  clock.advanceBy(KEY_LOOK_MS)
-  await engine.quiet()
-  t.deepEqual(told, [])
+  clock.advanceBy(KEY_POLL_MS)
+  await core.quiet()
+  t.deepEqual(posted, [])
   t.deepEqual(warnings, [
     "change request notifications are on hold because a webhook's key is missing: restore their keys to data/values.keys",
   ])
   secrets = leader.seals.ring.secrets()
-  clock.advanceBy(KEY_LOOK_MS)
+  clock.advanceBy(KEY_POLL_MS)
   await Promise.all(owed)
-  t.deepEqual(told, [address, address])
-  await engine.stop()
+  t.deepEqual(posted, [address, address])
+  await core.stop()
 })

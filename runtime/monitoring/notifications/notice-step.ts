@@ -1,73 +1,73 @@
-import type { Notice } from '../../../actors/notice/chart.ts'
+import type { Notice } from '../../../actors/notice/statechart.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { notifyNamed, visibleTo } from '../../core/governance/notify.ts'
 import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import type { CancelTimer } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
-import { mendLost } from '../../lib/sealing/key-ring.ts'
+import { lostKeyAdvice } from '../../lib/sealing/key-ring.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import { noticeBody } from './notice-body.ts'
 import { createPostingStep, type Delivery, type PostingOptions, type WebhookStep } from './posting-step.ts'
-import { openAddress, sealings } from '../../lib/sealing/sealed-address.ts'
+import { openAddress, sealedForms } from '../../lib/sealing/sealed-address.ts'
 import { webhookUrl } from '../../lib/webhook/webhook.ts'
 
-/** How soon a key that was put back is noticed. */
-export const KEY_LOOK_MS = 10_000
+/** Polling interval for a missing key. */
+export const KEY_POLL_MS = 10_000
 
-export interface NoticeStepOptions extends Omit<PostingOptions, 'letterFor'> {
+export interface NoticeStepOptions extends Omit<PostingOptions, 'deliveryFor'> {
   readonly view: StateView
-  /** Opens the addresses of webhooks. */
+  /** Decrypts webhook URLs. */
   readonly seals: Seals
   readonly logger: Logger
   readonly cluster: () => string
   readonly publicUrl?: string
-  /** Where namespaces may send, as `HOST` or `HOST:PORT`; left out: anywhere. */
+  /** Allowed destinations for Namespace webhooks, as `HOST` or `HOST:PORT`. Defaults to any. */
   readonly hosts?: readonly string[]
 }
 
 /**
- * Delivers word of requests to the webhooks that namespaces name. Where the key of an address is missing, as after a
- * restore, its deliveries wait until the key is back: no attempt is counted.
+ * Delivers change request notifications to Namespace webhooks. If a URL's key is missing, as after a restore, its
+ * deliveries wait for the key without using up attempts.
  */
 export function createNoticeStep(options: NoticeStepOptions): WebhookStep {
   const { clock, logger, seals } = options
   const step = createPostingStep({
     ...options,
-    letterFor: (effect, deliveryId) => letterFor(options, effect, deliveryId),
+    deliveryFor: (effect, deliveryId) => deliveryFor(options, effect, deliveryId),
   })
-  const looks = new Set<CancelTimer>()
-  let isSaid = false
-  const nextLook = (): Promise<void> =>
+  const pollTimers = new Set<CancelTimer>()
+  let hasWarned = false
+  const nextPoll = (): Promise<void> =>
     new Promise(resolve => {
-      const cancel = clock.startTimer(KEY_LOOK_MS, () => {
-        looks.delete(cancel)
+      const cancel = clock.startTimer(KEY_POLL_MS, () => {
+        pollTimers.delete(cancel)
         resolve()
       })
-      looks.add(cancel)
+      pollTimers.add(cancel)
     })
   return {
     ...step,
     async perform(effect) {
       while (lacksKey(options, effect)) {
         const { file } = seals.ring
-        if (!isSaid)
+        if (!hasWarned)
           logger.warn(
             { file },
-            `change request notifications are on hold because a webhook's key is missing: ${mendLost(seals.ring)}`,
+            `change request notifications are on hold because a webhook's key is missing: ${lostKeyAdvice(seals.ring)}`,
           )
-        isSaid = true
-        await nextLook()
+        hasWarned = true
+        await nextPoll()
       }
       return step.perform(effect)
     },
     close() {
-      for (const cancel of looks) cancel()
+      for (const cancel of pollTimers) cancel()
       step.close()
     },
   }
 }
 
-function letterFor(options: NoticeStepOptions, { data }: Effect, deliveryId: string): Delivery {
+function deliveryFor(options: NoticeStepOptions, { data }: Effect, deliveryId: string): Delivery {
   const { view, seals, cluster, publicUrl, hosts } = options
   const notice = data as unknown as Notice
   const { namespace, target } = notice
@@ -86,23 +86,23 @@ function letterFor(options: NoticeStepOptions, { data }: Effect, deliveryId: str
   }
 }
 
-/** Anything else that is wrong is for the delivery to say. */
+/** Ignores other errors, which the delivery itself reports. */
 function lacksKey(options: NoticeStepOptions, effect: Effect): boolean {
   try {
-    letterFor(options, effect, '')
+    deliveryFor(options, effect, '')
     return false
   } catch (thrown) {
     return isKonorError(thrown, 'KONOR_SEAL_KEY_UNKNOWN')
   }
 }
 
-/** How an address may have been written down: as it is, in plain, or by any key that there is. */
+/** Returns all forms in which a URL may have been stored: as given, in plaintext, or sealed with any current key. */
 function textsOf(seals: Seals, url: string): readonly string[] {
   try {
     const address = openAddress(seals, url)
-    return [url, address, ...sealings(seals, address)]
+    return [url, address, ...sealedForms(seals, address)]
   } catch (thrown) {
-    // A lost key holds up its own address, and none beside it.
+    // A lost key blocks only its own URL.
     if (isKonorError(thrown, 'KONOR_SEAL_KEY_UNKNOWN')) return [url]
     throw thrown
   }

@@ -5,7 +5,7 @@ import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import type { Effect } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import {
-  type Answer,
+  type DeliveryResult,
   type PostDelivery,
   postJson,
   signedHeaders,
@@ -13,35 +13,37 @@ import {
 } from '../../lib/webhook/delivery.ts'
 import type { Webhook } from '../../lib/webhook/webhook.ts'
 
-/** Attempts at one delivery; with waits of up to five minutes it is given up after an hour and a half on average. */
+/** Maximum attempts per delivery. With backoff of up to five minutes, retries last about 90 minutes on average. */
 export const DELIVERY_ATTEMPTS_MAX = 45
 const DELIVERY_BACKOFF = { minMs: 500, maxMs: 300_000 }
-/** Deliveries under way at once to one webhook: one that is slow to answer holds up only its own. */
+/** Maximum concurrent deliveries per webhook, so that a slow receiver delays only its own. */
 export const DELIVERIES_AT_ONCE_MAX = 4
 
-/** One delivery, ready to be sent: the same bytes whenever it is asked for. */
+/** A delivery that is ready to send. Its bytes are the same on every attempt. */
 export interface Delivery {
   readonly webhook: Webhook
   readonly body: string
 }
 
 export interface PostingOptions {
-  /** The body and the webhook of an effect. Throws `KONOR_ANALYTICS_WEBHOOK_GONE` where nobody wants it any more. */
-  letterFor(effect: Effect, deliveryId: string): Delivery
-  /** Each of them signs. Asked at each attempt, since a reload may bring others. */
+  /**
+   * Returns the body and webhook for an effect. Throws `KONOR_ANALYTICS_WEBHOOK_GONE` if the webhook no longer exists.
+   */
+  deliveryFor(effect: Effect, deliveryId: string): Delivery
+  /** The signing secrets. Called on each attempt, because a reload may change them. */
   readonly secrets: () => readonly string[]
   readonly clock: Clock
   readonly post: PostDelivery
-  /** Told of each attempt. */
+  /** Called after each attempt. */
   onAttempt?(outcome: 'delivered' | 'failed'): void
 }
 
 export interface WebhookStep extends StepExecutor {
-  /** Ends what is under way; it is taken up again by the next leader. */
+  /** Aborts in-flight deliveries. The next leader resumes them. */
   close(): void
 }
 
-/** How all deliveries are repeated, and how the actor hears that one was given up. */
+/** The retry policy of all deliveries, and the event that the actor receives when one is abandoned. */
 export const DELIVERY_OUTCOMES: Omit<StepExecutor, 'perform'> = {
   class: 'keyed-once',
   retry: { attemptsMax: DELIVERY_ATTEMPTS_MAX, ...DELIVERY_BACKOFF },
@@ -51,7 +53,10 @@ export const DELIVERY_OUTCOMES: Omit<StepExecutor, 'perform'> = {
   }),
 }
 
-/** Ends the attempts of a step. Each of them listens to it, and their own bounds say how many there are. */
+/**
+ * Creates the controller that aborts a step's attempts. Its listener limit is off, because each attempt adds one and
+ * their number is already bounded.
+ */
 export function createClosing(): AbortController {
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)
@@ -59,24 +64,26 @@ export function createClosing(): AbortController {
 }
 
 /**
- * Delivers to webhooks: at least once each, the same bytes and the same delivery id at every attempt. A delivery
- * succeeds when the receiver answers 2xx.
+ * Delivers to webhooks at least once, with the same bytes and delivery ID on every attempt. A 2xx response counts as
+ * success.
  */
 export function createPostingStep(options: PostingOptions): WebhookStep {
   const closing = createClosing()
-  const gates = new Map<string, Gate>()
-  /** Webhooks that want no more, until the next start: then somebody has looked at them. */
-  const ended = new Set<string>()
+  const limiters = new Map<string, Limiter>()
+  /**
+   * Webhooks that returned 410. They stay disabled until a restart, which implies that an operator has checked them.
+   */
+  const disabled = new Set<string>()
   return {
     ...DELIVERY_OUTCOMES,
     async perform(effect) {
       const { target } = effect.data as { readonly target: string }
-      const gate = gates.get(target) ?? new Gate(DELIVERIES_AT_ONCE_MAX)
-      gates.set(target, gate)
+      const limiter = limiters.get(target) ?? new Limiter(DELIVERIES_AT_ONCE_MAX)
+      limiters.set(target, limiter)
       try {
-        await gate.pass(() => deliver(options, ended, effect, closing.signal))
+        await limiter.run(() => deliver(options, disabled, effect, closing.signal))
       } finally {
-        if (gate.isIdle) gates.delete(target)
+        if (limiter.isIdle) limiters.delete(target)
       }
       return () => ({ event: { type: 'DELIVERED' } })
     },
@@ -84,13 +91,13 @@ export function createPostingStep(options: PostingOptions): WebhookStep {
   }
 }
 
-/** One signed attempt. */
+/** Makes one signed attempt. */
 export function postSigned(
-  { secrets, clock, post }: Omit<PostingOptions, 'letterFor'>,
+  { secrets, clock, post }: Omit<PostingOptions, 'deliveryFor'>,
   { webhook, body }: Delivery,
   deliveryId: string,
   closing: AbortSignal,
-): Promise<Answer> {
+): Promise<DeliveryResult> {
   const headers = signedHeaders(secrets(), deliveryId, body, clock.wallMs())
   return withinDeliveryTime(clock, closing, signal =>
     postJson(post, { url: webhook.url, headers, body, signal }, clock),
@@ -103,37 +110,40 @@ export function deliveryIdOf(key: string): string {
 
 async function deliver(
   options: PostingOptions,
-  ended: Set<string>,
+  disabled: Set<string>,
   effect: Effect,
   closing: AbortSignal,
 ): Promise<void> {
   const deliveryId = deliveryIdOf(effect.key)
-  const letter = options.letterFor(effect, deliveryId)
-  const { webhook } = letter
-  if (ended.has(webhook.id)) throw unwanted(webhook)
-  const answer = await postSigned(options, letter, deliveryId, closing)
+  const delivery = options.deliveryFor(effect, deliveryId)
+  const { webhook } = delivery
+  if (disabled.has(webhook.id)) throw disabledError(webhook)
+  const answer = await postSigned(options, delivery, deliveryId, closing)
   options.onAttempt?.(answer.isTaken ? 'delivered' : 'failed')
   if (answer.isTaken) return
   if (answer.status !== 410) throw refused(webhook, answer)
-  ended.add(webhook.id)
-  throw unwanted(webhook, answer.said)
+  disabled.add(webhook.id)
+  throw disabledError(webhook, answer.said)
 }
 
-/** The path and query of a webhook's URL are its secret: only its host is told. */
-function refused({ id, url }: Webhook, { said, retryAfterMs, isPermanent }: Answer): KonorError {
-  const message = `delivery to webhook ${id} at ${url.host} failed: ${said}`
+/** Reports only the host, because the path and query of a webhook URL are secret. */
+function refused(
+  { id, url }: Webhook,
+  { said: outcome, retryAfterMs, isPermanent }: DeliveryResult,
+): KonorError {
+  const message = `delivery to webhook ${id} at ${url.host} failed: ${outcome}`
   if (isPermanent) return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }
   return new KonorError('KONOR_ANALYTICS_WEBHOOK', message, { details })
 }
 
-function unwanted({ id, url }: Webhook, said = 'it answered 410'): KonorError {
-  const message = `webhook ${id} at ${url.host} ${said.replace(/^it /, '')}: it is disabled until central restarts`
+function disabledError({ id, url }: Webhook, outcome = 'it answered 410'): KonorError {
+  const message = `webhook ${id} at ${url.host} ${outcome.replace(/^it /, '')}: it is disabled until central restarts`
   return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
 }
 
-/** Lets so many through at once; others wait in their order. The deliveries that the state may hold bound them. */
-class Gate {
+/** A FIFO semaphore. Its queue is bounded by the number of deliveries that the state can hold. */
+class Limiter {
   readonly #waiting: (() => void)[] = []
   readonly #width: number
   #free: number
@@ -147,7 +157,7 @@ class Gate {
     return this.#free === this.#width
   }
 
-  async pass<T>(work: () => Promise<T>): Promise<T> {
+  async run<T>(work: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--
     else await new Promise<void>(enter => this.#waiting.push(enter))
     try {

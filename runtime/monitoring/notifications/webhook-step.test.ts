@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
-import type { Delivery } from '../../../actors/alert/chart.ts'
+import type { Delivery } from '../../../actors/alert/statechart.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
@@ -20,20 +20,20 @@ import { createWebhookStep } from './webhook-step.ts'
 
 const SECRET = 'a secret of sixteen or more'
 
-interface Got {
+interface ReceivedRequest {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly body: string
 }
 
-/** A receiver that answers the given statuses, the last one for ever. */
+/** Starts a receiver that returns the given statuses in order, and then repeats the last one. */
 async function receive(t: ExecutionContext, statuses: readonly number[]) {
-  const got: Got[] = []
+  const received: ReceivedRequest[] = []
   const server = createServer((request, response) => {
     let body = ''
     request.setEncoding('utf8').on('data', (part: string) => (body += part))
     request.on('end', () => {
-      got.push({ headers: request.headers, body })
-      response.statusCode = statuses[got.length - 1] ?? statuses.at(-1) ?? 200
+      received.push({ headers: request.headers, body })
+      response.statusCode = statuses[received.length - 1] ?? statuses.at(-1) ?? 200
       response.setHeader('location', '/elsewhere').end('taken')
     })
   })
@@ -43,7 +43,10 @@ async function receive(t: ExecutionContext, statuses: readonly number[]) {
     server.closeAllConnections()
     server.close()
   })
-  return { got, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook?key=of-theirs` }
+  return {
+    got: received,
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook?key=of-theirs`,
+  }
 }
 
 function effectTo(target: string, key = 'webhook/1'): Effect {
@@ -77,13 +80,13 @@ function stepTo(url: string, post = postOverHttp, secrets = () => [SECRET]) {
   return { step, effect: effectTo(webhook.id) }
 }
 
-test('a receiver can tell who speaks: the signature covers time and body', async t => {
-  const { got, url } = await receive(t, [204])
+test('a receiver can verify the sender, and the signature covers time and body', async t => {
+  const { got: received, url } = await receive(t, [204])
   let secret = 'the one before a reload'
   const { step, effect } = stepTo(url, postOverHttp, () => [secret])
   secret = SECRET
   await step.perform(effect)
-  const [{ headers, body } = { headers: {}, body: '' }] = got
+  const [{ headers, body } = { headers: {}, body: '' }] = received
   const [, seconds, hex] = /^t=(\d+),v1=([0-9a-f]{64})$/.exec(String(headers['konor-signature'])) ?? []
   t.is(hex, createHmac('sha256', SECRET).update(`${seconds}.${body}`).digest('hex'))
   t.like(JSON.parse(body), {
@@ -94,8 +97,8 @@ test('a receiver can tell who speaks: the signature covers time and body', async
   })
 })
 
-test('each attempt carries the same bytes and the same id; what is not 2xx is to be tried again', async t => {
-  const { got, url } = await receive(t, [500, 302, 200])
+test('every attempt has the same bytes and ID, and a non-2xx response is retryable', async t => {
+  const { got: received, url } = await receive(t, [500, 302, 200])
   const { step, effect } = stepTo(url)
   for (const status of [500, 302]) {
     const error = await t.throwsAsync(step.perform(effect), { code: 'KONOR_ANALYTICS_WEBHOOK' })
@@ -104,24 +107,24 @@ test('each attempt carries the same bytes and the same id; what is not 2xx is to
     t.false(error?.message.includes('of-theirs'), 'a path or query may be a secret')
   }
   await step.perform(effect)
-  t.is(got.length, 3, 'no redirect was followed')
-  t.is(new Set(got.map(({ body }) => body)).size, 1)
-  t.is(new Set(got.map(({ headers }) => headers['konor-delivery'])).size, 1)
+  t.is(received.length, 3, 'no redirect was followed')
+  t.is(new Set(received.map(({ body }) => body)).size, 1)
+  t.is(new Set(received.map(({ headers }) => headers['konor-delivery'])).size, 1)
 })
 
-test('a leader that reads the delivery from its stored form sends the same bytes as the one that folded it', async t => {
-  const { got, url } = await receive(t, [200])
+test('a delivery read from its stored form has the same bytes as on the original leader', async t => {
+  const { got: received, url } = await receive(t, [200])
   const { step, effect } = stepTo(url)
   const evidence = { silent: 4, members: 5, nodes: ['n1'] }
   const data = { ...(effect.data as object), evidence } as unknown as CborValue
   await step.perform({ ...effect, data })
   await step.perform({ ...effect, data: decodeCbor(encodeCanonical(data)) as CborValue })
-  const [first, second] = got.map(({ body }) => body)
+  const [first, second] = received.map(({ body }) => body)
   t.is(first, second)
 })
 
-test('the headers are those of Standard Webhooks, signed with every secret', t => {
-  // The example of the specification's own libraries.
+test('the headers follow Standard Webhooks and are signed with every secret', t => {
+  // The test vector from the specification's reference libraries.
   const secret = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw'
   const headers = signedHeaders(
     [secret, SECRET],
@@ -135,12 +138,12 @@ test('the headers are those of Standard Webhooks, signed with every secret', t =
   t.regex(second ?? '', /^v1,[\w+/]{43}=$/)
 })
 
-test('410 ends what a webhook gets, and Retry-After is heeded', async t => {
+test('a 410 response disables the webhook, and Retry-After is honored', async t => {
   const webhook = webhookOf('https://alerts.example/')
   const clock = new VirtualClock()
   const answers = [{ status: 429, retryAfter: '120' }, { status: 410 }]
-  let asked = 0
-  const post = () => Promise.resolve(answers[asked++] ?? { status: 200 })
+  let requests = 0
+  const post = () => Promise.resolve(answers[requests++] ?? { status: 200 })
   const step = createWebhookStep({
     webhooks: [webhook],
     secrets: () => [SECRET],
@@ -152,10 +155,10 @@ test('410 ends what a webhook gets, and Retry-After is heeded', async t => {
   t.like(busy, { details: { retryAfterMs: 120_000 } })
   for (const key of ['webhook/1', 'webhook/2'])
     await t.throwsAsync(step.perform(effectTo(webhook.id, key)), { code: 'KONOR_ANALYTICS_WEBHOOK_GONE' })
-  t.is(asked, 2)
+  t.is(requests, 2)
 })
 
-test('a webhook that is no longer configured is given up at once', async t => {
+test('a delivery to a webhook that is no longer configured fails permanently', async t => {
   const { step } = stepTo('http://127.0.0.1:9/')
   const error = await t.throwsAsync(step.perform(effectTo('another')), {
     code: 'KONOR_ANALYTICS_WEBHOOK_GONE',
@@ -164,10 +167,10 @@ test('a webhook that is no longer configured is given up at once', async t => {
   t.like(step.failed(effectTo('another'), error), { type: 'UNDELIVERED' })
 })
 
-test('a receiver that never answers is cut off; only a few are talked to at once', async t => {
+test('an unresponsive receiver times out, and concurrent deliveries are limited', async t => {
   const clock = new VirtualClock()
   const webhook = webhookOf('https://alerts.example/')
-  let under = 0
+  let inFlight = 0
   const step = createWebhookStep({
     webhooks: [webhook],
     secrets: () => [SECRET],
@@ -175,7 +178,7 @@ test('a receiver that never answers is cut off; only a few are talked to at once
     clock,
     post: ({ signal }) =>
       new Promise((_, reject) => {
-        under++
+        inFlight++
         signal.addEventListener('abort', () => reject(new Error('cut off')))
       }),
   })
@@ -183,14 +186,14 @@ test('a receiver that never answers is cut off; only a few are talked to at once
     step.perform(effectTo(webhook.id, `webhook/${index}`)),
   )
   const results = Promise.allSettled(performed)
-  await pollUntil('the first are under way', () => under === DELIVERIES_AT_ONCE_MAX)
+  await pollUntil('the first are under way', () => inFlight === DELIVERIES_AT_ONCE_MAX)
   clock.advanceBy(DELIVERY_TIMEOUT_MS)
-  await pollUntil('the next one is', () => under === DELIVERIES_AT_ONCE_MAX + 1)
+  await pollUntil('the next one is', () => inFlight === DELIVERIES_AT_ONCE_MAX + 1)
   step.close()
   t.true((await results).every(({ status }) => status === 'rejected'))
 })
 
-test('only what stays on the machine may go without TLS, and nothing carries credentials', t => {
+test('only loopback URLs may omit TLS, and no URL may contain credentials', t => {
   for (const url of [
     'https://alerts.example/x',
     'http://localhost:1/',

@@ -1,4 +1,4 @@
-import type { Delivery } from '../../../actors/alert/chart.ts'
+import type { Delivery } from '../../../actors/alert/statechart.ts'
 import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -14,16 +14,16 @@ import {
 } from './posting-step.ts'
 import type { Webhook } from '../../lib/webhook/webhook.ts'
 
-export interface WebhookStepOptions extends Omit<PostingOptions, 'letterFor'> {
+export interface WebhookStepOptions extends Omit<PostingOptions, 'deliveryFor'> {
   readonly webhooks: readonly Webhook[]
   readonly cluster: () => string
 }
 
-/** Delivers alerts to the webhooks that the operator named. */
+/** Delivers alerts to the webhooks that the operator configured. */
 export function createWebhookStep({ webhooks, cluster, ...options }: WebhookStepOptions): WebhookStep {
   return createPostingStep({
     ...options,
-    letterFor({ data }, deliveryId) {
+    deliveryFor({ data }, deliveryId) {
       const delivery = data as unknown as Delivery
       const webhook = webhooks.find(({ id }) => id === delivery.target)
       if (webhook === undefined)
@@ -36,38 +36,43 @@ export function createWebhookStep({ webhooks, cluster, ...options }: WebhookStep
   })
 }
 
-/** Sends each webhook one `alert.test`, in the form of an alert. */
+/** Sends each webhook one `alert.test` event in the alert format. */
 export function testWebhooks(
   options: WebhookStepOptions,
   summary: string,
 ): Promise<readonly AlertTestView[]> {
   const atMs = options.clock.wallMs()
-  const words = {
+  const fields = {
     id: `test/${CLUSTER}`,
     kind: 'test',
     subject: CLUSTER,
     severity: 'warning',
     summary,
   } as const
-  const test = { ...words, evidence: {}, atMs, raisedAtMs: atMs, raisedSeq: 0, reason: null }
+  const test = { ...fields, evidence: {}, atMs, raisedAtMs: atMs, raisedSeq: 0, reason: null }
   return Promise.all(
     options.webhooks.map(async webhook => {
       const id = deliveryIdOf(`test/${atMs}/${webhook.id}`)
       const body = bodyOf({ ...test, event: 'alert.test' }, id, options.cluster())
-      const { isTaken, said } = await postSigned(options, { webhook, body }, id, createClosing().signal)
+      const { isTaken, said: outcome } = await postSigned(
+        options,
+        { webhook, body },
+        id,
+        createClosing().signal,
+      )
       return {
         receiver: `${webhook.id} at ${webhook.url.host}`,
         type: 'webhook',
         taken: isTaken,
-        answer: said,
+        answer: outcome,
       }
     }),
   )
 }
 
-type Told = Omit<Delivery, 'target' | 'event'> & { readonly event: Delivery['event'] | 'alert.test' }
+type AlertPayload = Omit<Delivery, 'target' | 'event'> & { readonly event: Delivery['event'] | 'alert.test' }
 
-function bodyOf(delivery: Told, deliveryId: string, cluster: string): string {
+function bodyOf(delivery: AlertPayload, deliveryId: string, cluster: string): string {
   const { event, kind, subject, severity, summary, evidence, atMs, raisedAtMs, raisedSeq, reason } = delivery
   return JSON.stringify({
     delivery: deliveryId,
@@ -76,13 +81,13 @@ function bodyOf(delivery: Told, deliveryId: string, cluster: string): string {
     cluster,
     alert: {
       id: delivery.id,
-      // One occurrence: what is raised and what is cleared belong together by it.
+      // Correlates the raise and clear events of one occurrence.
       occurrence: raisedSeq,
       kind,
       subject,
       severity,
       summary,
-      // In the order of its stored form: a later leader reads it from there, and the bytes must be the same.
+      // Use canonical key order. A later leader reads the stored form and must send identical bytes.
       evidence: decodeCbor(encodeCanonical(evidence)),
       raisedAt: new Date(raisedAtMs).toISOString(),
       ...(reason === null ? {} : { reason }),

@@ -24,7 +24,7 @@ function blobOf(sizeBytes: number): { bytes: Uint8Array; digest: Digest } {
   return { bytes, digest: digestOfBytes(bytes) }
 }
 
-/** A fetcher and a server with memory links between them; `cutAfter` ends a link after that many chunks. */
+/** Connects a fetcher and a server over memory links. `cutAfter` closes each link after that many chunks. */
 async function createWorld(blobs: readonly Uint8Array[], cutAfter: readonly number[] = []) {
   const held = new Map(blobs.map(bytes => [digestOfBytes(bytes), bytes]))
   const transport = createMemoryTransport()
@@ -73,7 +73,7 @@ async function createWorld(blobs: readonly Uint8Array[], cutAfter: readonly numb
       if (cutAt !== undefined && !ended) linkUp().catch(onRedialFailed)
     })
   }
-  /** Only an attempt that the end of the test overtook may fail. */
+  /** Only an attempt that outlives the test may fail. */
   function onRedialFailed(error: unknown): void {
     if (!ended) throw error
   }
@@ -81,7 +81,7 @@ async function createWorld(blobs: readonly Uint8Array[], cutAfter: readonly numb
   return { fetcher, linkUp, close, chunks: () => chunks }
 }
 
-test('blobs of any size arrive whole, and a link that breaks costs only what was on its way', async t => {
+test('blobs of any size arrive intact, and a broken link loses only the chunks in flight', async t => {
   const size = fc.oneof(
     fc.constantFrom(0, 1, LINK_CHUNK_BYTES - 1, LINK_CHUNK_BYTES, LINK_CHUNK_BYTES + 1, 5 * LINK_CHUNK_BYTES),
     fc.nat(20 * LINK_CHUNK_BYTES),
@@ -107,25 +107,25 @@ test('blobs of any size arrive whole, and a link that breaks costs only what was
   )
 })
 
-test('a bundle of 16 MiB asks for a few chunks at a time', async t => {
+test('a 16 MiB bundle is requested a few chunks at a time', async t => {
   const { bytes, digest } = blobOf(16 * 1024 * 1024)
   const fetcher = createBlobFetcher()
-  const asked: number[] = []
-  fetcher.linkUp({ send: message => asked.push(fetchOf(message).offset) > 0, drained: async () => {} })
+  const requested: number[] = []
+  fetcher.linkUp({ send: message => requested.push(fetchOf(message).offset) > 0, drained: async () => {} })
   const result = fetcher.fetch(digest, bytes.length)
   t.deepEqual(
-    asked,
+    requested,
     [0, 1, 2, 3].map(index => index * LINK_CHUNK_BYTES),
   )
   for (let offset = 0; offset < bytes.length; offset += LINK_CHUNK_BYTES) {
     fetcher.onChunk(chunkOf(bytes, digest, offset))
-    t.true(asked.length * LINK_CHUNK_BYTES - offset <= (BLOB_WINDOW_CHUNKS + 1) * LINK_CHUNK_BYTES)
+    t.true(requested.length * LINK_CHUNK_BYTES - offset <= (BLOB_WINDOW_CHUNKS + 1) * LINK_CHUNK_BYTES)
   }
   t.is(digestOfBytes(await result), digest)
-  t.is(asked.length, bytes.length / LINK_CHUNK_BYTES)
+  t.is(requested.length, bytes.length / LINK_CHUNK_BYTES)
 })
 
-test('damage, a false size and a refusal end the transfer with their codes', async t => {
+test('corruption, a wrong size and a rejection each fail the transfer with their code', async t => {
   const { bytes, digest } = blobOf(1_000)
   const link = { send: () => true, drained: async () => {} }
   const attempt = () => {
@@ -156,22 +156,22 @@ test('damage, a false size and a refusal end the transfer with their codes', asy
   await t.throwsAsync(stopped.result, { code: 'KONOR_LINK_BLOB_ABORTED' })
 })
 
-test('a blob that is not there is refused, not waited for', async t => {
+test('a missing blob is rejected immediately', async t => {
   const world = await createWorld([])
   await world.linkUp()
   await t.throwsAsync(world.fetcher.fetch(blobOf(10).digest, 10), { code: 'KONOR_LINK_BLOB_REFUSED' })
   await world.close()
 })
 
-test('transfers at once are bounded, and one blob asked for twice is fetched once', async t => {
+test('limits concurrent transfers and deduplicates fetches of the same blob', async t => {
   const fetcher = createBlobFetcher()
-  const asked: Digest[] = []
-  fetcher.linkUp({ send: message => asked.push(fetchOf(message).digest) > 0, drained: async () => {} })
+  const requested: Digest[] = []
+  fetcher.linkUp({ send: message => requested.push(fetchOf(message).digest) > 0, drained: async () => {} })
   const digests = Array.from({ length: BLOB_TRANSFERS_MAX + BLOB_TRANSFERS_WAITING_MAX }, (_, index) =>
     digestOfBytes(Uint8Array.of(index & 0xff, index >> 8)),
   )
   const results = digests.map(digest => fetcher.fetch(digest, 10))
-  t.is(new Set(asked).size, BLOB_TRANSFERS_MAX)
+  t.is(new Set(requested).size, BLOB_TRANSFERS_MAX)
   t.true(fetcher.fetch(digests[0] as Digest, 10) === results[0])
   await t.throwsAsync(fetcher.fetch(blobOf(3).digest, 3), { code: 'KONOR_LINK_BLOB_BUSY' })
   for (const digest of digests) fetcher.abort(digest)
@@ -179,27 +179,27 @@ test('transfers at once are bounded, and one blob asked for twice is fetched onc
   t.true(outcomes.every(({ status }) => status === 'rejected'))
 })
 
-test('a full queue makes both halves wait, and they go on when it drained', async t => {
+test('both sides wait on a full queue and resume when it drains', async t => {
   const { bytes, digest } = blobOf(10)
   const fetcher = createBlobFetcher()
-  const gate = createGate()
+  const latch = createLatch()
   const requests: FetchMessage[] = []
   fetcher.linkUp({
-    send: message => gate.isOpen && requests.push(fetchOf(message)) > 0,
-    drained: () => gate.opened,
+    send: message => latch.isOpen && requests.push(fetchOf(message)) > 0,
+    drained: () => latch.opened,
   })
   const result = fetcher.fetch(digest, bytes.length)
   t.is(requests.length, 0)
-  gate.open()
-  await gate.opened
+  latch.open()
+  await latch.opened
   await new Promise(resolve => setImmediate(resolve))
   t.is(requests.length, 1)
 
   const sent: CentralMessage[] = []
-  const serverGate = createGate()
+  const serverLatch = createLatch()
   const link: Pick<Link, 'send' | 'drained'> = {
-    send: message => serverGate.isOpen && sent.push(decodeCentralMessage(message) as CentralMessage) > 0,
-    drained: () => serverGate.opened,
+    send: message => serverLatch.isOpen && sent.push(decodeCentralMessage(message) as CentralMessage) > 0,
+    drained: () => serverLatch.opened,
   }
   const served = createBlobServer({ getBlob: async () => bytes, onError() {} }).serve(
     link,
@@ -207,22 +207,22 @@ test('a full queue makes both halves wait, and they go on when it drained', asyn
   )
   await new Promise(resolve => setImmediate(resolve))
   t.is(sent.length, 0)
-  serverGate.open()
+  serverLatch.open()
   await served
   const [chunk] = sent
   if (chunk?.t === 'chunk') fetcher.onChunk(chunk)
   t.deepEqual([...(await result)], [...bytes])
 })
 
-test('a chunk counts once and at its place, and a link that was full when it broke holds up no other', async t => {
+test('ignores duplicate or out-of-order chunks, and a full link that breaks does not block the next', async t => {
   const { bytes, digest } = blobOf(3 * LINK_CHUNK_BYTES)
   const fetcher = createBlobFetcher()
   fetcher.linkUp({ send: () => false, drained: () => new Promise(() => {}) })
   const result = fetcher.fetch(digest, bytes.length)
   fetcher.linkDown()
-  const asked: number[] = []
-  fetcher.linkUp({ send: message => asked.push(fetchOf(message).offset) > 0, drained: async () => {} })
-  t.deepEqual(asked, [0, LINK_CHUNK_BYTES, 2 * LINK_CHUNK_BYTES])
+  const requested: number[] = []
+  fetcher.linkUp({ send: message => requested.push(fetchOf(message).offset) > 0, drained: async () => {} })
+  t.deepEqual(requested, [0, LINK_CHUNK_BYTES, 2 * LINK_CHUNK_BYTES])
   for (const offset of [
     0,
     0,
@@ -237,13 +237,13 @@ test('a chunk counts once and at its place, and a link that was full when it bro
   t.deepEqual(await result, bytes)
 })
 
-test('a peer that asks for more than it may is refused, and a failing store is told', async t => {
+test('rejects a peer with too many pending fetches, and reports a failing store', async t => {
   const { digest } = blobOf(5)
-  const gate = createGate()
+  const latch = createLatch()
   const sent: (CentralMessage | undefined)[] = []
   const errors: unknown[] = []
   const server = createBlobServer({
-    getBlob: () => gate.opened.then(() => Promise.reject(new Error('disk'))),
+    getBlob: () => latch.opened.then(() => Promise.reject(new Error('disk'))),
     onError: error => errors.push(error),
   })
   const link = {
@@ -255,7 +255,7 @@ test('a peer that asks for more than it may is refused, and a failing store is t
   )
   t.is(sent.length, 3)
   t.like(sent[0], { t: 'refused', code: 'KONOR_LINK_BLOB_BUSY', about: digest })
-  gate.open()
+  latch.open()
   await Promise.all(served)
   t.is(sent.length, LINK_FETCHES_MAX + 3)
   t.is(errors.length, LINK_FETCHES_MAX)
@@ -272,21 +272,21 @@ function chunkOf(blob: Uint8Array, digest: Digest, offset: number) {
   return { t: 'chunk', digest, offset, sizeBytes: blob.length, bytes } as const
 }
 
-function createGate() {
+function createLatch() {
   let open: () => void = () => {}
   const opened = new Promise<void>(resolve => (open = resolve))
-  const gate = {
+  const latch = {
     isOpen: false,
     opened,
     open() {
-      gate.isOpen = true
+      latch.isOpen = true
       open()
     },
   }
-  return gate
+  return latch
 }
 
-test('blobs that came unasked need no link, as many as are kept', async t => {
+test('serves unsolicited blobs without a link, up to the cache limit', async t => {
   const fetcher = createBlobFetcher()
   for (let size = 1; size <= BLOBS_OFFERED_MAX + 1; size++) fetcher.offer(blobOf(size).bytes)
   t.deepEqual(await fetcher.fetch(blobOf(2).digest, 2), blobOf(2).bytes)

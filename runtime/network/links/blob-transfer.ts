@@ -1,4 +1,4 @@
-// Blobs in chunks over a link: the side that fetches, then the side that serves.
+// Chunked blob transfer over a link: first the fetching side, then the serving side.
 
 import { createHash } from 'node:crypto'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -8,31 +8,31 @@ import { encodeAgentMessage, encodeCentralMessage } from './link-codec.ts'
 import { LINK_BLOB_BYTES_MAX } from './message-bounds.ts'
 import type { CentralMessage, ChunkMessage, FetchMessage, Refused } from './protocol.ts'
 
-/** Chunks that are asked for and have not come, of one transfer: other messages wait behind 256 KiB at most. */
+/** Flow control window: the chunks in flight per transfer. Other messages wait behind at most 256 KiB. */
 export const BLOB_WINDOW_CHUNKS = 4
-/** Transfers at once; each holds the memory of its blob. Others wait their turn. */
+/** Maximum concurrent transfers, each of which holds its blob in memory. Others are queued. */
 export const BLOB_TRANSFERS_MAX = 2
-/** Transfers that wait; more are refused with `KONOR_LINK_BLOB_BUSY`. */
+/** Maximum queued transfers. Further ones fail with `KONOR_LINK_BLOB_BUSY`. */
 export const BLOB_TRANSFERS_WAITING_MAX = 1_024
 
-/** Blobs that came unasked and wait for their `fetch`; of more, those that came last. */
+/** Maximum number of unsolicited blobs retained for a later `fetch`. The oldest is evicted first. */
 export const BLOBS_OFFERED_MAX = 64
 
 export interface BlobFetcher {
   /**
-   * The bytes of a blob, their digest verified. It waits for a link, goes on where it was when a link is replaced, and
-   * shares a transfer that runs already. Rejects with `KONOR_LINK_BLOB_REFUSED`, `…_DAMAGED`, `…_BUSY`, `…_ABORTED`.
+   * Fetches a blob and verifies its digest. Waits for a link, resumes when the link is replaced, and joins a running
+   * transfer of the same blob. Rejects with `KONOR_LINK_BLOB_REFUSED`, `…_DAMAGED`, `…_BUSY` or `…_ABORTED`.
    */
   fetch(digest: Digest, sizeBytes: number): Promise<Uint8Array>
-  /** A small blob came unasked: the next `fetch` of it needs no transfer. */
+  /** Stores a small unsolicited blob, so that its next `fetch` needs no transfer. */
   offer(bytes: Uint8Array): void
-  /** Ends a transfer whose blob is not wanted any more. */
+  /** Cancels the transfer of a blob that is no longer needed. */
   abort(digest: Digest): void
-  /** A link is up: what is missing is asked for through it. */
+  /** Requests the missing chunks over a new link. */
   linkUp(link: Pick<Link, 'send' | 'drained'>): void
   linkDown(): void
   onChunk(message: ChunkMessage): void
-  /** True when the refusal was about a transfer of this fetcher. */
+  /** Returns true if the rejection concerns a transfer of this fetcher. */
   onRefused(message: Refused): boolean
 }
 
@@ -42,27 +42,25 @@ interface Transfer {
   readonly result: Promise<Uint8Array>
   readonly resolve: (bytes: Uint8Array) => void
   readonly reject: (error: Error) => void
-  /** Taken when its turn comes. */
+  /** Allocated when the transfer starts. */
   bytes: Uint8Array | undefined
   readonly hash: ReturnType<typeof createHash>
-  /**
-   * Chunks arrive in order: everything before `receivedBytes` is there, everything before `askedBytes` is asked for.
-   */
+  /** Chunks arrive in order. Bytes before `receivedBytes` have arrived, and bytes before `askedBytes` are requested. */
   receivedBytes: number
   askedBytes: number
 }
 
-/** The asking half of blob transfers, for the one link that an agent has at a time. */
+/** Creates the fetching side of blob transfers, for an agent's single current link. */
 export function createBlobFetcher(): BlobFetcher {
   return new Fetcher()
 }
 
 class Fetcher implements BlobFetcher {
-  /** In the order of their `fetch`; the first `BLOB_TRANSFERS_MAX` run. */
+  /** In `fetch` order. The first `BLOB_TRANSFERS_MAX` are active. */
   readonly #transfers = new Map<Digest, Transfer>()
   readonly #offered = new Map<Digest, Uint8Array>()
   #link: Pick<Link, 'send' | 'drained'> | undefined
-  #waitsForRoom = false
+  #isWaitingForDrain = false
 
   fetch(digest: Digest, sizeBytes: number): Promise<Uint8Array> {
     const offered = this.#offered.get(digest)
@@ -74,12 +72,12 @@ class Fetcher implements BlobFetcher {
     if (refusal !== undefined) return Promise.reject(refusal)
     const transfer = createTransfer(digest, sizeBytes)
     this.#transfers.set(digest, transfer)
-    this.#ask()
+    this.#requestChunks()
     return transfer.result
   }
 
   offer(bytes: Uint8Array): void {
-    // A copy, so that it does not hold the buffer of the whole message.
+    // Copy, to avoid retaining the buffer of the whole message.
     this.#offered.set(digestOfBytes(bytes), new Uint8Array(bytes))
     const [oldest] = this.#offered.keys()
     if (oldest !== undefined && this.#offered.size > BLOBS_OFFERED_MAX) this.#offered.delete(oldest)
@@ -93,9 +91,9 @@ class Fetcher implements BlobFetcher {
 
   linkUp(link: Pick<Link, 'send' | 'drained'>): void {
     this.#link = link
-    this.#waitsForRoom = false
+    this.#isWaitingForDrain = false
     for (const transfer of this.#transfers.values()) transfer.askedBytes = transfer.receivedBytes
-    this.#ask()
+    this.#requestChunks()
   }
 
   linkDown(): void {
@@ -104,7 +102,7 @@ class Fetcher implements BlobFetcher {
 
   onChunk(message: ChunkMessage): void {
     const transfer = this.#transfers.get(message.digest)
-    // A chunk that nobody waits for is the late answer to a transfer that was stopped.
+    // An unexpected chunk is a late response to an aborted transfer.
     if (transfer === undefined || message.offset !== transfer.receivedBytes) return
     if (transfer.askedBytes <= message.offset) return
     const expectedBytes = Math.min(LINK_CHUNK_BYTES, transfer.sizeBytes - message.offset)
@@ -114,7 +112,7 @@ class Fetcher implements BlobFetcher {
     transfer.bytes.set(message.bytes, message.offset)
     transfer.hash.update(message.bytes)
     transfer.receivedBytes += message.bytes.length
-    if (transfer.receivedBytes < transfer.sizeBytes) return this.#ask()
+    if (transfer.receivedBytes < transfer.sizeBytes) return this.#requestChunks()
     const isWhole = transfer.hash.digest('hex') === transfer.digest
     this.#end(transfer, isWhole ? undefined : damaged(transfer, 'digest mismatch'))
   }
@@ -128,30 +126,30 @@ class Fetcher implements BlobFetcher {
     return true
   }
 
-  #ask(): void {
+  #requestChunks(): void {
     let running = 0
     for (const transfer of this.#transfers.values()) {
-      if (this.#link === undefined || this.#waitsForRoom || ++running > BLOB_TRANSFERS_MAX) return
-      this.#askFor(transfer, this.#link)
+      if (this.#link === undefined || this.#isWaitingForDrain || ++running > BLOB_TRANSFERS_MAX) return
+      this.#requestChunksOf(transfer, this.#link)
     }
   }
 
-  #askFor(transfer: Transfer, link: Pick<Link, 'send' | 'drained'>): void {
+  #requestChunksOf(transfer: Transfer, link: Pick<Link, 'send' | 'drained'>): void {
     const untilBytes = transfer.receivedBytes + BLOB_WINDOW_CHUNKS * LINK_CHUNK_BYTES
-    // An empty blob still needs one chunk: the peer must say that it has it.
+    // An empty blob still needs one chunk, to confirm that the peer has it.
     while (transfer.askedBytes < Math.min(untilBytes, Math.max(1, transfer.sizeBytes))) {
       const message = { t: 'fetch', digest: transfer.digest, offset: transfer.askedBytes } as const
-      if (!link.send(encodeAgentMessage(message))) return this.#waitForRoom(link)
+      if (!link.send(encodeAgentMessage(message))) return this.#waitForDrain(link)
       transfer.askedBytes += LINK_CHUNK_BYTES
     }
   }
 
-  #waitForRoom(link: Pick<Link, 'send' | 'drained'>): void {
-    this.#waitsForRoom = true
+  #waitForDrain(link: Pick<Link, 'send' | 'drained'>): void {
+    this.#isWaitingForDrain = true
     void link.drained().then(() => {
       if (this.#link !== link) return
-      this.#waitsForRoom = false
-      this.#ask()
+      this.#isWaitingForDrain = false
+      this.#requestChunks()
     })
   }
 
@@ -159,7 +157,7 @@ class Fetcher implements BlobFetcher {
     this.#transfers.delete(transfer.digest)
     if (error === undefined) transfer.resolve(transfer.bytes ?? new Uint8Array(0))
     else transfer.reject(error)
-    this.#ask()
+    this.#requestChunks()
   }
 }
 
@@ -205,13 +203,16 @@ function deferred<T>() {
   return { promise, resolve, reject }
 }
 
-/** Fetches of one link that wait for their answer; a peer that asks for more is refused. */
+/** Maximum pending fetches per link. Further ones are rejected. */
 export const LINK_FETCHES_MAX = 16
 
 export interface BlobServerOptions {
-  /** The blob of that digest, undefined when there is none. Asked for each chunk: it should keep what it read last. */
+  /**
+   * Returns the blob, or undefined if it does not exist. It is called for each chunk, so it should cache the last
+   * result.
+   */
   readonly getBlob: (digest: Digest) => Promise<Uint8Array | undefined>
-  /** Told of each `getBlob` that failed; the peer only hears that the blob cannot be read now. */
+  /** Called for each failed `getBlob`. The peer learns only that the blob cannot be read. */
   readonly onError: (error: unknown, digest: Digest) => void
 }
 
@@ -219,20 +220,20 @@ export type Withhold = (blob: Uint8Array) => Pick<Refused, 'code' | 'message'> |
 
 export interface BlobServer {
   /**
-   * Answers one `fetch` with one `chunk` or a `refused` about the digest; `withhold` says why this peer may not have
-   * the blob. Resolves when the answer is queued.
+   * Responds to one `fetch` with a `chunk`, or with a `refused` about the digest. `withhold` returns a reason if this
+   * peer may not have the blob. Resolves when the response is queued.
    */
   serve(link: Pick<Link, 'send' | 'drained'>, message: FetchMessage, withhold?: Withhold): Promise<void>
 }
 
 /**
- * The giving half of blob transfers, one for all links. It keeps nothing about a transfer: each fetch names its offset,
- * so a transfer goes on over another link, or with another central.
+ * Creates the serving side of blob transfers, shared by all links. It is stateless: each fetch includes its offset, so
+ * a transfer can resume over another link or with another central.
  */
 export function createBlobServer(options: BlobServerOptions): BlobServer {
   const queues = new WeakMap<object, { waiting: number; last: Promise<void> }>()
 
-  async function answer(
+  async function respond(
     link: Pick<Link, 'send' | 'drained'>,
     message: FetchMessage,
     withhold: Withhold | undefined,
@@ -274,8 +275,8 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
         return
       }
       queue.waiting++
-      // One answer after the other: chunks leave in the order they were asked for, and wait for room in the queue.
-      const mine = queue.last.then(() => answer(link, message, withhold))
+      // Respond sequentially, so that chunks leave in request order and respect the queue's backpressure.
+      const mine = queue.last.then(() => respond(link, message, withhold))
       queue.last = mine.then(
         () => void queue.waiting--,
         () => void queue.waiting--,

@@ -7,21 +7,21 @@ import {
 } from './message-bounds.ts'
 import type { AppReport } from './protocol.ts'
 
-/** Characters of a text take at most so many bytes; half of a message is left for what is around them. */
+/** Maximum encoded bytes per character. Text may fill half of a message, and the rest is reserved for framing. */
 const BYTES_PER_CHARACTER = 3
 const TEXT_BYTES_MAX = LINK_MESSAGE_BYTES_MAX / 2
 
-/** At most `lengthMax` characters. A cut shows as `…`, and leaves no half of a surrogate pair. */
+/** Truncates text to `lengthMax` characters, ending in `…`, without leaving half of a surrogate pair. */
 export function clipText(text: string, lengthMax: number): string {
   return text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1).toWellFormed()}…`
 }
 
-/** A reason for people as a message can carry it. */
+/** Truncates a human-readable reason to fit in a message. */
 export function clipReason(text: string): string {
   return clipText(text.toWellFormed(), LINK_REASON_LENGTH_MAX)
 }
 
-/** Applications as one message can carry them: long texts are cut, and services are left out before applications. */
+/** Shrinks application reports to fit in one message. Truncates long texts, and omits services before applications. */
 export function clipApps(apps: readonly AppReport[]): readonly AppReport[] {
   const clipped = apps.slice(0, LINK_APPS_MAX).map(app => ({
     ...app,

@@ -18,17 +18,17 @@ const GOLDEN =
   '8e5ac8c605c1e4043e23b2561a94d52f20dec33c4f4b83aac96cc52a54dbc4d6' +
   '439cbd2a88013a05f91c33b8dee3964ef8d2c08cc312f39e2d7da1a9afe7990f'
 
-test('what central signed verifies with its pinned key, and is the same each time', t => {
+test('a signature verifies with the pinned key and is deterministic', t => {
   const sign = createCommittedSigner(secretKey)
   const signature = sign(STATEMENT)
   t.is(signature.length, 64)
   t.deepEqual(sign({ ...STATEMENT }), signature)
   t.true(verifyCommitted(publicKey, STATEMENT, signature))
-  // Pinned: other implementations verify these bytes.
+  // Golden value. Other implementations verify these bytes.
   t.is(Buffer.from(signature).toString('hex'), GOLDEN)
 })
 
-test('another word, another key or another signature does not verify', t => {
+test('verification fails for a different statement, key or signature', t => {
   const signature = createCommittedSigner(secretKey)(STATEMENT)
   const altered: Partial<CommittedStatement>[] = [
     { cluster: 'c2' },

@@ -6,7 +6,7 @@ import type { Generation } from '../../../actors/vocabulary/revision.ts'
 const STATEMENT_VERSION = 1
 const SEED_BYTES = 32
 
-/** What central says of a group when it signs: this it has committed, by then and in that order of commands. */
+/** The statement that central signs: the group has committed this revision, as of this timeline and epoch. */
 export interface CommittedStatement extends Generation {
   readonly cluster: string
   readonly group: string
@@ -14,16 +14,19 @@ export interface CommittedStatement extends Generation {
   readonly epoch: number
 }
 
-/** Signs what was committed with the key that agents pin: 64 bytes, Ed25519 (RFC 8032). The same for the same words. */
+/**
+ * Signs a committed revision with the key that agents pin. Returns a deterministic 64-byte Ed25519 signature (RFC
+ * 8032).
+ */
 export type SignCommitted = (statement: CommittedStatement) => Uint8Array
 
-/** A signer that holds the key; `secretKey` is the seed and the public key, 64 bytes, as links have it. */
+/** Creates a signer. `secretKey` is the 64-byte seed and public key, in the format that links use. */
 export function createCommittedSigner(secretKey: Uint8Array): SignCommitted {
   const key = privateKeyOf('Ed25519', secretKey.subarray(0, SEED_BYTES))
   return statement => Uint8Array.from(sign(null, bytesOf(statement), key))
 }
 
-/** Whether the holder of `publicKey` signed just this statement. */
+/** Whether the holder of `publicKey` signed exactly this statement. */
 export function verifyCommitted(
   publicKey: Uint8Array,
   statement: CommittedStatement,
@@ -33,12 +36,12 @@ export function verifyCommitted(
 }
 
 /**
- * The canonical CBOR map that is signed. The same key proves a member's records of gossip, which are lists: no
- * sentence of one kind can be taken for one of the other.
+ * Returns the canonical CBOR map that is signed. The same key signs gossip member records, which are lists, so the two
+ * cannot be confused (domain separation).
  */
 function bytesOf(statement: CommittedStatement): Uint8Array {
   const { cluster, group, timeline, epoch, revision, digest, sizeBytes } = statement
   const order = { timeline, epoch }
-  const words = { v: STATEMENT_VERSION, kind: 'committed', cluster, group }
-  return encodeCanonical({ ...words, ...order, revision, digest, sizeBytes })
+  const header = { v: STATEMENT_VERSION, kind: 'committed', cluster, group }
+  return encodeCanonical({ ...header, ...order, revision, digest, sizeBytes })
 }

@@ -14,17 +14,17 @@ import {
 } from './link.ts'
 import { createKeyPair } from './secret-stream.ts'
 
-/** What an adapter gives to be tested: a fresh transport and an address on which it finds a free place. */
+/** An adapter under test: a fresh transport, and an address that selects a free port. */
 export interface LinkFixture {
   readonly transport: LinkTransport
   readonly address: string
-  /** Links at once that must not mix; fewer where each of them is found first. */
-  readonly crowd?: number
+  /** Number of concurrent links to test. Use fewer if each one needs peer discovery. */
+  readonly concurrentLinks?: number
 }
 
 type DeclareTest = (title: string, run: (t: ExecutionContext) => Promise<void>) => void
 
-/** Registers the tests that every adapter of the link port must pass. */
+/** Registers the conformance tests for an adapter of the link port. */
 export function testLinkConformance(test: DeclareTest, name: string, createFixture: () => LinkFixture): void {
   const each = (title: string, run: (t: ExecutionContext, world: World) => Promise<void>): void =>
     test(`${name}: ${title}`, async t => {
@@ -97,7 +97,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     const quickLink = await world.dial(new Inbox())
     const message = patterned(64 * 1024)
     let sent = 0
-    // The kernel may take megabytes on its way; past that and the bound of the queue `send` must refuse.
+    // The kernel may buffer megabytes. Beyond that and the queue limit, `send` must return false.
     while (slowLink.send(message)) {
       sent++
       if (sent % 16 === 0) await turn()
@@ -259,7 +259,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
 
   each('many links in one process do not mix', async (t, world) => {
     await world.listen({ onLink: link => ({ onMessage: message => void link.send(message) }) })
-    const inboxes = Array.from({ length: world.crowd }, () => new Inbox())
+    const inboxes = Array.from({ length: world.concurrentLinks }, () => new Inbox())
     const links = await Promise.all(inboxes.map(inbox => world.dial(inbox)))
     for (let round = 0; round < 5; round++)
       links.forEach((link, index) => link.send(Uint8Array.of(index, round)))
@@ -271,18 +271,18 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
   })
 }
 
-/** The servers and links of one test, all ended with it. */
+/** The servers and links of one test, which are closed when it ends. */
 class World {
   readonly transport: LinkTransport
   readonly serverKeys: KeyPair = createKeyPair()
   readonly clientKeys: KeyPair = createKeyPair()
-  readonly crowd: number
+  readonly concurrentLinks: number
   readonly #address: string
   readonly #servers: LinkServer[] = []
   readonly #links: Link[] = []
 
-  constructor({ transport, address, crowd = 200 }: LinkFixture) {
-    this.crowd = crowd
+  constructor({ transport, address, concurrentLinks = 200 }: LinkFixture) {
+    this.concurrentLinks = concurrentLinks
     this.transport = transport
     this.#address = address
   }
@@ -321,13 +321,13 @@ class World {
   }
 }
 
-/** Collects what links deliver; may hold the reading back. */
+/** Collects delivered messages, and can apply backpressure. */
 class Inbox {
   readonly link: Promise<Link>
   #resolveLink: (link: Link) => void = () => {}
   #messages: Uint8Array[] = []
-  #gate: Promise<void> | undefined
-  #openGate: () => void = () => {}
+  #latch: Promise<void> | undefined
+  #openLatch: () => void = () => {}
   #wanted: { count: number; resolve: () => void } | undefined
 
   constructor() {
@@ -340,21 +340,21 @@ class Inbox {
       onMessage: message => {
         this.#messages.push(message)
         if (this.#wanted !== undefined && this.#messages.length >= this.#wanted.count) this.#wanted.resolve()
-        return this.#gate
+        return this.#latch
       },
     }
   }
 
   hold(): void {
-    this.#gate = new Promise(resolve => (this.#openGate = resolve))
+    this.#latch = new Promise(resolve => (this.#openLatch = resolve))
   }
 
   release(): void {
-    this.#gate = undefined
-    this.#openGate()
+    this.#latch = undefined
+    this.#openLatch()
   }
 
-  /** The next `count` messages, once they are there. */
+  /** Waits for the next `count` messages. */
   async take(count: number): Promise<Uint8Array[]> {
     if (this.#messages.length < count) await new Promise<void>(resolve => (this.#wanted = { count, resolve }))
     this.#wanted = undefined
@@ -372,7 +372,7 @@ function patterned(sizeBytes: number): Uint8Array {
   return bytes
 }
 
-/** A message in few words, so that a failure of this suite can be read. */
+/** Returns a message's length and checksum, to keep failure output readable. */
 function summary(message: Uint8Array): string {
   let sum = 0
   for (const byte of message) sum = (Math.imul(sum, 31) + byte) | 0

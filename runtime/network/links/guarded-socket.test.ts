@@ -20,10 +20,10 @@ function frame(length: number): Buffer {
   return bytes
 }
 
-test('chunks of one length over a slow line are each timed by themselves; one that stops is refused', t => {
+test('times each equal-length chunk on a slow connection separately, and rejects a stalled one', t => {
   const refused: string[] = []
   const wire = new Wire()
-  // Nothing else runs until they are given back.
+  // No other code runs until the timers are restored.
   mock.timers.enable({ apis: ['setTimeout'] })
   try {
     const socket = new GuardedSocket(wire, {
@@ -66,7 +66,7 @@ function frames(...lengths: readonly number[]): Uint8Array {
   )
 }
 
-/** Feeds `bytes` cut at the given places, until something is refused. */
+/** Feeds `bytes` split by `cuts`, and returns the first error code. */
 function feed(guard: FrameGuard, bytes: Uint8Array, cuts: readonly number[]): string | undefined {
   let at = 0
   for (const size of [...cuts, bytes.length]) {
@@ -79,7 +79,7 @@ function feed(guard: FrameGuard, bytes: Uint8Array, cuts: readonly number[]): st
 
 const cuts = fc.array(fc.integer({ min: 1, max: 200 }), { maxLength: 50 })
 
-test('an honest stream passes however it is cut', t => {
+test('a valid stream passes regardless of how it is split', t => {
   const lengths = fc.array(fc.integer({ min: 18, max: 2_000 }), { maxLength: 8 })
   fc.assert(
     fc.property(fc.boolean(), lengths, cuts, (fromInitiator, lengths, cuts) => {
@@ -93,7 +93,7 @@ test('an honest stream passes however it is cut', t => {
   )
 })
 
-test('what a wrong stream is refused for does not depend on how it is cut', t => {
+test('the error for an invalid stream does not depend on how it is split', t => {
   const length = fc.oneof(fc.constantFrom(0, 1, 17, 18, ANSWER, STREAM_HEADER, REQUEST), fc.nat(300))
   fc.assert(
     fc.property(fc.boolean(), fc.array(length, { maxLength: 6 }), cuts, (fromInitiator, lengths, cuts) => {
@@ -103,7 +103,7 @@ test('what a wrong stream is refused for does not depend on how it is cut', t =>
   )
 })
 
-test('lengths are judged by their three bytes alone', t => {
+test('validates a length from its three header bytes only', t => {
   const header = (length: number) => frames(length).subarray(0, 3)
   t.is(feed(new FrameGuard(true), header(0xffffff), []), 'KONOR_LINK_MALFORMED')
   t.is(feed(new FrameGuard(true), Buffer.from('GET / HTTP/1.1'), []), 'KONOR_LINK_MALFORMED')

@@ -3,36 +3,36 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RawStream } from './secret-stream.ts'
 import { LINK_MESSAGE_BYTES_MAX } from './link.ts'
 
-/** The count of bytes that unfinished messages hold, shared by the links of one server. */
+/** Memory held by partially received messages, shared by the links of one server. */
 export interface UnfinishedBudget {
   usedBytes: number
   readonly maxBytes: number
 }
 
 export interface GuardedSocketEvents {
-  /** A frame of the secret stream is on its way to the kernel. */
+  /** A secret stream frame was written to the socket. */
   onFrameSent(frameBytes: number): void
-  /** What the peer sent cannot be used: a coded error. Nothing of it was given on. */
+  /** The peer sent invalid data, none of which was passed on. */
   onRefused(error: KonorError): void
   onSocketError(error: Error): void
-  /** The peer ended before its part of the handshake was there: the secret stream would wait on. */
+  /** The peer closed before completing its handshake. The secret stream would keep waiting. */
   onEndedEarly(): void
-  /** The connection is over; the last event. */
+  /** The connection is closed. This is the last event. */
   onClosed(): void
 }
 
-/** The handshake's own frames come before those of messages: one Noise message and one stream header each side. */
+/** Frames that each side sends before any message: one Noise message and one stream header. */
 const SETUP_FRAMES = 2
 
 /**
- * What a responder answers, in the clear, to a handshake it cannot read: a frame of one byte. It lets an honest dialler
- * tell "another key answers here" from "nobody answers". It proves nothing and is believed for nothing else.
+ * A responder's plaintext reply to a handshake that it cannot decrypt: a one-byte frame. It lets a dialer distinguish
+ * a wrong key from no response. It is unauthenticated and used for nothing else.
  */
 const CANNOT_ANSWER = Uint8Array.of(1, 0, 0, 0)
 
 /**
- * A connection as the secret stream wants it, with our bounds in front of it: lengths are judged before memory is
- * taken, unfinished messages are counted and timed. Writing never pushes back here; the link counts what waits.
+ * Adapts a socket for the secret stream and enforces limits. It validates lengths before allocation, and counts and
+ * times partial messages. Writes never apply backpressure here, because the link counts queued bytes.
  */
 export class GuardedSocket implements RawStream {
   readonly #socket: WireSocket
@@ -45,7 +45,7 @@ export class GuardedSocket implements RawStream {
   #onEnd: (() => void) | undefined
   #onClose: (() => void) | undefined
   #unfinishedBytes = 0
-  /** The frame that is timed, by its number: the next one may be as long, and has a time of its own. */
+  /** The number of the frame being timed. The next frame may have the same length but needs its own timer. */
   #timedFrame = 0
   #frameTimer: NodeJS.Timeout | undefined
   #framesWritten = 0
@@ -74,12 +74,12 @@ export class GuardedSocket implements RawStream {
     socket.on('close', () => this.#closed())
   }
 
-  /** Bytes that wait for the kernel. */
+  /** Bytes not yet written to the kernel. */
   get queuedBytes(): number {
     return this.#socket.writableLength
   }
 
-  /** True while the kernel takes no more and a `drain` will follow. */
+  /** True while the kernel buffer is full and a `drain` event will follow. */
   get needsDrain(): boolean {
     return this.#socket.writableNeedDrain
   }
@@ -89,8 +89,8 @@ export class GuardedSocket implements RawStream {
   }
 
   on(event: string, listener: (argument: never) => void): void {
-    // The secret stream registers each listener once: fields cost less than an emitter for each of many links. Its
-    // `drain` is never needed since `write` never pushes back; errors go to the link, which knows what they mean.
+    // The secret stream registers each listener once, and fields are cheaper than an emitter per link. It never needs
+    // `drain`, because `write` applies no backpressure. Errors go to the link, which interprets them.
     if (event === 'data') this.#onData = listener as (bytes: Uint8Array) => void
     else if (event === 'end') this.#onEnd = listener as () => void
     else if (event === 'close') this.#onClose = listener as () => void
@@ -172,26 +172,26 @@ export class GuardedSocket implements RawStream {
   }
 }
 
-/** Bytes of the length before each frame (little-endian). */
+/** Size of the little-endian length prefix of each frame. */
 export const FRAME_HEADER_BYTES = 3
-/** What encryption adds to a message: a tag byte and a Poly1305 code. */
+/** Encryption overhead per message: a tag byte and a Poly1305 MAC. */
 export const FRAME_SEAL_BYTES = 17
-/** The first byte of what is sealed: the kind of the frame. */
+/** The first plaintext byte holds the frame kind. */
 export const KIND_BYTES = 1
 
 const FRAME_BYTES_MIN = KIND_BYTES + FRAME_SEAL_BYTES
 const FRAME_BYTES_MAX = FRAME_BYTES_MIN + LINK_MESSAGE_BYTES_MAX
-/** Noise IK, initiator to responder: ephemeral key, sealed static key, sealed empty payload. */
+/** Noise IK, initiator to responder: ephemeral key, encrypted static key, encrypted empty payload. */
 const IK_REQUEST_BYTES = 32 + 48 + 16
-/** Stream id and secretstream header, sent once by each side after the handshake. */
+/** Stream ID and secretstream header, sent once by each side after the handshake. */
 const STREAM_HEADER_BYTES = 32 + 24
-/** Noise IK, responder to initiator, is 48 bytes; a shorter frame is how a responder says that it cannot answer. */
+/** The Noise IK response is 48 bytes. A shorter frame signals that the responder cannot complete the handshake. */
 const IK_ANSWER_BYTES_MAX = 48
 
 /**
- * Watches the lengths in a peer's raw bytes before anybody takes memory for them: a secret stream by itself would
- * believe any length up to 16 MiB, also before the handshake. The two frames of the handshake have their exact sizes,
- * later ones at most a message's.
+ * Validates frame lengths in a peer's raw bytes before memory is allocated. A secret stream would accept any length up
+ * to 16 MiB, even before the handshake. The two handshake frames must have their exact sizes, and later frames at most
+ * a message's.
  */
 export class FrameGuard {
   readonly #fromInitiator: boolean
@@ -201,27 +201,27 @@ export class FrameGuard {
   #left = 0
   #length = 0
 
-  /** `fromInitiator`: the bytes come from the side that dialled. */
+  /** `fromInitiator` is true if the bytes come from the dialing side. */
   constructor(fromInitiator: boolean) {
     this.#fromInitiator = fromInitiator
   }
 
-  /** Frames that have begun. */
+  /** Number of frames started so far. */
   get frames(): number {
     return this.#frames
   }
 
-  /** Whole length of the frame that has begun and not ended, 0 when none: memory that is taken for it. */
+  /** Full length of the partially received frame, which is the memory allocated for it, or 0. */
   get unfinishedBytes(): number {
     return this.#left > 0 ? this.#length : 0
   }
 
-  /** True when the stream may end here. */
+  /** True if the stream may end here. */
   get atBoundary(): boolean {
     return this.#left === 0 && this.#headerBytes === 0
   }
 
-  /** Follows the next bytes. Undefined when they may be used, else what is wrong with them. */
+  /** Scans the next bytes. Returns an error if they are invalid, otherwise undefined. */
   refuse(bytes: Uint8Array): KonorError | undefined {
     for (let at = 0; at < bytes.length;) {
       if (this.#left > 0) {
@@ -233,7 +233,7 @@ export class FrameGuard {
       this.#header |= (bytes[at] ?? 0) << (8 * this.#headerBytes)
       at++
       if (++this.#headerBytes < FRAME_HEADER_BYTES) continue
-      const error = this.#judge(this.#header)
+      const error = this.#checkLength(this.#header)
       if (error !== undefined) return error
       this.#length = this.#left = this.#header
       this.#header = this.#headerBytes = 0
@@ -242,7 +242,7 @@ export class FrameGuard {
     return undefined
   }
 
-  #judge(length: number): KonorError | undefined {
+  #checkLength(length: number): KonorError | undefined {
     if (this.#frames === 0) {
       const right = this.#fromInitiator
         ? length === IK_REQUEST_BYTES
@@ -264,13 +264,13 @@ function malformed(what: string, length: number): KonorError {
   return new KonorError('KONOR_LINK_MALFORMED', `the peer sent ${what} with the invalid length ${length}`)
 }
 
-/** What a link needs of the connection below it. A TCP socket is one. */
+/** The part of a TCP socket that a link needs. */
 export interface WireSocket extends Duplex {
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined
   readonly localAddress?: string | undefined
   readonly localPort?: number | undefined
   setNoDelay(noDelay?: boolean): unknown
-  /** Ends the connection once all that was written is on its way. */
+  /** Closes the connection after flushing all writes. */
   destroySoon(): void
 }

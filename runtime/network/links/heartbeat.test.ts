@@ -20,7 +20,7 @@ function watched(clock: Clock) {
   return { heartbeat, silent, pings }
 }
 
-/** A clock whose process stands still from time to time: timers fire only when it goes on. */
+/** A clock that simulates process pauses. Timers fire only after the pause. */
 class StallingClock extends VirtualClock {
   stalledUntilMs = 0
 
@@ -29,7 +29,7 @@ class StallingClock extends VirtualClock {
   }
 }
 
-test('a peer that answers is never silent; one that stops is found within the timeout and two intervals', t => {
+test('never flags a responsive peer, and detects a silent one within the timeout plus two intervals', t => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 50 }), fc.nat(99), (beats, phaseMs) => {
       const clock = new VirtualClock()
@@ -37,7 +37,7 @@ test('a peer that answers is never silent; one that stops is found within the ti
       clock.advanceBy(phaseMs)
       for (let beat = 0; beat < beats; beat++) {
         clock.advanceBy(INTERVAL_MS * 3)
-        heartbeat.heard()
+        heartbeat.markAlive()
       }
       t.deepEqual(silent, [])
       const lastMs = clock.monotonicMs()
@@ -49,13 +49,13 @@ test('a peer that answers is never silent; one that stops is found within the ti
   )
 })
 
-test('pings go out at each interval, and a pong of the newest measures the round trip', t => {
+test('sends a ping every interval, and measures the round trip from the latest pong', t => {
   const clock = new VirtualClock()
   const { heartbeat, pings } = watched(clock)
   clock.advanceBy(INTERVAL_MS)
   t.deepEqual(pings, [1])
   clock.advanceBy(7)
-  heartbeat.heard()
+  heartbeat.markAlive()
   heartbeat.pong(0)
   t.is(heartbeat.roundTripMs, undefined)
   heartbeat.pong(1)
@@ -66,27 +66,27 @@ test('pings go out at each interval, and a pong of the newest measures the round
   t.is(clock.pending, 0)
 })
 
-test('a process that stood still does not blame its peer', t => {
+test('a paused process does not declare its peer silent', t => {
   const clock = new StallingClock()
   const { silent, heartbeat } = watched(clock)
   clock.advanceBy(50)
-  // Ten seconds in which nothing was read: the timer of 100 ms fires at 10,050.
+  // A ten-second pause without reads. The 100 ms timer fires at 10,050.
   clock.stalledUntilMs = 10_050
   clock.advanceBy(50)
   t.deepEqual(silent, [])
   clock.advanceBy(10_100)
-  heartbeat.heard()
+  heartbeat.markAlive()
   t.deepEqual(silent, [])
   clock.advanceBy(TIMEOUT_MS + 2 * INTERVAL_MS)
   t.is(silent.length, 1)
 })
 
-test('what waited in the socket is heard before the judgement', t => {
+test('reads buffered messages before declaring a peer silent', t => {
   const clock = new VirtualClock()
   const { heartbeat, silent } = watched(clock)
-  // The judgement falls due at 400 ms; a message is read in the turn of the loop after it.
+  // The check is due at 400 ms. A message is read in the next event loop turn.
   clock.advanceBy(350)
-  clock.startTimer(50, () => clock.startTimer(0, () => heartbeat.heard()))
+  clock.startTimer(50, () => clock.startTimer(0, () => heartbeat.markAlive()))
   clock.advanceBy(300)
   t.deepEqual(silent, [])
   clock.advanceBy(TIMEOUT_MS)

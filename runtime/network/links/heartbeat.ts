@@ -2,38 +2,40 @@ import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 
 export interface HeartbeatOptions {
   readonly clock: Clock
-  /** How often a ping goes out, and how often silence is looked at. */
+  /** Interval between pings and between timeout checks. */
   readonly intervalMs: number
-  /** Silence that is too long; several intervals. */
+  /** Maximum silence. It should span several intervals. */
   readonly timeoutMs: number
-  /** Sends a ping. A full queue may drop it: the peer then has our other messages to hear. */
+  /** Sends a ping. A full queue may drop it, because the queued messages also show liveness. */
   readonly ping: (n: number) => void
-  /** Called once, when the peer was silent for `timeoutMs` while we could have heard it. Nothing follows. */
+  /**
+   * Called once when the peer has been silent for `timeoutMs` while this process could read. The heartbeat then stops.
+   */
   readonly onSilent: (silentMs: number) => void
 }
 
 export interface Heartbeat {
-  /** Call for every message of the peer: all of them are signs of life. */
-  heard(): void
-  /** Call for a pong, which also measures the round trip. */
+  /** Call for every message from the peer, because each one shows liveness. */
+  markAlive(): void
+  /** Call for a pong, to measure the round-trip time. */
   pong(n: number): void
-  /** The newest measured round trip; undefined before the first. */
+  /** The latest round-trip time, or undefined before the first pong. */
   readonly roundTripMs: number | undefined
   stop(): void
 }
 
-/** Turns of the event loop in which what already arrived may still be read, before a peer is called silent. */
+/** Event loop turns allowed for reading buffered data before a peer is declared silent. */
 const GRACE_TURNS = 2
 
 /**
- * Watches one peer. Only time in which we were able to read counts as its silence: a timer that fires late says that
- * this process stood still (a long computation, a stopped or suspended machine), not that the peer is dead, so the wait
- * begins anew; and before accusing, the loop turns twice so that what waits in the socket is heard first.
+ * Creates a failure detector for one peer. Silence counts only while this process can read. A late timer indicates a
+ * local pause (a long computation, a stopped or suspended machine), so it restarts the timeout. Before reporting
+ * silence, the detector yields to the event loop twice, so that buffered socket data is read first.
  */
 export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   const { clock, intervalMs, timeoutMs } = options
-  let heardAtMs = clock.monotonicMs()
-  let pinged = { n: 0, atMs: heardAtMs }
+  let lastSeenAtMs = clock.monotonicMs()
+  let pinged = { n: 0, atMs: lastSeenAtMs }
   let roundTripMs: number | undefined
   let stopped = false
   let cancel: CancelTimer
@@ -44,16 +46,16 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   }
 
   function tick(lateMs: number): void {
-    if (lateMs > intervalMs / 2) heardAtMs = clock.monotonicMs()
-    if (silentMs() >= timeoutMs) return judge(GRACE_TURNS)
+    if (lateMs > intervalMs / 2) lastSeenAtMs = clock.monotonicMs()
+    if (silentMs() >= timeoutMs) return confirmSilence(GRACE_TURNS)
     pinged = { n: pinged.n + 1, atMs: clock.monotonicMs() }
     wait()
     options.ping(pinged.n)
   }
 
-  function judge(turnsLeft: number): void {
+  function confirmSilence(turnsLeft: number): void {
     if (turnsLeft > 0) {
-      cancel = clock.startTimer(0, () => judge(turnsLeft - 1))
+      cancel = clock.startTimer(0, () => confirmSilence(turnsLeft - 1))
       return
     }
     if (silentMs() < timeoutMs) return tick(0)
@@ -62,13 +64,13 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   }
 
   function silentMs(): number {
-    return clock.monotonicMs() - heardAtMs
+    return clock.monotonicMs() - lastSeenAtMs
   }
 
   wait()
   return {
-    heard() {
-      heardAtMs = clock.monotonicMs()
+    markAlive() {
+      lastSeenAtMs = clock.monotonicMs()
     },
     pong(n) {
       if (n === pinged.n) roundTripMs = clock.monotonicMs() - pinged.atMs

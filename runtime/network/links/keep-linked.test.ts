@@ -20,7 +20,7 @@ interface Kept {
   }[]
   readonly links: Link[]
   readonly kept: KeptLink
-  /** Lets the next attempt happen, and its outcome settle. */
+  /** Runs the next attempt and lets it settle. */
   step(): Promise<void>
 }
 
@@ -48,7 +48,7 @@ function keep(
   return { clock, downs, links, kept, step: () => settle().then(() => (clock.step(), settle())) }
 }
 
-/** The memory transport needs microtasks only: after a turn of the loop all of them ran. */
+/** The memory transport uses only microtasks, which all run within one event loop turn. */
 function settle(): Promise<void> {
   return new Promise(resolve => setImmediate(resolve))
 }
@@ -66,7 +66,7 @@ function listen(transport: LinkTransport, onLink: (link: Link) => void = () => {
   })
 }
 
-test('it backs off, and never gives up', async t => {
+test('backs off and never gives up', async t => {
   const { kept, downs, step } = keep(createMemoryTransport(), 1)
   for (let attempt = 0; attempt < 12; attempt++) await step()
   await kept.stop()
@@ -78,7 +78,7 @@ test('it backs off, and never gives up', async t => {
   t.is(downs.length, 13)
 })
 
-test('a link that goes down is made anew, and a long life begins the waits again', async t => {
+test('reconnects a lost link, and a long-lived link resets the backoff', async t => {
   const transport = createMemoryTransport()
   const { clock, kept, downs, links, step } = keep(transport, 1)
   for (let attempt = 0; attempt < 8; attempt++) await step()
@@ -98,7 +98,7 @@ test('a link that goes down is made anew, and a long life begins the waits again
   await kept.stop()
 })
 
-test('a server that takes links and drops them at once is not hammered', async t => {
+test('backs off from a server that accepts links and closes them immediately', async t => {
   const transport = createMemoryTransport()
   await listen(transport, link => link.close())
   const { kept, downs, step } = keep(transport, 5)
@@ -108,7 +108,7 @@ test('a server that takes links and drops them at once is not hammered', async t
   await kept.stop()
 })
 
-test('a refused identity slows to the cap and is still tried', async t => {
+test('a rejected identity is retried at the maximum backoff', async t => {
   const transport = createMemoryTransport()
   const server = await listen(transport)
   const wrong = keep(transport, 2, createKeyPair().publicKey)
@@ -128,7 +128,7 @@ test('a refused identity slows to the cap and is still tried', async t => {
   await server.close()
 })
 
-test('stop ends the link, or the wait, or the attempt, and nothing follows', async t => {
+test('stop ends the link, wait or attempt, and no callback follows', async t => {
   const transport = createMemoryTransport()
   const waiting = keep(transport, 1)
   await settle()
@@ -149,7 +149,7 @@ test('stop ends the link, or the wait, or the attempt, and nothing follows', asy
   t.is(server.connections, 0)
 })
 
-test('a peer with several addresses is found at the one where it is', async t => {
+test("tries each of a peer's addresses until one connects", async t => {
   const transport = createMemoryTransport()
   const server = await listen(transport)
   const { kept, step, downs } = keep(transport, 1, undefined, 'a:1,central:7601,b:2')

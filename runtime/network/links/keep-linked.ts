@@ -7,17 +7,17 @@ import type { DialOptions, Link, LinkHandler, LinkTransport } from './link.ts'
 export interface KeepLinkedOptions {
   readonly transport: LinkTransport
   /**
-   * Its `address` may be several, with commas between: the holder of the peer's key at any of them is the peer. It is
-   * read for each attempt.
+   * `address` may be a comma-separated list, and is reread for each attempt. The holder of the peer's key at any
+   * address is the peer.
    */
   readonly dial: Omit<DialOptions, 'handler'>
   readonly clock: Clock
   readonly random: Random
-  /** A link that lived for `maxMs` begins again with `minMs`. */
+  /** The backoff resets to `minMs` after a link has lasted `maxMs`. */
   readonly backoff: Backoff
-  /** Called for each link that came up, with the one of the addresses that led there. */
+  /** Called for each new link, with the address that it used. */
   readonly onLink: (link: Link, address: string) => LinkHandler
-  /** Called when a link went down or an attempt failed. `reason` is undefined after a plain close by the peer. */
+  /** Called when a link closes or an attempt fails. `reason` is undefined after a clean close by the peer. */
   readonly onDown: (down: {
     readonly reason: Error | undefined
     readonly retryInMs: number
@@ -26,21 +26,21 @@ export interface KeepLinkedOptions {
 }
 
 export interface KeptLink {
-  /** The link that is up now. */
+  /** The current link, if any. */
   readonly link: Link | undefined
-  /** Ends the link and the attempts; resolves when both are over. `onDown` is not called any more. */
+  /** Closes the link and stops reconnecting, and resolves when both are done. `onDown` is not called again. */
   stop(): Promise<void>
 }
 
 /**
- * Holds a link to one peer for ever: after each end it backs off and dials again. A reason that is not retryable (a
- * wrong or refused identity) slows it to the upper half of `maxMs`, and never ends it: what an admin repairs is found
- * again without anybody restarting an agent.
+ * Maintains a link to one peer indefinitely, reconnecting with exponential backoff. A non-retryable error (a wrong or
+ * rejected identity) raises the delay to the upper half of `maxMs` but never stops the attempts, so an admin's fix
+ * takes effect without an agent restart.
  */
 export function keepLinked(options: KeepLinkedOptions): KeptLink {
   const { clock, random, backoff } = options
   const { length: places } = options.dial.address.split(',')
-  // Not all begin with the first: they spread.
+  // Start at a random address to spread the load.
   let turn = places === 1 ? 0 : Math.floor(random.fraction() * places)
   let failures = 0
   let link: Link | undefined

@@ -14,8 +14,8 @@ import {
 import { LINK_REASON_LENGTH_MAX } from './message-bounds.ts'
 import type { AgentMessage, CentralMessage } from './protocol.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
+const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const digest: fc.Arbitrary<Digest> = fc.uint8Array({ maxLength: 4 }).map(digestOfBytes)
 const count = fc.nat()
@@ -49,7 +49,7 @@ const groupReportFields = {
 const programs = fc.array(fc.oneof(fc.record(program), fc.record({ ...program, said: text })), {
   maxLength: 3,
 })
-// Agents and centrals of before leave out what they do not know of.
+// Older agents and centrals omit the fields that they do not know.
 const groupReport = fc.oneof(fc.record(groupReportFields), fc.record({ ...groupReportFields, programs }))
 
 const desireFields = {
@@ -194,25 +194,25 @@ const cbor: fc.Arbitrary<CborValue> = fc.letrec<{ value: CborValue }>(tie => ({
   ),
 })).value
 
-test('every message of an agent is read as it was written', t => {
+test('every agent message round-trips', t => {
   fc.assert(
     fc.property(agentMessage, message => {
       t.deepEqual(decodeAgentMessage(encodeAgentMessage(message)), message)
     }),
-    { numRuns: 50 * MORE },
+    { numRuns: 50 * SCALE },
   )
 })
 
-test('every message of central is read as it was written', t => {
+test('every central message round-trips', t => {
   fc.assert(
     fc.property(centralMessage, message => {
       t.deepEqual(decodeCentralMessage(encodeCentralMessage(message)), message)
     }),
-    { numRuns: 50 * MORE },
+    { numRuns: 50 * SCALE },
   )
 })
 
-test('unknown messages and unknown fields are ignored, so that versions work together', t => {
+test('ignores unknown messages and fields, for compatibility between versions', t => {
   const future = encodeCanonical({ t: 'from-the-future', n: 'x' })
   t.is(decodeAgentMessage(future), undefined)
   t.is(decodeCentralMessage(future), undefined)
@@ -221,17 +221,17 @@ test('unknown messages and unknown fields are ignored, so that versions work tog
   t.deepEqual(decodeAgentMessage(encodeCanonical({ t: 'ping', n: 3, more: [1] })), { t: 'ping', n: 3 })
 })
 
-test('whatever bytes a peer sends, the answer is a message, nothing, or the coded error', t => {
+test('arbitrary bytes decode to a message, undefined or the coded error', t => {
   for (const decode of [decodeAgentMessage, decodeCentralMessage])
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), cbor.map(encodeCanonical)), bytes => {
         t.true(isHarmless(() => decode(bytes)))
       }),
-      { numRuns: 100 * MORE },
+      { numRuns: 100 * SCALE },
     )
 })
 
-test('a field with a wrong value is refused or harmless, never let through as it stands', t => {
+test('a field with a wrong value is either rejected or harmless', t => {
   const messages = fc.oneof(
     agentMessage.map(message => ({ bytes: encodeAgentMessage(message), decode: decodeAgentMessage })),
     centralMessage.map(message => ({ bytes: encodeCentralMessage(message), decode: decodeCentralMessage })),
@@ -243,7 +243,7 @@ test('a field with a wrong value is refused or harmless, never let through as it
       fields[names[pick % names.length] ?? 't'] = wrong
       t.true(isHarmless(() => decode(encodeCanonical(fields))))
     }),
-    { numRuns: 200 * MORE },
+    { numRuns: 200 * SCALE },
   )
 })
 
@@ -272,12 +272,12 @@ test('the error names the field', t => {
   }
 })
 
-test('a trace that cannot be read is dropped', t => {
+test('drops an invalid trace context', t => {
   const bytes = encodeCanonical({ t: 'report', seq: 1, groups: [], traceparent: 'nonsense' })
   t.deepEqual(decodeAgentMessage(bytes), { t: 'report', seq: 1, groups: [] })
 })
 
-test('a reason of any length can be sent, and arrives within its bound', t => {
+test('truncates a reason of any length to its limit', t => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: LINK_REASON_LENGTH_MAX * 2 }), reason => {
       const message: AgentMessage = {

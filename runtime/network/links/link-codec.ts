@@ -16,9 +16,9 @@ import {
   LINK_HEARTBEAT_BYTES_MAX,
   LINK_KEY_BYTES,
   LINK_MEASURED_MEANS_MAX,
-  LINK_PARCEL_BYTES_MAX,
-  LINK_PARCEL_LABEL_BYTES,
-  LINK_PARCELS_MAX,
+  LINK_ENVELOPE_BYTES_MAX,
+  LINK_ENVELOPE_LABEL_BYTES,
+  LINK_ENVELOPES_MAX,
   LINK_INLINE_BUNDLE_BYTES_MAX,
   LINK_PROOF_BYTES_MAX,
   LINK_REASON_LENGTH_MAX,
@@ -28,13 +28,13 @@ import {
 import {
   decodeApps,
   decodeClaim,
-  decodeDesire,
+  decodeDesiredState,
   decodeFollowed,
   decodeGroupReport,
   decodeHistory,
   decodeRuns,
-  decodeSteer,
-  decodeSteered,
+  decodeAppControl,
+  decodeAppControlResult,
   MessageFields,
 } from './message-fields.ts'
 import type {
@@ -43,7 +43,7 @@ import type {
   ChunkMessage,
   FetchMessage,
   GossipInvitation,
-  ParcelPost,
+  EnvelopeDelivery,
   PieceMessage,
   PieceTaken,
   Refused,
@@ -53,7 +53,7 @@ type Decoders<M extends { readonly t: string }> = {
   readonly [T in M['t']]: (fields: MessageFields) => Extract<M, { readonly t: T }>
 }
 
-/** Blobs go both ways: a central that takes over fetches what the nodes run. */
+/** Blobs travel in both directions, because central fetches the nodes' running bundles during a takeover. */
 const transferDecoders: Decoders<FetchMessage | ChunkMessage | PieceMessage | PieceTaken | Refused> = {
   piece: fields => ({
     t: 'piece',
@@ -144,7 +144,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     }),
   }),
   apps: decodeApps,
-  steered: decodeSteered,
+  steered: decodeAppControlResult,
   leave: () => ({ t: 'leave' }),
 }
 
@@ -187,7 +187,7 @@ const centralDecoders: Decoders<CentralMessage> = {
   }),
   desire: fields => ({
     t: 'desire',
-    desire: fields.map('desire', decodeDesire),
+    desire: fields.map('desire', decodeDesiredState),
     ...(fields.has('proof') ? { proof: fields.bytes('proof', LINK_PROOF_BYTES_MAX) } : {}),
     ...(fields.has('bundle') ? { bundle: fields.bytes('bundle', LINK_INLINE_BUNDLE_BYTES_MAX) } : {}),
     ...decodeHistory(fields),
@@ -201,12 +201,12 @@ const centralDecoders: Decoders<CentralMessage> = {
       return { id: one.text('id', LINK_TEXT_LENGTH_MAX), key: decodeKey(one, 'key', VALUE_KEY_BYTES) }
     }),
   }),
-  steer: decodeSteer,
+  steer: decodeAppControl,
   ping: fields => ({ t: 'ping', n: fields.integer('n') }),
   pong: fields => ({ t: 'pong', n: fields.integer('n'), ...decodeHistory(fields) }),
 }
 
-/** One message of an agent as bytes. Reasons that people read are clipped to their bound. */
+/** Encodes an agent's message, and truncates human-readable reasons to their limit. */
 export function encodeAgentMessage(message: AgentMessage): Uint8Array {
   if (message.t !== 'report') return encode(message)
   const groups = message.groups.map(group => ({
@@ -220,20 +220,19 @@ export function encodeAgentMessage(message: AgentMessage): Uint8Array {
   return encode({ ...message, groups })
 }
 
-/** One message of central as bytes. */
 export function encodeCentralMessage(message: CentralMessage): Uint8Array {
   return encode(message.t === 'refused' ? { ...message, message: clipReason(message.message) } : message)
 }
 
 /**
- * Reads what an agent sent. Undefined for a message this version does not know, which is ignored; anything that is not
- * what it says it is throws `KONOR_LINK_MALFORMED`.
+ * Decodes an agent's message. Returns undefined for a type that this version does not know, which callers ignore.
+ * Throws `KONOR_LINK_MALFORMED` for an invalid message.
  */
 export function decodeAgentMessage(bytes: Uint8Array): AgentMessage | undefined {
   return decode(bytes, agentDecoders)
 }
 
-/** Reads what central sent; as `decodeAgentMessage`. */
+/** Like `decodeAgentMessage`, for a message from central. */
 export function decodeCentralMessage(bytes: Uint8Array): CentralMessage | undefined {
   return decode(bytes, centralDecoders)
 }
@@ -294,18 +293,18 @@ function decodeInvitation(fields: MessageFields): GossipInvitation {
     seeds: fields.list('seeds', LINK_GOSSIP_SEEDS_MAX, (item, path) =>
       new MessageFields({ seed: item }, path).text('seed', LINK_TEXT_LENGTH_MAX),
     ),
-    ...(fields.has('post') ? { post: fields.map('post', decodePost) } : {}),
+    ...(fields.has('post') ? { post: fields.map('post', decodeEnvelopeDelivery) } : {}),
   }
 }
 
-function decodePost(fields: MessageFields): ParcelPost {
+function decodeEnvelopeDelivery(fields: MessageFields): EnvelopeDelivery {
   return {
     key: decodeKey(fields, 'key'),
     issue: fields.map('issue', issue => ({ epoch: issue.integer('epoch'), stage: issue.integer('stage') })),
-    parcels: fields.list('parcels', LINK_PARCELS_MAX, (item, path) => {
-      const parcel = new MessageFields(item, path)
-      const label = decodeKey(parcel, 'label', LINK_PARCEL_LABEL_BYTES)
-      return { label, bytes: parcel.bytes('bytes', LINK_PARCEL_BYTES_MAX) }
+    parcels: fields.list('parcels', LINK_ENVELOPES_MAX, (item, path) => {
+      const envelope = new MessageFields(item, path)
+      const label = decodeKey(envelope, 'label', LINK_ENVELOPE_LABEL_BYTES)
+      return { label, bytes: envelope.bytes('bytes', LINK_ENVELOPE_BYTES_MAX) }
     }),
   }
 }
@@ -316,7 +315,9 @@ function decodeKey(fields: MessageFields, name: string, sizeBytes = LINK_KEY_BYT
   throw new KonorError('KONOR_LINK_MALFORMED', `the peer's message has an invalid key at ${name}`)
 }
 
-/** The trace context of a message. W3C Trace Context 4.3: what cannot be read is ignored and never breaks a request. */
+/**
+ * Decodes a message's trace context. Per W3C Trace Context 4.3, an invalid one is ignored and never fails a request.
+ */
 function decodeTrace(fields: MessageFields): { traceparent?: string } {
   if (!fields.has('traceparent')) return {}
   const traceparent = fields.text('traceparent', LINK_TEXT_LENGTH_MAX)

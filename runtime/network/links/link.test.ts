@@ -1,7 +1,7 @@
 import test from 'ava'
 import { formatLinkAddress, parseLinkAddress } from './link.ts'
 
-test('host and port, also of IPv6, are read and written back', t => {
+test('parses and formats host and port, including IPv6', t => {
   const cases = {
     '127.0.0.1:7601': { host: '127.0.0.1', port: 7601 },
     'central.example:0': { host: 'central.example', port: 0 },
@@ -14,7 +14,7 @@ test('host and port, also of IPv6, are read and written back', t => {
   }
 })
 
-test('anything else is refused', t => {
+test('rejects invalid addresses', t => {
   for (const text of [
     '',
     'host',

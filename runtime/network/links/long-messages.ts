@@ -5,61 +5,61 @@ import type { PieceMessage, PieceTaken } from './protocol.ts'
 export const LONG_MESSAGE_BYTES_MAX = 24 * 1024 * 1024
 
 /**
- * Messages of any size over one link, in order, a piece at a time. The next piece goes when the last one was taken, so
- * a long message never fills the link's queue, and desires and pings pass between its pieces. What is under way is
- * lost with the link.
+ * Sends large messages in order over one link, in pieces with stop-and-wait flow control. A long message therefore
+ * never fills the link's queue, and desired states and pings can pass between its pieces. A message in flight is lost
+ * with the link.
  */
 export class LongMessages {
-  readonly #say: (message: PieceMessage | PieceTaken) => void
-  /** By their subject: a newer message takes the place of one that still waits. */
+  readonly #transmit: (message: PieceMessage | PieceTaken) => void
+  /** Keyed by subject. A newer message replaces one that is still waiting. */
   readonly #waiting = new Map<string, () => Uint8Array>()
-  #going: Uint8Array | undefined
+  #outgoing: Uint8Array | undefined
   #isAwaited = false
-  #coming: Uint8Array[] = []
-  #comingBytes = 0
+  #incoming: Uint8Array[] = []
+  #incomingBytes = 0
 
-  constructor(say: (message: PieceMessage | PieceTaken) => void) {
-    this.#say = say
+  constructor(transmit: (message: PieceMessage | PieceTaken) => void) {
+    this.#transmit = transmit
   }
 
-  /** `make` is called when its turn has come. */
+  /** Calls `make` when the message reaches the front of the queue. */
   send(subject: string, make: () => Uint8Array): void {
     this.#waiting.set(subject, make)
     this.#next()
   }
 
-  /** Whether a message answers one of ours, or carries a whole chunk: those need no bound on their rate. */
+  /** Whether a message is an expected acknowledgement or a full chunk. These are exempt from rate limiting. */
   isPaced(message: PieceMessage | PieceTaken): boolean {
     return message.t === 'piece-taken' ? this.#isAwaited : message.bytes.length === LINK_CHUNK_BYTES
   }
 
-  /** Answers a whole message when this was its last piece. Throws `KONOR_LINK_OVERSIZED`. */
+  /** Returns the complete message after its last piece. Throws `KONOR_LINK_OVERSIZED`. */
   take(message: PieceMessage | PieceTaken): Uint8Array | undefined {
     if (message.t === 'piece-taken') {
       this.#isAwaited = false
       this.#next()
       return undefined
     }
-    this.#comingBytes += message.bytes.length
-    if (this.#comingBytes > LONG_MESSAGE_BYTES_MAX)
+    this.#incomingBytes += message.bytes.length
+    if (this.#incomingBytes > LONG_MESSAGE_BYTES_MAX)
       throw new KonorError('KONOR_LINK_OVERSIZED', `a long message exceeds ${LONG_MESSAGE_BYTES_MAX} bytes`)
-    if (message.bytes.length > 0) this.#coming.push(message.bytes)
-    this.#say({ t: 'piece-taken' })
+    if (message.bytes.length > 0) this.#incoming.push(message.bytes)
+    this.#transmit({ t: 'piece-taken' })
     if (!message.isLast) return undefined
-    const whole = Buffer.concat(this.#coming)
-    this.#coming = []
-    this.#comingBytes = 0
+    const whole = Buffer.concat(this.#incoming)
+    this.#incoming = []
+    this.#incomingBytes = 0
     return whole
   }
 
   #next(): void {
     if (this.#isAwaited) return
-    const rest = this.#going ?? this.#nextWaiting()
+    const rest = this.#outgoing ?? this.#nextWaiting()
     if (rest === undefined) return
     const isLast = rest.length <= LINK_CHUNK_BYTES
-    this.#going = isLast ? undefined : rest.subarray(LINK_CHUNK_BYTES)
+    this.#outgoing = isLast ? undefined : rest.subarray(LINK_CHUNK_BYTES)
     this.#isAwaited = true
-    this.#say({ t: 'piece', bytes: rest.subarray(0, LINK_CHUNK_BYTES), isLast })
+    this.#transmit({ t: 'piece', bytes: rest.subarray(0, LINK_CHUNK_BYTES), isLast })
   }
 
   #nextWaiting(): Uint8Array | undefined {

@@ -7,7 +7,7 @@ import { createKeyPair } from './secret-stream.ts'
 
 testLinkConformance(test, 'memory', () => ({ transport: createMemoryTransport(), address: 'somewhere:0' }))
 
-test('with a clock, messages take their latency and stay in order', async t => {
+test('with a clock, messages are delayed by the latency and stay in order', async t => {
   const clock = new VirtualClock()
   const random = new SeededRandom('latency')
   const transport = createMemoryTransport({ clock, latencyMs: () => 1 + random.integer(50) })

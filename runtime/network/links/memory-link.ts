@@ -14,7 +14,10 @@ import {
 } from './link.ts'
 
 export interface MemoryTransportOptions {
-  /** With both, every message and every close takes that long; otherwise a turn of the microtask queue. */
+  /**
+   * With both `clock` and `latencyMs`, each message and close is delayed by that time. Otherwise it takes one
+   * microtask.
+   */
   readonly clock?: Clock
   readonly latencyMs?: () => number
 }
@@ -22,8 +25,8 @@ export interface MemoryTransportOptions {
 type Later = (run: () => void) => void
 
 /**
- * Links within one process, for tests and the simulator, with the semantics of the real ones: order, bounds, pushing
- * back, closing. Keys are given, not proven. One transport is one network: only its own addresses are reachable.
+ * Creates in-process links for tests and the simulator, with the ordering, limits, backpressure and closing of real
+ * ones. Keys are not authenticated. Each transport is an isolated network.
  */
 export function createMemoryTransport(options: MemoryTransportOptions = {}): LinkTransport {
   const servers = new Map<string, MemoryServer>()
@@ -119,7 +122,9 @@ class MemoryLink implements Link {
   #closing = false
   #peerEnded = false
   #held = false
-  /** What arrived or is on its way, in order: it waits at the receiver, and counts against the sender's bound. */
+  /**
+   * Messages that arrived or are in flight, in order. They wait at the receiver and count against the sender's limit.
+   */
   readonly #inbox: Uint8Array[] = []
   #arrived = 0
   #inboxBytes = 0
@@ -149,7 +154,7 @@ class MemoryLink implements Link {
     const { peer } = this
     if (this.#closing || peer === undefined) return true
     if (peer.#inboxBytes + message.length > LINK_QUEUE_BYTES_MAX) return false
-    // A copy, as every other transport makes one: the two ends share no memory.
+    // Copy, as every other transport does, so that the two ends share no memory.
     peer.#inbox.push(message.slice())
     peer.#inboxBytes += message.length
     this.#later(() => {

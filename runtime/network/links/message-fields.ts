@@ -1,12 +1,12 @@
-// Reads the fields of a message within their bounds, and the larger parts that messages hold.
+// Bounds-checked decoding of message fields and of the structures nested in messages.
 
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
-import type { BakeRules, Candidate, Desire } from '../../../actors/vocabulary/desire.ts'
+import type { BakeRules, Candidate, DesiredState } from '../../../actors/vocabulary/desired-state.ts'
 import type { Generation } from '../../../actors/vocabulary/revision.ts'
-import type { GroupReport, ProgramReport, Progress } from '../../../actors/vocabulary/report.ts'
+import type { GroupReport, ProcessReport, Progress } from '../../../actors/vocabulary/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
 import {
   LINK_APP_SERVICES_MAX,
@@ -26,18 +26,18 @@ import {
   type AppsMessage,
   type GroupRun,
   type RunsMessage,
-  type SteeredMessage,
-  type SteerMessage,
+  type AppControlResult,
+  type AppControlMessage,
 } from './protocol.ts'
 
 type CborMap = { readonly [key: string]: CborValue }
 
-/** Entries of one label or platform map. */
+/** Maximum entries in a label or platform map. */
 const LINK_LABELS_MAX = 64
 
 /**
- * Reads the fields of one map that a peer sent, each with its type and bound. Anything else throws
- * `KONOR_LINK_MALFORMED` with the path of the field in its details. Fields that nobody asks for are ignored.
+ * Reads the fields of a map from a peer, checking type and bounds. Throws `KONOR_LINK_MALFORMED` with the field's path
+ * in its details. Fields that are not requested are ignored.
  */
 export class MessageFields {
   readonly #map: CborMap
@@ -56,7 +56,7 @@ export class MessageFields {
     return value as number
   }
 
-  /** Any number that canonical CBOR holds. */
+  /** Reads any number that canonical CBOR can represent. */
   number(name: string): number {
     const value = this.#get(name)
     if (typeof value !== 'number') throw this.#wrong(name, 'a number')
@@ -102,7 +102,7 @@ export class MessageFields {
     return found
   }
 
-  /** A map of short texts: labels, platform facts. */
+  /** Reads a map of short texts, such as labels or platform facts. */
   texts(name: string, lengthMax: number): Record<string, string> {
     const value = this.#get(name)
     const entries = isMap(value) ? Object.entries(value) : undefined
@@ -125,7 +125,7 @@ export class MessageFields {
     return read(new MessageFields(this.#get(name) ?? null, `${this.#path}/${name}`))
   }
 
-  /** What `read` gives for the field, or null when the field holds null. */
+  /** Returns the result of `read`, or null if the field is null. */
   nullable<T>(name: string, read: (name: string) => T): T | null {
     return this.#get(name) === null ? null : read(name)
   }
@@ -156,8 +156,10 @@ function isMap(value: CborValue | undefined): value is CborMap {
   )
 }
 
-/** Reads what central wants of one group; an agent stakes its disk on it, so every field is held to its bound. */
-export function decodeDesire(fields: MessageFields): Desire {
+/**
+ * Decodes the desired state of one group. Every field is bounds-checked, because the agent writes to disk based on it.
+ */
+export function decodeDesiredState(fields: MessageFields): DesiredState {
   return {
     group: fields.name('group'),
     timeline: fields.integer('timeline'),
@@ -202,7 +204,10 @@ function decodeBakeRules(fields: MessageFields): BakeRules {
 const PHASES = ['staging', 'staged', 'activated', 'applied', 'rejected'] as const
 const PROGRAM_STATES = ['running', 'gone', 'refused', 'stale'] as const
 
-/** Reads what an agent says of one group. It becomes a fact of the journal, so every field is held to its bound. */
+/**
+ * Decodes an agent's report for one group. Every field is bounds-checked, because the report is written to the
+ * journal.
+ */
 export function decodeGroupReport(fields: MessageFields): GroupReport {
   return {
     group: fields.name('group'),
@@ -222,7 +227,7 @@ export function decodeGroupReport(fields: MessageFields): GroupReport {
   }
 }
 
-function decodeProgram(fields: MessageFields): ProgramReport {
+function decodeProgram(fields: MessageFields): ProcessReport {
   return {
     process: fields.text('process', LINK_TEXT_LENGTH_MAX),
     instance: fields.text('instance', LINK_TEXT_LENGTH_MAX),
@@ -248,12 +253,12 @@ function decodeFallback(fields: MessageFields): NonNullable<GroupReport['fallbac
   return { from: fields.integer('from', 1), reason: fields.text('reason', LINK_REASON_LENGTH_MAX) }
 }
 
-/** The field `history` of a message of central, where it has one. */
+/** Decodes the optional `history` field of a message from central. */
 export function decodeHistory(fields: MessageFields): { readonly history?: HistoryMark } {
   return fields.has('history') ? { history: fields.map('history', decodeMark) } : {}
 }
 
-/** What a `hello` says of the centrals that the agent knows. */
+/** Decodes the fields of a `hello` that describe the centrals known to the agent. */
 export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
   if (!fields.has('history')) return {}
   const history = fields.nullable('history', name => fields.map(name, decodeMark))
@@ -267,14 +272,14 @@ export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history
           digest: one.digest('digest'),
         }
       })
-  const heard = { history, ...(borrowed.length === 0 ? {} : { borrowed }) }
-  if (!fields.has('met')) return heard
+  const known = { history, ...(borrowed.length === 0 ? {} : { borrowed }) }
+  if (!fields.has('met')) return known
   const met = fields.map('met', one => ({
     address: one.text('address', LINK_TEXT_LENGTH_MAX),
     claim: one.map('claim', decodeClaim),
     isLooking: one.boolean('isLooking'),
   }))
-  return { ...heard, met }
+  return { ...known, met }
 }
 
 export function decodeClaim(fields: MessageFields): Claim {
@@ -337,7 +342,7 @@ function decodeApp(item: CborValue, path: string): AppReport {
   }
 }
 
-export function decodeSteer(fields: MessageFields): SteerMessage {
+export function decodeAppControl(fields: MessageFields): AppControlMessage {
   return {
     t: 'steer',
     n: fields.integer('n'),
@@ -348,7 +353,7 @@ export function decodeSteer(fields: MessageFields): SteerMessage {
   }
 }
 
-export function decodeSteered(fields: MessageFields): SteeredMessage {
+export function decodeAppControlResult(fields: MessageFields): AppControlResult {
   return {
     t: 'steered',
     n: fields.integer('n'),

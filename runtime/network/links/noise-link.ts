@@ -24,24 +24,24 @@ import type { TcpLimits } from './tcp-limits.ts'
 
 export interface NoiseLinkOptions {
   readonly keyPair: KeyPair
-  /** Given by the side that dials: the key that the other side must prove. */
+  /** Set by the dialer: the key that the peer must prove. */
   readonly remotePublicKey?: PublicKey
   readonly budget: UnfinishedBudget
   readonly frameTimeoutMs: number
-  /** Called when both keys are proven, at most once and before the first message; answers what handles the messages. */
+  /** Called at most once, after both keys are proven and before the first message. Returns the message handler. */
   readonly onOpen: (link: NoiseLink) => LinkHandler
-  /** The connection is over, whether it ever opened or not. */
+  /** Called when the connection closes, whether or not the link opened. */
   readonly onClosed: (link: NoiseLink, reason: Error | undefined) => void
 }
 
 /**
- * The first byte of every sealed frame says what it is. It also keeps a frame from being empty: streamx counts what it
- * queues in bytes and forgets empty ones.
+ * The first byte of every encrypted frame is its kind. It also keeps frames from being empty, because streamx counts
+ * its queue in bytes and loses empty entries.
  */
 const KIND_CONFIRMATION = 0
 const KIND_MESSAGE = 1
 
-/** One connection with Noise IK and secretstream on it, from its handshake to its end. */
+/** One connection that runs Noise IK and then secretstream, from handshake to close. */
 export class NoiseLink implements Link {
   readonly remoteAddress: string
   readonly localAddress: string
@@ -55,7 +55,7 @@ export class NoiseLink implements Link {
   #closing = false
   #over = false
   #flushTimer: NodeJS.Timeout | undefined
-  /** Bytes of messages that the secret stream holds and has not yet given to the socket. */
+  /** Message bytes that the secret stream has not yet written to the socket. */
   #unsealedBytes = 0
   #waiting: (() => void)[] | undefined
 
@@ -95,7 +95,7 @@ export class NoiseLink implements Link {
     return key
   }
 
-  /** Why the link is going down, once it is. */
+  /** The close reason, once the link is closing. */
   get reason(): Error | undefined {
     return this.#reason
   }
@@ -122,13 +122,13 @@ export class NoiseLink implements Link {
     this.#reason = reason
     if (this.#handler === undefined) return this.#socket.destroy()
     this.#stream.end()
-    // A handler that holds the reading back would keep the peer's end from being seen.
+    // Otherwise a handler that applies backpressure would hide the peer's close.
     this.#stream.resume()
     this.#flushTimer = setTimeout(() => this.#socket.destroy(), LINK_FLUSH_TIMEOUT_MS)
     this.#settleDrained()
   }
 
-  /** Ends the connection at once. */
+  /** Closes the connection immediately. */
   fail(reason: Error): void {
     if (!this.#closing) this.#reason = reason
     this.#closing = true
@@ -160,8 +160,8 @@ export class NoiseLink implements Link {
   }
 
   /**
-   * The responder's answer has proved its key. The first message of the initiator may be a replay of an older one, so
-   * the initiator proves its key with a sealed confirmation. Only then does the responder have a link.
+   * The responder's reply has proved its key. The initiator's first message could be a replay, so the initiator proves
+   * its key with an encrypted confirmation. The responder opens the link only after that.
    */
   #confirm(): void {
     this.#seal(KIND_CONFIRMATION, new Uint8Array(0))
@@ -212,7 +212,7 @@ export class NoiseLink implements Link {
     this.fail(isDialling ? wrongPeer(error) : this.#broken(error))
   }
 
-  /** A failure of the connection below, as an error of the link. */
+  /** Converts a socket failure to a link error. */
   #broken(cause: Error | undefined): KonorError {
     if (isKonorError(cause)) return cause
     if (this.#handler !== undefined)
@@ -251,10 +251,10 @@ function wrongPeer(cause: Error): KonorError {
 }
 
 /**
- * The dialler's side of a link on a connection that stands: the peer must prove the pinned key. One of the two
- * callbacks is called; `onFailed` also when a link that was established is over, when it means nothing any more.
+ * Runs the dialer's handshake on a connected socket. The peer must prove the pinned key. Calls `onLink` or `onFailed`.
+ * `onFailed` is also called when an established link closes, and can be ignored then.
  */
-export function shakeHands(
+export function dialHandshake(
   socket: WireSocket,
   options: DialOptions,
   limits: TcpLimits,
@@ -264,7 +264,7 @@ export function shakeHands(
   return new NoiseLink(socket, {
     keyPair: options.keyPair,
     remotePublicKey: options.remotePublicKey,
-    // Each dialled peer is one that we chose: its unfinished message is the only one counted here.
+    // The dialer chose this peer, so the link gets its own budget for partial messages.
     budget: { usedBytes: 0, maxBytes: limits.unfinishedBytesMax },
     frameTimeoutMs: limits.frameTimeoutMs,
     onOpen: link => {

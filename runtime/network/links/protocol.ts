@@ -1,17 +1,17 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Desire } from '../../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../../actors/vocabulary/desired-state.ts'
 import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
 import type { GroupReport } from '../../../actors/vocabulary/report.ts'
 import type { Generation, Revision } from '../../../actors/vocabulary/revision.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
 
 /**
- * What agents and central say to each other, one CBOR map a message (`t` names it). Protocol range is negotiated in
- * `hello`; unknown fields and unknown messages are ignored, so N and N-1 work together.
+ * The protocol between agents and central. Each message is one CBOR map whose `t` is its type. `hello` negotiates the
+ * version. Unknown fields and messages are ignored, so versions N and N-1 interoperate.
  */
 export const LINK_PROTOCOL = { min: 1, max: 1 } as const
 
-/** First message of an agent whose key is not known yet; may be sent once for each token. */
+/** The first message of an agent whose key is not yet known. It may be sent once per token. */
 export interface Redeem {
   readonly t: 'redeem'
   readonly token: string
@@ -19,31 +19,34 @@ export interface Redeem {
   readonly name: string
 }
 
-/** First message of a known agent, and what follows a redemption. */
+/** The first message of a known agent. It also follows a redemption. */
 export interface AgentHello {
   readonly t: 'hello'
   readonly protocol: readonly [number, number]
   readonly cluster: string
   readonly name: string
-  /** The highest command order the agent ever accepted: a restored central must fence above it. */
+  /** The highest timeline and epoch that the agent has accepted. A restored central must fence above them. */
   readonly timeline: number
   readonly epoch: number
   readonly labels: Readonly<Record<string, string>>
   readonly platform: Readonly<Record<string, string>>
   readonly version: string
-  /** It opens sealed values. An older agent does not, and is given no bundle that holds some. */
+  /** The agent can decrypt sealed values. An older agent cannot, and gets no bundle that contains any. */
   readonly opens?: boolean
-  /** It takes `groups`. An older agent learns of a group from a welcome alone, so central ends its link for that. */
+  /**
+   * The agent accepts `groups`. An older agent learns its groups only from a welcome, so central closes its link
+   * instead.
+   */
   readonly regroups?: boolean
-  /** The `--name` that it was started with, if any. Central shows it where the node has another. */
+  /** The agent's `--name`, if any. Central shows it if the node has a different name. */
   readonly chosenName?: string
-  /** Another one at each start of the agent: two at once are two agents with one key. An older agent says none. */
+  /** Unique per agent start. Two concurrent values reveal two agents with one key. Older agents omit it. */
   readonly run?: string
-  /** How far it has heard a history; null: no central told it. An older agent says nothing, and answers no `survey`. */
+  /** The latest history position that the agent received, or null if none. Older agents omit it and ignore `survey`. */
   readonly history?: HistoryMark | null
-  /** What peers have passed on to it since its last welcome: that may lie beyond `history`. */
+  /** Revisions received from peers since the last welcome. They may be newer than `history`. */
   readonly borrowed?: readonly Borrowed[]
-  /** A central of this cluster that turned it away since its last welcome. */
+  /** A central of this cluster that rejected the agent since its last welcome. */
   readonly met?: MetCentral
 }
 
@@ -59,12 +62,15 @@ export interface MetCentral {
   readonly isLooking: boolean
 }
 
-/** A central that looks or has taken over answers `hello` with this: it asks what the node runs, and may fetch that. */
+/**
+ * The response to `hello` from a central in recovery mode or after a takeover. It asks what the node runs, and central
+ * may then fetch those bundles.
+ */
 export interface SurveyMessage {
   readonly t: 'survey'
 }
 
-/** Answers `survey`, in as many messages as it takes. */
+/** The response to `survey`, split across as many messages as needed. */
 export interface RunsMessage {
   readonly t: 'runs'
   readonly groups: readonly GroupRun[]
@@ -73,9 +79,9 @@ export interface RunsMessage {
 
 export interface GroupRun {
   readonly group: string
-  /** Digest of what its programs are served; null before the first. */
+  /** Digest of the bundle served to its processes, or null before the first. */
   readonly active: Digest | null
-  /** The highest revision that the node has heard of. */
+  /** The highest revision that the node has seen. */
   readonly highest: Revision
   /** The newest generation that a central signed as committed. */
   readonly proof?: Generation & {
@@ -85,14 +91,17 @@ export interface GroupRun {
   }
 }
 
-/** Asks for the keys of sealed values in bundles of a group. An older central ignores it. */
+/** Requests the keys for the sealed values in a group's bundles. Older centrals ignore it. */
 export interface AskValueKeys {
   readonly t: 'ask-value-keys'
   readonly group: string
   readonly ids: readonly string[]
 }
 
-/** The agent's whole state (at link-up) or the groups that changed. Resent until `recorded` names its `seq`. */
+/**
+ * The agent's full state when the link opens, or else the changed groups. Resent until `recorded` acknowledges its
+ * `seq`.
+ */
 export interface ReportMessage {
   readonly t: 'report'
   readonly seq: number
@@ -109,33 +118,33 @@ export interface FetchMessage {
 export interface PingMessage {
   readonly t: 'ping'
   readonly n: number
-  /** Of an agent: its statistics, as they ride on gossip packets too. At most `LINK_HEARTBEAT_BYTES_MAX`. */
+  /** Agents only: the same statistics as in gossip packets. At most `LINK_HEARTBEAT_BYTES_MAX`. */
   readonly heartbeat?: Uint8Array
 }
 
-/** What the processes of a node measured of one thing while they ran one revision. */
+/** The mean of one metric that a node's processes measured while running one revision. */
 export interface MeasuredMean {
   readonly group: string
   readonly revision: Revision
   readonly metric: string
-  /** Measurements, and their mean. */
+  /** Number of measurements. */
   readonly count: number
   readonly mean: number
 }
 
-/** Measurements since the last such message. An older central ignores it; one that is lost is not repeated. */
+/** Measurements since the previous message. A lost message is not resent. Older centrals ignore it. */
 export interface MeasuredMessage {
   readonly t: 'measured'
-  /** How long ago the first of them was taken. */
+  /** Age of the oldest measurement. */
   readonly overMs: number
   readonly means: readonly MeasuredMean[]
 }
 
-/** An application that the node keeps as its repository says, as `konta status` tells it. */
+/** The status of an application that the node deploys from its repository, as in `konta status`. */
 export interface AppReport {
   readonly name: string
   readonly state: AppState
-  /** Commits: the one that the repository has, and the one that runs. */
+  /** The repository's commit and the running commit. */
   readonly wanted: string | null
   readonly applied: string | null
   readonly reason: string
@@ -145,21 +154,21 @@ export interface AppReport {
 export const APP_STATES = ['healthy', 'deploying', 'failed', 'drifted', 'blocked', 'pinned'] as const
 export type AppState = (typeof APP_STATES)[number]
 
-/** All applications of the node, said anew when one of them changed. An older central ignores it. */
+/** All applications of the node, resent whenever one changes. Older centrals ignore it. */
 export interface AppsMessage {
   readonly t: 'apps'
   readonly apps: readonly AppReport[]
 }
 
-/** What came of a `steer` message: without a code it is done. */
-export interface SteeredMessage {
+/** The result of a `steer` message. No `code` means success. */
+export interface AppControlResult {
   readonly t: 'steered'
   readonly n: number
   readonly code?: string
   readonly message?: string
 }
 
-/** A part of a long message between central and a runner (`runner-protocol.ts`). Older ones ignore it. */
+/** A piece of a long message between central and a runner (`runner-protocol.ts`). Older versions ignore it. */
 export interface PieceMessage {
   readonly t: 'piece'
   readonly bytes: Uint8Array
@@ -170,7 +179,7 @@ export interface PieceTaken {
   readonly t: 'piece-taken'
 }
 
-/** The agent leaves in good order (SIGTERM): central needs no suspicion. */
+/** A graceful leave (SIGTERM), so that central does not suspect the node. */
 export interface LeaveMessage {
   readonly t: 'leave'
 }
@@ -185,7 +194,7 @@ export type AgentMessage =
   | PongMessage
   | MeasuredMessage
   | AppsMessage
-  | SteeredMessage
+  | AppControlResult
   | PieceMessage
   | PieceTaken
   | LeaveMessage
@@ -198,7 +207,7 @@ export interface Redeemed {
   readonly token: string
   /** Absent for a token that only binds labels. */
   readonly group?: string
-  /** The name the node really has (its own from an earlier redemption wins). */
+  /** The node's actual name. A name from an earlier redemption takes precedence. */
   readonly name: string
 }
 
@@ -208,68 +217,74 @@ export interface Welcome {
   readonly node: string
   readonly timeline: number
   readonly epoch: number
-  /** Groups the node belongs to: others that it still stores are removed. */
+  /** The node's groups. The agent removes any others that it still stores. */
   readonly groups: readonly string[]
   readonly heartbeatMs: number
-  /** The highest sequence of a report that counted: another one counts only above it. Absent from an older central. */
+  /** The highest accepted report sequence number. Only higher ones are accepted. Older centrals omit it. */
   readonly reportSeq?: number
-  /** How to be a member of the cluster's gossip; absent while central takes no part in it. */
+  /** How to join the cluster's gossip. Absent if central does not gossip. */
   readonly gossip?: GossipInvitation
-  /** For each group the key that seals its bundles on their way between agents; absent from an older central. */
+  /** For each group, the key that encrypts its bundles between agents. Older centrals omit it. */
   readonly bundleKeys?: readonly { readonly group: string; readonly key: Uint8Array }[]
-  /** Where the history of this central stands; absent from an older one. Desires and pongs move it on. */
+  /** This central's history position. `desire` and `pong` messages advance it. Older centrals omit it. */
   readonly history?: HistoryMark
-  /** Groups that the node joined in the history that this central took over from: it goes on serving them, stale. */
+  /**
+   * Groups that the node joined in the history that this central took over from. The agent keeps serving them as
+   * stale.
+   */
   readonly keeps?: readonly string[]
 }
 
-/** A selector has given a linked node another group, or a group another key: all groups, as in a welcome. */
+/** Lists all groups, as in a welcome. Sent when a selector adds a linked node to a group or a group's key changes. */
 export interface GroupsMessage extends Pick<Welcome, 'timeline' | 'epoch' | 'groups' | 'bundleKeys'> {
   readonly t: 'groups'
 }
 
-/** All that a node needs to take part in gossip. The link that carries it is encrypted and of central's pinned key. */
+/**
+ * Everything that a node needs to join gossip. It travels over an encrypted link that central's pinned key
+ * authenticates.
+ */
 export interface GossipInvitation {
   readonly preset: 'lan' | 'safe' | 'fast' | 'wan'
-  /** Keys of 32 bytes, the one to seal with first. The agent holds these and no others. */
+  /** 32-byte keys, with the primary encryption key first. They replace all of the agent's keys. */
   readonly keys: readonly Uint8Array[]
-  /** Members that let others in, `IP:PORT`: central, then some that live. */
+  /** Seed members as `IP:PORT`: central first, then some live members. */
   readonly seeds: readonly string[]
-  /** An older central says none, and an older agent ignores it. */
-  readonly post?: ParcelPost
+  /** Older centrals omit it, and older agents ignore it. */
+  readonly post?: EnvelopeDelivery
 }
 
-/** When central issued gossip keys: its own epoch in gossip, then the stage of the rotation. Both only grow. */
+/** The version of a gossip keyring: central's gossip epoch, then the rotation stage. Both only increase. */
 export interface KeyIssue {
   readonly epoch: number
   readonly stage: number
 }
 
-/** Gossip keys, sealed for one node that was away (`key-parcel.ts`). */
-export interface KeyParcel {
+/** Gossip keys encrypted for one offline node (`key-envelope.ts`). */
+export interface KeyEnvelope {
   readonly label: Uint8Array
   readonly bytes: Uint8Array
 }
 
-/** How nodes that missed a rotation get the new keys from members. */
-export interface ParcelPost {
-  /** Opens the parcels for this node. Only it and central have that key. */
+/** Lets nodes that missed a rotation get the new keys from other members. */
+export interface EnvelopeDelivery {
+  /** Decrypts this node's key envelopes. Only the node and central have this key. */
   readonly key: Uint8Array
-  /** Of the keys in the invitation. */
+  /** The version of the invitation's keys. */
   readonly issue: KeyIssue
-  /** For other nodes: to be kept, and handed to them when they ask. */
-  readonly parcels: readonly KeyParcel[]
+  /** Envelopes for other nodes, which the agent stores and returns on request. */
+  readonly parcels: readonly KeyEnvelope[]
 }
 
-/** The keyring moved on, or the seeds did. Repeating it is harmless. */
+/** Sent when the keyring or the seeds change. Idempotent. */
 export interface GossipNotice {
   readonly t: 'gossip'
   readonly gossip: GossipInvitation
 }
 
 /**
- * Where the centrals of the cluster listen for agents: said after the welcome, and when one is new. Tokens name those
- * that there were when they were made. An older agent ignores it.
+ * The addresses at which the cluster's centrals listen for agents. Sent after the welcome and when a central is added,
+ * because a token lists only the centrals from its creation. Older agents ignore it.
  */
 export interface CentralsMessage {
   readonly t: 'centrals'
@@ -277,18 +292,21 @@ export interface CentralsMessage {
   readonly addresses: readonly string[]
 }
 
-export interface DesireMessage {
+export interface DesiredStateMessage {
   readonly t: 'desire'
-  readonly desire: Desire
-  /** Central's signature over what the desire says is committed, for peers that cannot hear it themselves. */
+  readonly desire: DesiredState
+  /** Central's signature over the committed revision, for peers that cannot reach central. */
   readonly proof?: Uint8Array
-  /** A small bundle that the desire names for the first time: it saves the fetch. An older agent ignores it. */
+  /**
+   * A small bundle that the desired state references for the first time, inlined to save a fetch. Older agents ignore
+   * it.
+   */
   readonly bundle?: Uint8Array
   readonly history?: HistoryMark
   readonly traceparent?: string
 }
 
-/** A report is durable: the agent may stop resending it. */
+/** Acknowledges that a report is durable, so the agent can stop resending it. */
 export interface Recorded {
   readonly t: 'recorded'
   readonly seq: number
@@ -302,7 +320,7 @@ export interface ChunkMessage {
   readonly bytes: Uint8Array
 }
 
-/** Answers `ask-value-keys`, in order: the keys that this node may have. */
+/** The response to `ask-value-keys`: the keys that this node may have, in order. */
 export interface ValueKeysMessage {
   readonly t: 'value-keys'
   readonly keys: readonly ValueKey[]
@@ -311,34 +329,37 @@ export interface ValueKeysMessage {
 export const APP_ACTIONS = ['rollback', 'unpin', 'retry'] as const
 export type AppAction = (typeof APP_ACTIONS)[number]
 
-/** Somebody steers an application of the node; `steered` answers. An older agent ignores it. */
-export interface SteerMessage {
+/** Requests an action on one of the node's applications. The response is `steered`. Older agents ignore it. */
+export interface AppControlMessage {
   readonly t: 'steer'
   readonly n: number
   readonly app: string
   readonly action: AppAction
-  /** Of a rollback: the commit to go back to; left out: the release before. */
+  /** For a rollback, the target commit. Default: the previous release. */
   readonly to?: string
-  /** The same when it is asked again because nobody answered: it is done once. An older central does not say it. */
+  /** Idempotency key, so that a retried request runs only once. Older centrals omit it. */
   readonly request?: string
 }
 
 export interface PongMessage {
   readonly t: 'pong'
   readonly n: number
-  /** Of central. */
+  /** Sent only by central. */
   readonly history?: HistoryMark
 }
 
-/** The peer did something that is refused; the link closes after it when `final`. */
+/** Rejects a request of the peer. If `final` is set, the link then closes. */
 export interface Refused {
   readonly t: 'refused'
   readonly code: string
   readonly message: string
   readonly final: boolean
-  /** What was refused: a token id, a digest. */
+  /** The subject of the rejection, such as a token ID or a digest. */
   readonly about?: string
-  /** Of a central that only looks, or has another history than the agent: the leadership that refuses. */
+  /**
+   * The leadership claim of the rejecting central, if it is in recovery mode or has a different history than the
+   * agent.
+   */
   readonly claim?: Claim
 }
 
@@ -348,11 +369,11 @@ export type CentralMessage =
   | GroupsMessage
   | GossipNotice
   | CentralsMessage
-  | DesireMessage
+  | DesiredStateMessage
   | Recorded
   | ChunkMessage
   | ValueKeysMessage
-  | SteerMessage
+  | AppControlMessage
   | PieceMessage
   | PieceTaken
   | SurveyMessage

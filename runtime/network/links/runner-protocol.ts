@@ -1,7 +1,7 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { ArgoSeen, Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { ArgoStatus, Delivery } from '../../../actors/vocabulary/delivery.ts'
 import {
   CHANGE_ACTIONS,
   type ChangeCounts,
@@ -18,12 +18,12 @@ import {
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
 import { MessageFields } from './message-fields.ts'
 
-// What central and a runner, an agent with engines, say to each other. It travels as long messages.
+// The protocol between central and a runner, carried in long messages.
 //
-// Both ways are level-triggered. On each new link the runner names its engines, central repeats the open tasks, and
-// the runner answers each with where it stands. A task is done once, however often it is said.
+// Both directions are level-triggered. On each new link, the runner lists its engines, central resends the open tasks,
+// and the runner responds with the status of each. A task runs once, however often it is sent.
 
-/** Changes that a plan names, the losses first; the counts cover all. */
+/** Maximum changes listed in a plan, destructive ones first. The counts include all changes. */
 export const PLAN_CHANGES_MAX = 1_000
 export const PLAN_NOTES_MAX = 1_000
 export const OUTPUT_NAMES_MAX = 10_000
@@ -33,61 +33,69 @@ export const DIAGNOSTIC_LENGTH_MAX = 2_000
 export const LOG_LINES_MAX = 2_000
 export const LOG_LINE_LENGTH_MAX = 500
 export const OUTPUTS_BYTES_MAX = 1024 * 1024
-/** An engine's state, compressed and sealed. */
+/** Maximum length of an engine's state, compressed and encrypted. */
 export const STATE_LENGTH_MAX = 8 * 1024 * 1024
-/** The files that runs have written beside a module, compressed and sealed. */
+/** Maximum length of the files that runs wrote next to a module, compressed and encrypted. */
 export const KEPT_LENGTH_MAX = 3 * 1024 * 1024
-/** How many folders above its manifest the files of an offer may lie. */
-export const OFFER_CLIMBS_MAX = 8
-/** For a plan, and for reading outputs. An apply has no limit: one that is cut off leaves half a database. */
+/** How many folders above its manifest an offer's files may be. */
+export const OFFER_PARENT_DEPTH_MAX = 8
+/**
+ * Timeout for a plan and for reading outputs. An apply has none, because interrupting it leaves half-created
+ * resources.
+ */
 export const PLAN_TIMEOUT_MS = 30 * 60_000
 const TEXT_LENGTH_MAX = 2_048
-/** The last time that a `Date` holds. */
+/** The maximum time that a `Date` can represent. */
 const TIME_MS_MAX = 8.64e15
 
-/** `flags`: the runner obeys `Task.flags` and `Task.kept`. The others are programs that the runner has installed. */
+/**
+ * `flags` means that the runner supports `Task.flags` and `Task.kept`. The others are programs installed on the
+ * runner.
+ */
 export const RUNNER_FEATURES = ['flags', ...TERRAFORM_BINARIES] as const
 export type RunnerFeature = (typeof RUNNER_FEATURES)[number]
 
 export interface Task {
   readonly id: string
   readonly path: string
-  /** The job that first ordered it: a deployment that is ordered again after its deletion is another one. */
+  /** The job that first created the deployment. A deployment that is recreated after deletion gets a new value. */
   readonly born: string
-  /** Rises when the deployment moves to another runner. A runner's own state counts only under the same lease. */
+  /**
+   * Increases when the deployment moves to another runner. A runner's local state is valid only under the same lease.
+   */
   readonly lease: number
-  /** `preview` plans on a copy, and leaves nothing. */
+  /** `preview` plans on a copy and has no side effects. */
   readonly do: 'plan' | 'apply' | 'preview'
-  /** Of a `preview` that nobody waits for: it takes no turn from other tasks. Older runners treat it as any preview. */
+  /** Marks a `preview` as a drift check, which yields to other tasks. Older runners treat it as a normal preview. */
   readonly isLook?: true
-  /** Of `apply`: the task that made the plan. */
+  /** For `apply`, the task that created the plan. */
   readonly planTask: string | null
   readonly isDestroy: boolean
-  /** No deployment of the offer has been applied. Its module may have been run by hand until now. */
+  /** No deployment of the offer has been applied. Its module may have been run manually so far. */
   readonly isOfferUnused?: true
   readonly engine: EngineName
-  /** The folder of the module among `files`, or an absolute one on the runner. */
+  /** The module's folder within `files`, or an absolute path on the runner. */
   readonly module: string
   /** Identifies the offer version. Centrals before fold version 13 send neither this nor `modes` and `kept`. */
   readonly offerDigest?: string
   readonly options?: EngineOptions
   readonly flags?: OrderFlags
-  /** With `options.deliver`; left out where that source is no target any more. */
+  /** Accompanies `options.deliver`. Omitted if that source is no longer a target. */
   readonly target?: Target
   readonly files: Readonly<Record<string, Uint8Array>>
   readonly modes?: Readonly<Record<string, string>>
   readonly values: Readonly<Record<string, CborValue>>
-  /** Those of the values that are sealed outputs of other deployments. Centrals before fold version 9 send none. */
+  /** The values that are sealed outputs of other deployments. Centrals before fold version 9 send none. */
   readonly secrets?: readonly CborValue[]
-  /** Stands before the name of each output. */
+  /** Prepended to each output name. */
   readonly prefix: string
-  /** Central's copy of the engine's state, sealed. */
+  /** Central's encrypted copy of the engine's state. */
   readonly state: string | null
-  /** Central's copy of the files that earlier runs wrote beside the module, sealed. */
+  /** Central's encrypted copy of the files that earlier runs wrote next to the module. */
   readonly kept?: string
-  /** They open those copies; the last one seals. */
+  /** Keys that decrypt those copies. The last one encrypts. */
   readonly stateKeys: readonly ValueKey[]
-  /** Seals sensitive outputs, as entries of the ConfigSet at `path`. */
+  /** Encrypts sensitive outputs as entries of the ConfigSet at `path`. */
   readonly outputKey: ValueKey
 }
 
@@ -95,13 +103,13 @@ export interface Task {
 export interface Target {
   readonly url: string
   readonly branch: string
-  /** The folder of the repository below which all deliveries lie. */
+  /** The repository folder that contains all deliveries. */
   readonly path: string
-  /** The job of the order. */
+  /** The job of the operation. */
   readonly job: string
-  /** A person has asked for a retry: the plan may offer to overwrite what others have changed. */
+  /** A user requested a retry, so the plan may propose to overwrite changes by others. */
   readonly isRepair: boolean
-  /** An upgrade or a changed output has placed the order, not a person. */
+  /** An upgrade or a changed output triggered the operation, not a user. */
   readonly isAutomatic?: true
 }
 
@@ -109,34 +117,36 @@ export interface PlanResult {
   readonly is: 'planned'
   readonly counts: ChangeCounts
   readonly changes: readonly ResourceChange[]
-  /** As the engine shows it to people. */
+  /** The engine's human-readable plan. */
   readonly text: string
   readonly notes?: readonly PlanNote[]
-  /** Without the prefix. Left out if the engine cannot tell before the apply. */
+  /** Without the prefix. Omitted if the engine cannot determine them before the apply. */
   readonly outputNames?: readonly string[]
-  /** `changes` and `notes` before masking, as sealed JSON, for rules. Left out if masking changed nothing. */
+  /** `changes` and `notes` before redaction, as encrypted JSON, for rules. Omitted if nothing was redacted. */
   readonly unmasked?: string
 }
 
 export type TaskResult =
   | PlanResult
-  /** It was applied; an empty plan too. `outputs` is a CBOR map, in which the sensitive ones are sealed. */
+  /** The plan was applied, even if empty. `outputs` is a CBOR map whose sensitive values are sealed. */
   | { readonly is: 'done'; readonly outputs: Uint8Array }
   | { readonly is: 'failed'; readonly diagnostics: readonly Diagnostic[] }
-  /** The apply did not come to its end. Of `unknown` nobody knows whether they happened; all else is in the state. */
+  /**
+   * The apply was interrupted. The changes in `unknown` may or may not have happened. The state reflects all others.
+   */
   | { readonly is: 'cut-off'; readonly unknown: readonly ResourceChange[] }
 
 export interface Progress {
   readonly t: 'progress'
   readonly task: string
   readonly path: string
-  /** All lines of the task so far, without secrets. */
+  /** The task's log so far, with secrets redacted. */
   readonly log: readonly string[]
-  /** The engine's state, sealed, where central may not have it yet. */
+  /** The engine's encrypted state, if central may not have it yet. */
   readonly state?: string
   /** The runner's state is too large to copy. */
   readonly isStateTooLarge?: boolean
-  /** The files that runs have written beside the module, sealed. Empty if there are none. */
+  /** The encrypted files that runs wrote next to the module. Empty if there are none. */
   readonly kept?: string
   readonly delivery?: Delivery
   readonly result?: TaskResult
@@ -146,7 +156,7 @@ export type ToRunner =
   | { readonly t: 'task'; readonly task: Task }
   | { readonly t: 'stop'; readonly task: string }
 export type FromRunner =
-  /** A runner without `delivers` is older than `deliver`, and would apply such an order itself. */
+  /** A runner without `delivers` predates `deliver`, and would apply such an operation directly. */
   | {
       readonly t: 'engines'
       readonly engines: readonly EngineName[]
@@ -159,12 +169,12 @@ export function encodeRunnerMessage(message: ToRunner | FromRunner): Uint8Array 
   return encodeCanonical(message as unknown as CborValue)
 }
 
-/** A runner runs what central tells it to, so it has no reason to doubt the form. */
+/** Does not validate the message, because a runner already trusts central to run anything. */
 export function decodeToRunner(bytes: Uint8Array): ToRunner {
   return decodeCbor(bytes) as unknown as ToRunner
 }
 
-/** Undefined for a message of a later version. Throws `KONOR_LINK_MALFORMED`. */
+/** Returns undefined for a message from a later version. Throws `KONOR_LINK_MALFORMED`. */
 export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
   const fields = new MessageFields(decodeCbor(bytes), '')
   const t = fields.text('t', TEXT_LENGTH_MAX)
@@ -267,7 +277,7 @@ function decodeDelivery(fields: MessageFields): Delivery {
   }
 }
 
-function decodeArgo(fields: MessageFields): ArgoSeen {
+function decodeArgo(fields: MessageFields): ArgoStatus {
   const text = (name: string): string => fields.text(name, DIAGNOSTIC_LENGTH_MAX)
   return {
     application: text('application'),

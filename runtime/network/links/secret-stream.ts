@@ -2,9 +2,9 @@ import { createRequire } from 'node:module'
 import type { KeyPair, PublicKey } from './link.ts'
 
 /**
- * `@hyperswarm/secret-stream` is CommonJS without types: this is the one place that imports it, with the part of its
- * surface that we use (6.9). It speaks Noise (IK here) over any stream, then frames of a 3-byte little-endian length
- * and one libsodium secretstream message.
+ * The subset of `@hyperswarm/secret-stream` 6.9 in use. The package is CommonJS without types, and only this file
+ * imports it. It runs Noise (here IK) over any stream. Each later frame is a 3-byte little-endian length and one
+ * libsodium secretstream message.
  */
 export interface SecretStream {
   readonly remotePublicKey: PublicKey | null
@@ -18,7 +18,7 @@ export interface SecretStream {
   destroy(error?: Error): void
 }
 
-/** What the secret stream needs of the byte stream below it. */
+/** The interface that the secret stream needs from the underlying byte stream. */
 export interface RawStream {
   on(event: 'data', listener: (bytes: Uint8Array) => void): void
   on(event: 'error', listener: (error: Error) => void): void
@@ -33,9 +33,9 @@ export interface RawStream {
 export interface SecretStreamOptions {
   readonly pattern: 'IK'
   readonly keyPair: KeyPair
-  /** Of the initiator: the key that the responder must prove. */
+  /** Initiator only: the key that the responder must prove. */
   readonly remotePublicKey?: PublicKey
-  /** False: no unordered messages, which only datagram transports have. */
+  /** Disables unordered messages, which only datagram transports support. */
   readonly enableSend: false
 }
 
@@ -46,7 +46,7 @@ interface SecretStreamClass {
 
 let loaded: SecretStreamClass | undefined
 
-/** Loaded at the first use: that takes as long as a start of Node, and an agent serves before it links. */
+/** Loads the package lazily. Loading takes as long as starting Node, and an agent serves processes before it links. */
 function secretStreamClass(): SecretStreamClass {
   loaded ??= createRequire(import.meta.url)('@hyperswarm/secret-stream') as SecretStreamClass
   return loaded
@@ -60,9 +60,9 @@ export function createSecretStream(
   return new (secretStreamClass())(isInitiator, raw, options)
 }
 
-/** A new Ed25519 key pair; from 32 bytes of seed always the same one. */
+/** Creates an Ed25519 key pair, deterministically if given a 32-byte seed. */
 export function createKeyPair(seed?: Uint8Array): KeyPair {
-  // The pair may be a view of a pooled buffer: keys are copied so that they pin and reveal nothing beside them.
+  // Copy the keys. They may be views of a pooled buffer, which would retain and expose adjacent memory.
   const { publicKey, secretKey } = secretStreamClass().keyPair(seed)
   return { publicKey: new Uint8Array(publicKey), secretKey: new Uint8Array(secretKey) }
 }

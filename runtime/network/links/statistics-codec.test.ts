@@ -27,21 +27,21 @@ const GOLDEN: Statistics = {
   processes: 7,
 }
 
-test('the golden vector is the one in the reference, both ways', t => {
+test('the golden vector matches the reference page and round-trips', t => {
   const hex = Buffer.from(encodeStatistics(GOLDEN)).toString('hex')
   const page = readFileSync('docs/reference/heartbeat-statistics.md', 'utf8').replaceAll(/\s+/g, '')
   t.true(page.includes(hex), hex)
   t.deepEqual(decodeStatistics(encodeStatistics(GOLDEN)), GOLDEN)
 })
 
-test('a field that a later version adds is ignored, a platform that it invents is unknown', t => {
+test('decoding ignores unknown fields and maps an unknown platform to unknown', t => {
   const later = { ...fieldsOf(GOLDEN), 0: 2, b: 9, z: 'new', 1: 123 }
   const decoded = decodeStatistics(encodeCanonical(later))
   t.false(isRefused(decoded))
   t.deepEqual(decoded, { ...GOLDEN, platform: 'unknown' })
 })
 
-test('what is out of range, of a wrong type or too long is refused with its reason', t => {
+test('decoding rejects out-of-range, mistyped and oversized input with a reason', t => {
   const fields = fieldsOf(GOLDEN)
   const refusal = (changes: Record<string, never>) =>
     decodeStatistics(encodeCanonical({ ...fields, ...changes }))
@@ -91,7 +91,7 @@ const statistics: fc.Arbitrary<Statistics> = fc.record(
   },
 )
 
-test('whatever is measured fits, and comes back as it was sent', t => {
+test('any statistics fit the size limit and round-trip', t => {
   fc.assert(
     fc.property(statistics, measured => {
       const bytes = encodeStatistics(measured)
@@ -103,7 +103,7 @@ test('whatever is measured fits, and comes back as it was sent', t => {
   )
 })
 
-test('no bytes of anybody make it throw', t => {
+test('decoding arbitrary bytes never throws', t => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 256 }), bytes => {
       const decoded = decodeStatistics(bytes)

@@ -2,45 +2,45 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 
-/** Bytes of encoded statistics: what a gossip packet and a ping of a link have room for. */
+/** Maximum encoded size. The statistics must fit in a gossip packet and in a link ping. */
 export const STATISTICS_BYTES_MAX = 192
-/** Format that this program writes. A later one only adds fields, so every reader takes what it knows. */
+/** The format version that this build writes. Later versions only add fields, and readers ignore unknown ones. */
 export const STATISTICS_FORMAT = 1
-/** Characters of a version that ride along; what is longer is cut. */
+/** Longer version strings are truncated. */
 export const STATISTICS_VERSION_LENGTH_MAX = 40
 
 export const PLATFORM_KINDS = ['unknown', 'cloud', 'on-premises'] as const
 export type PlatformKind = (typeof PLATFORM_KINDS)[number]
 
-/** What an agent measured of itself and of the way to its peers, over its last window. */
+/** An agent's measurements of itself and of its peer connections, over its last window. */
 export interface Statistics {
-  /** How late the event loop ran, 99th percentile and worst. */
+  /** Event loop lag: 99th percentile and maximum. */
   readonly loopLagP99Ms: number
   readonly loopLagMaxMs: number
-  /** Load average of the machine over one minute. */
+  /** One-minute load average of the machine. */
   readonly load1: number
-  /** Share of one processor that the agent used, 1 is all of one. */
+  /** CPU use of the agent, where 1 is one full core. */
   readonly cpuShare: number
   readonly rssBytes: number
   readonly memoryFreeBytes: number
   readonly memoryTotalBytes: number
-  /** Median round trip to the peers that were probed; absent when none answered. */
+  /** Median round-trip time of peer probes. Absent if no peer responded. */
   readonly peerRoundTripMs?: number
-  /** Share of probes of peers that got no answer; absent when none was made. */
+  /** Share of peer probes that got no response. Absent if the agent sent none. */
   readonly peerLoss?: number
   readonly version: string
   readonly platform: PlatformKind
   readonly uptimeMs: number
-  /** Registrations of local processes. */
+  /** Number of registered local processes. */
   readonly processes: number
 }
 
-/** Why bytes are no statistics. */
+/** The reason why decoding failed. */
 export interface StatisticsRefused {
   readonly refused: 'too-long' | 'malformed' | 'out-of-range'
 }
 
-/** A number on the wire: its key, how many wire units one unit has, and the largest wire value. */
+/** Wire encoding of a numeric field: its key, wire units per unit, and the maximum wire value. */
 interface NumberField {
   readonly key: string
   readonly scale: number
@@ -71,8 +71,8 @@ type NumberName = keyof typeof NUMBERS
 const NUMBER_FIELDS = Object.entries(NUMBERS) as [NumberName, NumberField][]
 
 /**
- * Canonical CBOR of statistics, at most `STATISTICS_BYTES_MAX` bytes: a map with keys of one character and scaled whole
- * numbers. What is beyond a field's range is told as the end of that range; what is not finite is left out or zero.
+ * Encodes statistics as canonical CBOR of at most `STATISTICS_BYTES_MAX` bytes: a map of one-character keys to scaled
+ * integers. Clamps out-of-range values. A non-finite value is omitted if its field is optional, and zero otherwise.
  */
 export function encodeStatistics(statistics: Statistics): Uint8Array {
   const fields: Record<string, CborValue> = {
@@ -89,7 +89,7 @@ export function encodeStatistics(statistics: Statistics): Uint8Array {
   return encodeCanonical(fields)
 }
 
-/** Statistics from bytes of anybody: never throws. Fields that this program does not know are ignored. */
+/** Decodes untrusted bytes and ignores unknown fields. Never throws. */
 export function decodeStatistics(bytes: Uint8Array): Statistics | StatisticsRefused {
   if (bytes.length > STATISTICS_BYTES_MAX) return { refused: 'too-long' }
   const fields = mapIn(bytes)
@@ -108,7 +108,7 @@ export function decodeStatistics(bytes: Uint8Array): Statistics | StatisticsRefu
     if (!isWithin(value, field.max)) return { refused: 'out-of-range' }
     numbers[name] = value / field.scale
   }
-  // A kind that a later version invents is unknown to this one.
+  // A platform kind from a later version decodes as `unknown`.
   return {
     ...(numbers as Record<NumberName, number>),
     version,
@@ -125,7 +125,7 @@ function mapIn(bytes: Uint8Array): Readonly<Record<string, CborValue>> | undefin
   try {
     value = decodeCbor(bytes)
   } catch {
-    // Whatever is wrong with it, it came from outside: the caller counts it.
+    // The input is untrusted. The caller counts the failure.
     return undefined
   }
   if (value === null || typeof value !== 'object' || Array.isArray(value) || value instanceof Uint8Array)
@@ -137,7 +137,7 @@ function isWithin(value: CborValue | undefined, max: number): value is number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max
 }
 
-/** Printable ASCII alone: a version is compared and shown, and its bytes are its characters. */
+/** Restricts a version to printable ASCII. It is compared and displayed, and each character must take one byte. */
 function versionOf(version: string): string {
   return version.replaceAll(/[^\x21-\x7e]/g, '?').slice(0, STATISTICS_VERSION_LENGTH_MAX)
 }

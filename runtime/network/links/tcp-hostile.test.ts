@@ -15,7 +15,7 @@ const clientKeys = createKeyPair()
 
 interface Hosted {
   readonly server: LinkServer
-  /** Links that the server opened, and what ended them, in order. */
+  /** The links that the server opened and their close reasons, in order. */
   readonly links: Link[]
   readonly ends: (Error | undefined)[]
   readonly received: Uint8Array[]
@@ -70,7 +70,7 @@ function dial(
   })
 }
 
-/** An honest client comes, speaks, is answered and goes. */
+/** Asserts that a well-behaved client can connect, get a response and close. */
 async function assertServes(t: ExecutionContext, address: string): Promise<void> {
   let take: (message: Uint8Array) => void = () => {}
   const answered = new Promise<Uint8Array>(resolve => (take = resolve))
@@ -81,8 +81,8 @@ async function assertServes(t: ExecutionContext, address: string): Promise<void>
   await link.closed
 }
 
-/** A peer that holds a valid key, ends its handshake, and then may write what it likes. */
-async function shaken(
+/** Connects with a valid key and completes the handshake. The caller may then write arbitrary bytes. */
+async function connectAuthenticated(
   t: ExecutionContext,
   address: string,
 ): Promise<{ socket: Socket; stream: SecretStream }> {
@@ -103,36 +103,36 @@ async function until(condition: () => boolean): Promise<void> {
   await pollUntil('the condition holds', condition)
 }
 
-/** Resolves when the connection is over, however it ended. */
+/** Resolves when the connection closes for any reason. */
 function closeOf(socket: Socket): Promise<void> {
   return new Promise(resolve => void socket.once('close', () => resolve()))
 }
 
-/** The code that ended the `count`th link of the server. */
+/** Returns the error code that closed the server's `count`th link. */
 async function endOf({ ends }: Hosted, count = 1): Promise<string | undefined> {
   await until(() => ends.length >= count)
   const reason = ends[count - 1]
   return isKonorError(reason) ? reason.code : reason?.message
 }
 
-test('silence and slow drops of bytes are closed when the time for the handshake is over', async t => {
+test('closes silent and slow-dripping connections at the handshake timeout', async t => {
   const { server, links } = await host(t, { handshakeTimeoutMs: 60 })
   const silent = raw(t, server.address)
   const slow = raw(t, server.address)
   const drops = setInterval(() => slow.write(Uint8Array.of(96)), 5)
   t.teardown(() => clearInterval(drops))
-  // The header says 96 bytes; each byte after it would refresh an idle timer.
+  // The header announces 96 bytes. Each further byte would reset an idle timer.
   slow.write(Uint8Array.of(96, 0, 0))
   await Promise.all([closeOf(silent), closeOf(slow)])
   await until(() => server.connections === 0)
   t.deepEqual(links, [])
 })
 
-test('whatever bytes a stranger sends, it is closed, opens nothing, and honest clients are served', async t => {
+test('closes a connection that sends arbitrary bytes, and keeps serving valid clients', async t => {
   const hosted = await host(t)
   const junk = fc.oneof(
     fc.uint8Array({ maxLength: 300 }),
-    // A request of the right size that no key made, and a cut one.
+    // A correctly sized request with random content, and a truncated one.
     fc.uint8Array({ minLength: 96, maxLength: 96 }).map(body => Uint8Array.of(96, 0, 0, ...body)),
     fc.uint8Array({ maxLength: 95 }).map(body => Uint8Array.of(96, 0, 0, ...body)),
     fc.constant(Uint8Array.from(Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'))),
@@ -153,7 +153,7 @@ test('whatever bytes a stranger sends, it is closed, opens nothing, and honest c
   await assertServes(t, hosted.server.address)
 })
 
-test('a first length of 16 MiB is answered by closing, before any more is read', async t => {
+test('closes immediately on a first frame length of 16 MiB', async t => {
   const { server, links } = await host(t)
   const socket = raw(t, server.address)
   const closed = closeOf(socket)
@@ -163,7 +163,7 @@ test('a first length of 16 MiB is answered by closing, before any more is read',
   t.deepEqual(links, [])
 })
 
-test('a peer with a key cannot announce, forge or shorten a message', async t => {
+test('rejects oversized, forged and short messages from an authenticated peer', async t => {
   const cases = [
     { bytes: Uint8Array.of(255, 255, 255), code: 'KONOR_LINK_OVERSIZED' },
     { bytes: Uint8Array.of(5, 0, 0, 1, 2, 3, 4, 5), code: 'KONOR_LINK_MALFORMED' },
@@ -171,7 +171,7 @@ test('a peer with a key cannot announce, forge or shorten a message', async t =>
   ]
   const hosted = await host(t)
   for (const [index, { bytes, code }] of cases.entries()) {
-    const { socket, stream } = await shaken(t, hosted.server.address)
+    const { socket, stream } = await connectAuthenticated(t, hosted.server.address)
     stream.write(Uint8Array.of(0))
     await until(() => hosted.links.length === index + 1)
     socket.write(bytes)
@@ -181,36 +181,36 @@ test('a peer with a key cannot announce, forge or shorten a message', async t =>
   await assertServes(t, hosted.server.address)
 })
 
-test('a peer that speaks without confirming its key, or in a kind that is none, opens no link', async t => {
+test('opens no link without key confirmation, and rejects unknown frame kinds', async t => {
   const hosted = await host(t)
   for (const kind of [1, 2]) {
-    const { socket, stream } = await shaken(t, hosted.server.address)
+    const { socket, stream } = await connectAuthenticated(t, hosted.server.address)
     const closed = closeOf(socket)
     stream.write(Uint8Array.of(kind, 9))
     await closed
   }
   t.deepEqual(hosted.links, [])
-  const { stream } = await shaken(t, hosted.server.address)
+  const { stream } = await connectAuthenticated(t, hosted.server.address)
   stream.write(Uint8Array.of(0))
   stream.write(Uint8Array.of(7, 9))
   t.is(await endOf(hosted), 'KONOR_LINK_MALFORMED')
 })
 
-test('a recorded conversation that is played again opens no link', async t => {
+test('a replayed session opens no link', async t => {
   const hosted = await host(t)
-  const said: Uint8Array[] = []
-  const proxy = await relay(t, hosted.server.address, bytes => (said.push(bytes.slice()), bytes))
+  const recorded: Uint8Array[] = []
+  const proxy = await relay(t, hosted.server.address, bytes => (recorded.push(bytes.slice()), bytes))
   await assertServes(t, proxy)
   t.is(hosted.links.length, 1)
   const socket = raw(t, hosted.server.address)
   const closed = closeOf(socket)
-  socket.write(Buffer.concat(said))
+  socket.write(Buffer.concat(recorded))
   await closed
   await until(() => hosted.server.connections === 0)
   t.is(hosted.links.length, 1)
 })
 
-test('a bit that changes on the way breaks the link and delivers nothing false', async t => {
+test('a bit flipped in transit breaks the link and delivers nothing', async t => {
   const hosted = await host(t)
   let flip = false
   const proxy = await relay(t, hosted.server.address, bytes => {
@@ -228,22 +228,22 @@ test('a bit that changes on the way breaks the link and delivers nothing false',
   t.deepEqual(hosted.received, [])
 })
 
-test('a message that is begun and not finished is given up after its time', async t => {
+test('a partial message times out', async t => {
   const hosted = await host(t, {}, { frameTimeoutMs: 40 })
-  const { socket, stream } = await shaken(t, hosted.server.address)
+  const { socket, stream } = await connectAuthenticated(t, hosted.server.address)
   stream.write(Uint8Array.of(0))
   await until(() => hosted.links.length === 1)
   socket.write(Uint8Array.of(0, 4, 0, 1, 2, 3))
   t.is(await endOf(hosted), 'KONOR_LINK_STALLED')
 })
 
-test('unfinished messages of all peers share one bound', async t => {
+test('partial messages of all peers share one memory limit', async t => {
   const hosted = await host(t, {}, { unfinishedBytesMax: 600_000 })
   for (let peer = 0; peer < 3; peer++) {
-    const { socket, stream } = await shaken(t, hosted.server.address)
+    const { socket, stream } = await connectAuthenticated(t, hosted.server.address)
     stream.write(Uint8Array.of(0))
     await until(() => hosted.links.length === peer + 1)
-    // 250,000 bytes announced, little-endian, and one sent.
+    // Announces 250,000 bytes (little-endian) and sends one.
     socket.write(Uint8Array.of(0x90, 0xd0, 0x03, 1))
   }
   t.is(await endOf(hosted), 'KONOR_LINK_BUSY')
@@ -252,41 +252,41 @@ test('unfinished messages of all peers share one bound', async t => {
   await assertServes(t, hosted.server.address)
 })
 
-test('a connection cut within a message, or reset, is a broken link', async t => {
+test('a connection that closes in mid-message or resets is a broken link', async t => {
   const hosted = await host(t)
-  const cut = await shaken(t, hosted.server.address)
+  const cut = await connectAuthenticated(t, hosted.server.address)
   cut.stream.write(Uint8Array.of(0))
   await until(() => hosted.links.length === 1)
   cut.socket.end(Uint8Array.of(30, 0, 0, 1))
   t.is(await endOf(hosted), 'KONOR_LINK_BROKEN')
-  const reset = await shaken(t, hosted.server.address)
+  const reset = await connectAuthenticated(t, hosted.server.address)
   reset.stream.write(Uint8Array.of(0))
   await until(() => hosted.links.length === 2)
   reset.socket.resetAndDestroy()
   t.is(await endOf(hosted, 2), 'KONOR_LINK_BROKEN')
 })
 
-test('past the bound of handshakes the oldest makes room, and an honest client comes in', async t => {
+test('at the handshake limit, the oldest handshake is evicted for a valid client', async t => {
   const { server } = await host(t, {}, { handshakesMax: 8 })
-  const crowd = Array.from({ length: 20 }, () => raw(t, server.address))
-  const closed = crowd.slice(0, 12).map(socket => closeOf(socket))
-  await Promise.all(crowd.map(socket => once(socket, 'connect')))
+  const flood = Array.from({ length: 20 }, () => raw(t, server.address))
+  const closed = flood.slice(0, 12).map(socket => closeOf(socket))
+  await Promise.all(flood.map(socket => once(socket, 'connect')))
   await Promise.all(closed)
   await until(() => server.connections === 8)
   await assertServes(t, server.address)
 })
 
-test('when every place is taken by strangers, honest clients take them back', async t => {
+test('valid clients evict unauthenticated connections at the connection limit', async t => {
   const { server } = await host(t, { connectionsMax: 4 })
-  const crowd = Array.from({ length: 4 }, () => raw(t, server.address))
-  await Promise.all(crowd.map(socket => once(socket, 'connect')))
+  const flood = Array.from({ length: 4 }, () => raw(t, server.address))
+  await Promise.all(flood.map(socket => once(socket, 'connect')))
   await until(() => server.connections === 4)
   const links = [await dial(server.address), await dial(server.address), await dial(server.address)]
   t.is(server.connections, 4)
   for (const link of links) t.true(link.send(Uint8Array.of(1)))
 })
 
-test('a crowd of another process that never finishes a handshake stops nobody', async t => {
+test('a flood of unfinished handshakes from another process blocks no valid client', async t => {
   const size = 700
   const connectionsMax = 400
   const { server } = await host(t, { connectionsMax }, { handshakesMax: 300 })
@@ -301,14 +301,14 @@ test('a crowd of another process that never finishes a handshake stops nobody', 
       })
       socket.on('error', () => {})
     }`
-  const crowd = spawn(process.execPath, ['-e', script], { stdio: ['ignore', 'pipe', 'inherit'] })
-  const ended = once(crowd, 'exit')
+  const flood = spawn(process.execPath, ['-e', script], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const ended = once(flood, 'exit')
   t.teardown(async () => {
-    crowd.kill('SIGKILL')
+    flood.kill('SIGKILL')
     await ended
   })
   const inTheRush = assertServes(t, server.address)
-  await once(crowd.stdout, 'data')
+  await once(flood.stdout, 'data')
   await inTheRush
   for (let client = 0; client < 20; client++) {
     await assertServes(t, server.address)
@@ -316,7 +316,7 @@ test('a crowd of another process that never finishes a handshake stops nobody', 
   }
 })
 
-test('a dialler tells a foreign server, a silent one, a closing one and a wrong address apart', async t => {
+test('a dialer distinguishes a foreign, silent or closing server and a wrong address', async t => {
   const foreign = await bare(t, socket => void socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'))
   await t.throwsAsync(dial(foreign), { code: 'KONOR_LINK_WRONG_PEER' })
   const silent = await bare(t, () => {})
@@ -341,7 +341,7 @@ async function bare(t: ExecutionContext, onSocket: (socket: Socket) => void): Pr
   return listening(t, server)
 }
 
-/** Passes everything on, what the client says through `change`. */
+/** Starts a proxy that passes the client's bytes through `change`. */
 async function relay(
   t: ExecutionContext,
   to: string,

@@ -4,8 +4,8 @@ import type { Link } from './link.ts'
 import { createKeyPair } from './secret-stream.ts'
 import { createTcpTransport } from './tcp-link.ts'
 
-// What one link costs a server: `node --expose-gc build/runtime/network/links/tcp-link.bench.js [LINKS]` prints one JSON line.
-// Clients live in another process, so that the memory is the server's alone.
+// Measures the server's cost per link. `node --expose-gc build/runtime/links/tcp-link.bench.js [LINKS]` prints one
+// JSON line. Clients run in another process, so that only the server's memory is measured.
 
 const ROUND_TRIPS = 60_000
 const MESSAGE_BYTES = 200
@@ -22,14 +22,14 @@ async function runServer(links: number): Promise<void> {
     handshakeTimeoutMs: 30_000,
     onLink: link => ({ onMessage: message => void link.send(message) }),
   })
-  // The first links also pay for code and pools that are there once: they are not counted.
+  // Exclude the first links, which also pay the one-time cost of code and pools.
   const warmUp = await clients(server.address, 50)
   const before = measure()
   const startedMs = performance.now()
   const crowd = await clients(server.address, links)
   const handshakesMs = performance.now() - startedMs
   const after = measure()
-  const roundTripsPerSecond = await ask(warmUp, 'round-trips')
+  const roundTripsPerSecond = await request(warmUp, 'round-trips')
   const result = {
     links,
     rssBytesPerLink: Math.round((after.rss - before.rss) / links),
@@ -57,7 +57,7 @@ async function clients(address: string, count: number): Promise<Clients> {
   return child
 }
 
-async function ask(child: Clients, what: string): Promise<number> {
+async function request(child: Clients, what: string): Promise<number> {
   const answered = once(child, 'message') as Promise<[number]>
   child.send(what)
   return (await answered)[0]
@@ -89,7 +89,7 @@ async function runClients(address: string, count: number): Promise<void> {
       if (--left === 0) resolve()
       else link.send(new Uint8Array(MESSAGE_BYTES))
     }
-    // Each link has one message under way: what a fleet of agents looks like.
+    // Each link has one message in flight, as in a fleet of agents.
     for (const link of links) link.send(new Uint8Array(MESSAGE_BYTES))
   })
   process.send?.(Math.round(ROUND_TRIPS / ((performance.now() - startedMs) / 1_000)))

@@ -11,12 +11,13 @@ import {
   parseLinkAddress,
 } from './link.ts'
 import { LINK_BACKLOG, TCP_LIMITS, type TcpLimits } from './tcp-limits.ts'
-import { NoiseLink, shakeHands } from './noise-link.ts'
+import { NoiseLink, dialHandshake } from './noise-link.ts'
 import type { UnfinishedBudget } from './guarded-socket.ts'
 
 /**
- * Links over TCP: Noise IK (the dialler pins the other's key and shows its own), then sealed messages. There is no
- * fallback to anything weaker. Sources: Noise Protocol Framework rev. 34, pattern IK; libsodium secretstream.
+ * Creates links over TCP: Noise IK, in which the dialer pins the server's key and presents its own, then encrypted
+ * messages. There is no weaker fallback. References: Noise Protocol Framework rev. 34, pattern IK; libsodium
+ * secretstream.
  */
 export function createTcpTransport(narrowed: Partial<TcpLimits> = {}): LinkTransport {
   const limits = { ...TCP_LIMITS, ...narrowed }
@@ -26,7 +27,7 @@ export function createTcpTransport(narrowed: Partial<TcpLimits> = {}): LinkTrans
   }
 }
 
-/** One attempt to reach a peer over TCP and to see its key proven, all within `timeoutMs`. */
+/** Makes one attempt to connect over TCP and authenticate the peer, within `timeoutMs`. */
 function dialTcp(options: DialOptions, limits: TcpLimits): Promise<Link> {
   const { host, port } = parseLinkAddress(options.address)
   return new Promise((resolve, reject) => {
@@ -45,7 +46,9 @@ function dialTcp(options: DialOptions, limits: TcpLimits): Promise<Link> {
         clearTimeout(timer)
         resolve(link)
       }
-      shakeHands(socket, options, limits, established, reason => end(reason ?? unreached(options, undefined)))
+      dialHandshake(socket, options, limits, established, reason =>
+        end(reason ?? unreached(options, undefined)),
+      )
     })
   })
 }
@@ -58,21 +61,21 @@ function timedOut({ address, timeoutMs }: DialOptions): KonorError {
 }
 
 function unreached({ address }: DialOptions, cause: NodeJS.ErrnoException | undefined): KonorError {
-  // A listener that closes what it accepted may do so before this side saw the connection stand.
+  // A listener may close an accepted connection before this side sees it as connected.
   if (cause?.code === 'ECONNRESET')
     return new KonorError('KONOR_LINK_REFUSED', `${address} reset the connection immediately`, { cause })
   const why = cause?.message ?? 'closed'
   return new KonorError('KONOR_LINK_UNREACHABLE', `cannot connect to ${address}: ${why}`, { cause })
 }
 
-/** The listening side of `tcp`. A crowd that never finishes its handshakes only pushes out its own. */
+/** The TCP link server. A flood of unfinished handshakes evicts only other unfinished handshakes. */
 class TcpServer implements LinkServer {
   readonly #options: ListenOptions
   readonly #limits: TcpLimits
   readonly #server: Server
   readonly #budget: UnfinishedBudget
-  /** Connections whose handshake goes on, the oldest first. */
-  readonly #shaking = new Map<NoiseLink, NodeJS.Timeout>()
+  /** Connections with a pending handshake, oldest first. */
+  readonly #handshaking = new Map<NoiseLink, NodeJS.Timeout>()
   readonly #open = new Set<NoiseLink>()
   #closing = false
   #allClosed: () => void = () => {}
@@ -93,7 +96,7 @@ class TcpServer implements LinkServer {
     } catch (cause) {
       throw new KonorError('KONOR_LINK_LISTEN', `cannot listen for links at ${options.address}`, { cause })
     }
-    // Without a listener of its own, one failed accept would end the process.
+    // Without an error listener, one failed accept would crash the process.
     server.#server.on('error', cause => options.onError?.(acceptFailed(cause)))
     return server
   }
@@ -105,21 +108,21 @@ class TcpServer implements LinkServer {
   }
 
   get connections(): number {
-    return this.#shaking.size + this.#open.size
+    return this.#handshaking.size + this.#open.size
   }
 
   async close(): Promise<void> {
     this.#closing = true
     const stopped = new Promise<void>(resolve => this.#server.close(() => resolve()))
     const emptied = new Promise<void>(resolve => (this.#allClosed = resolve))
-    for (const link of [...this.#shaking.keys(), ...this.#open]) link.close()
+    for (const link of [...this.#handshaking.keys(), ...this.#open]) link.close()
     if (this.connections === 0) this.#allClosed()
     await Promise.all([stopped, emptied])
   }
 
   #accept(socket: Socket): void {
     if (this.#closing || !this.#makeRoom()) {
-      // Between accept and here the peer may already have reset the connection: that is its end too.
+      // The peer may already have reset the connection. Ignore that, because it is being closed anyway.
       socket.on('error', () => {})
       socket.destroy()
       return
@@ -133,13 +136,13 @@ class TcpServer implements LinkServer {
     })
     const late = (): void =>
       link.fail(new KonorError('KONOR_LINK_TIMEOUT', 'the peer did not finish its handshake in time'))
-    this.#shaking.set(link, setTimeout(late, this.#options.handshakeTimeoutMs))
+    this.#handshaking.set(link, setTimeout(late, this.#options.handshakeTimeoutMs))
   }
 
   #makeRoom(): boolean {
     const isFull = this.connections >= this.#options.connectionsMax
-    if (!isFull && this.#shaking.size < this.#limits.handshakesMax) return true
-    const [oldest] = this.#shaking.keys()
+    if (!isFull && this.#handshaking.size < this.#limits.handshakesMax) return true
+    const [oldest] = this.#handshaking.keys()
     if (oldest === undefined) return false
     this.#forget(oldest)
     oldest.fail(new KonorError('KONOR_LINK_REFUSED', 'handshake dropped to make room for a newer connection'))
@@ -153,8 +156,8 @@ class TcpServer implements LinkServer {
   }
 
   #forget(link: NoiseLink): void {
-    clearTimeout(this.#shaking.get(link))
-    this.#shaking.delete(link)
+    clearTimeout(this.#handshaking.get(link))
+    this.#handshaking.delete(link)
   }
 
   #closed(link: NoiseLink): void {

@@ -1,10 +1,10 @@
 import { notFound } from '../../core/leader/commands/refusals.ts'
-import type { Route } from '../../core/kernel/input.ts'
+import type { CommandHandler } from '../../core/kernel/input.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 
-/** A caller reads a deployment's engine state. No actor changes: the record exists for the audit. */
-export const pullStateRoute: Route = (view, input) => {
+/** Audits a read of a deployment's engine state, without changing any actor. */
+export const pullStateCommand: CommandHandler = (view, input) => {
   const { path } = input.body as { readonly path: string }
   const audit = { action: 'deployment.pull-state', resource: addressNamed('deployment', path), detail: {} }
   if (view.get(stackAddress(path)) === undefined) return notFound('deployment', path, audit)
@@ -16,14 +16,14 @@ export interface PreviewBody {
   readonly offer: string
   /** The digest of the offer's content. */
   readonly digest: string
-  /** False when that content came with the preview and is no version of the offer. */
+  /** False if the content came with the preview and is not a version of the offer. */
   readonly declared: boolean
   /** The runner. */
   readonly node: string
 }
 
-/** A runner is about to run an engine for a preview. No actor changes: the record exists for the audit. */
-export const previewRoute: Route = (_, input) => {
+/** Audits a preview before a runner starts the engine, without changing any actor. */
+export const previewCommand: CommandHandler = (_, input) => {
   const { path, ...detail } = input.body as unknown as PreviewBody
   const audit = { action: 'deployment.preview', resource: stackAddress(path), detail }
   return { audit, instructions: [], reply: null }

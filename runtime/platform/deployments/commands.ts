@@ -3,37 +3,37 @@ import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { type ActorEvent, tell, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
+import { type ActorEvent, send, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
 import { COMMIT_ACTION } from '../../core/contract/deployment-views.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
 import { personOf } from '../../core/governance/person.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../core/kernel/actor-record.ts'
-import type { Audit, Route, Routed } from '../../core/kernel/input.ts'
+import type { Audit, CommandHandler, CommandResult } from '../../core/kernel/input.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { remember, settledBefore } from '../../core/leader/commands/idempotency.ts'
+import { storeReceipt, replayedResult } from '../../core/leader/commands/idempotency.ts'
 import { notFound, refuse } from '../../core/leader/commands/refusals.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 
-/** What the leader has heard or decided about the task of a deployment. */
+/** Events that the leader received or decided for a deployment's task. */
 export interface StackFacts {
   readonly path: string
-  /** The task that it is about; null for what concerns an idle deployment. Facts of another task are dropped. */
+  /** The task ID, or null for an idle deployment. Events for any other task are dropped. */
   readonly task: string | null
   readonly events: readonly StackEvent[]
-  /** Names the blob with the lines of the task so far. */
+  /** The digest of the blob that holds the task's log so far. */
   readonly log?: Digest
-  /** A `DeclareBody`: its outputs become a version of the ConfigSet in this very record. */
+  /** A `DeclareBody` that makes the outputs a new ConfigSet version in the same record. */
   readonly declare?: CborValue
 }
 
-export interface SteerBody {
+export interface ControlStackBody {
   readonly path: string
   readonly action: 'promote' | 'abort'
-  /** The digest of the plan that somebody looked at. */
+  /** The digest of the plan that the caller reviewed. */
   readonly seen?: string
 }
 
-export function stackFactsRoute(applyDeclare: Route): Route {
+export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler {
   return (view, input, at, position) => {
     const { path, task, events, log, declare } = input.body as unknown as StackFacts
     const stack = contextAt(view, stackAddress(path))
@@ -55,15 +55,15 @@ export function stackFactsRoute(applyDeclare: Route): Route {
     return {
       ...(audit && { audit }),
       instructions: [
-        ...logged.map(job => tell(jobAddress(job), { type: 'LOGGED', part })),
+        ...logged.map(job => send(jobAddress(job), { type: 'LOGGED', part })),
         ...(outputs?.instructions ?? []),
-        ...events.map(event => tell(stackAddress(path), event as unknown as ActorEvent)),
+        ...events.map(event => send(stackAddress(path), event as unknown as ActorEvent)),
       ],
     }
   }
 }
 
-/** Each commit of a delivery is in the audit once, which outlives the deployment. */
+/** Audits each commit of a GitOps delivery once. The audit log outlives the deployment. */
 function commitAudit(
   { path, delivery, order }: StackContext,
   events: readonly StackEvent[],
@@ -75,9 +75,11 @@ function commitAudit(
   return { action: COMMIT_ACTION, resource: addressNamed('deployment', path), detail }
 }
 
-/** A person promotes or aborts. A promotion is also an approval, where the namespace wants several. */
-export const steerStackRoute: Route = (view, input, _, position) => {
-  const { path, action, seen } = input.body as unknown as SteerBody
+/**
+ * Promotes or aborts a deployment's operation. A promotion counts as one approval if the Namespace requires several.
+ */
+export const controlStackCommand: CommandHandler = (view, input, _, position) => {
+  const { path, action, seen } = input.body as unknown as ControlStackBody
   const record = view.get(stackAddress(path))
   const stack = record && contextOf(record)
   const audit: Audit = {
@@ -85,27 +87,29 @@ export const steerStackRoute: Route = (view, input, _, position) => {
     resource: addressNamed('deployment', path),
     detail: { plan: stack?.plan?.digest ?? null, unknown: stack?.doubts.map(({ address }) => address) ?? [] },
   }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   if (record === undefined || stack === undefined) return notFound('deployment', path, audit)
   const event = action === 'abort' ? abortOf(stack, audit) : promotionOf(view, record, input.by, seen, audit)
   if (typeof event !== 'string') return event
   const reply = { job: stack.order?.jobs[0] ?? stack.job }
-  const told = tell(stackAddress(path), { type: event, by: input.by })
-  return { audit, reply, instructions: [told, ...remember(view, input, position, reply)] }
+  const instruction = send(stackAddress(path), { type: event, by: input.by })
+  return { audit, reply, instructions: [instruction, ...storeReceipt(view, input, position, reply)] }
 }
 
-/** Whether nobody knows what its last apply did. */
+/** Returns true if the result of the deployment's last apply is unknown. */
 export function isUnknown(record: ActorRecord<'stack'>): boolean {
   return isIn(record, 'unknown') || contextOf(record).task?.isLost === true
 }
 
-/** Approvals that a plan with changes needs at a path. */
+/** Returns the number of approvals that a plan with changes requires at a path. */
 export function approvalsAt(view: StateView, path: string): number {
   return approvalsIn(namespacesOf(view, path))
 }
 
-/** How many people publish at its path now, did not order it, and are among `approvals`. */
+/**
+ * Counts the distinct users in `approvals` who are current publishers of the path and did not request the operation.
+ */
 export function approvalsGiven(
   view: StateView,
   { path, order }: StackContext,
@@ -120,7 +124,7 @@ export function approvalsGiven(
   return new Set(valid.map(({ identity }) => identity)).size
 }
 
-function abortOf({ path, order }: StackContext, audit: Audit): 'ABORT' | Routed {
+function abortOf({ path, order }: StackContext, audit: Audit): 'ABORT' | CommandResult {
   if (order !== null) return 'ABORT'
   return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no running operation to abort`, { path }, audit)
 }
@@ -131,7 +135,7 @@ function promotionOf(
   by: string,
   seen: string | undefined,
   audit: Audit,
-): 'PROMOTE' | 'APPROVE' | Routed {
+): 'PROMOTE' | 'APPROVE' | CommandResult {
   const stack = contextOf(record)
   const { path, plan } = stack
   if (seen !== undefined && plan?.digest.startsWith(seen) !== true) {
@@ -157,5 +161,5 @@ export function placeOrder(view: StateView, { path, order }: PlacedOrder): Instr
   const given = order as unknown as CborValue
   return view.get(address) === undefined
     ? spawn(address, { path, order: given })
-    : tell(address, { type: 'ORDER', order: given })
+    : send(address, { type: 'ORDER', order: given })
 }

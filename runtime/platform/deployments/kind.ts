@@ -9,11 +9,11 @@ import { plainKind } from '../../core/kinds/plain-kind.ts'
 import { deploymentComponents } from '../../core/contract/deployment-schemas.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
 
-/** `describe` has the whole sentence. */
+/** `describe` shows the full text. */
 const CELL_LENGTH_MAX = 120
 const NAMES_MAX = 100
-/** Its stack keeps up to six orders in the state. */
-const CHOSEN_LENGTH_MAX = 32 * 1024
+/** The `stack` actor stores up to six operations in the state. */
+const INPUTS_LENGTH_MAX = 32 * 1024
 
 const names = (description: string) => ({
   ...array(nameSchema),
@@ -54,10 +54,10 @@ const { routes: _, ...declared } = plainKind<DeploymentSpec>({
       },
     },
   ),
-  check: ({ with: chosen = {} }) =>
-    JSON.stringify(chosen).length <= CHOSEN_LENGTH_MAX
-      ? referencesIn(chosen).problems
-      : [{ pointer: '/spec/with', message: `expected at most ${CHOSEN_LENGTH_MAX} characters as JSON` }],
+  check: ({ with: inputs = {} }) =>
+    JSON.stringify(inputs).length <= INPUTS_LENGTH_MAX
+      ? referencesIn(inputs).problems
+      : [{ pointer: '/spec/with', message: `expected at most ${INPUTS_LENGTH_MAX} characters as JSON` }],
   references: [
     { at: 'uses', kind: 'offer', needs: 'order' },
     { at: 'for.*', kind: 'group', needs: 'order' },
@@ -86,16 +86,16 @@ function stateCell({ state, held, unlooked }: DeploymentView): string {
   return `${state}${held ? ' (held)' : ''}${unlooked ? ' (drift-check-failing)' : ''}`
 }
 
-/** `2 → 3 (awaiting-approval)`: the running version, the desired one if it differs, and why it is outdated. */
+/** Formats `2 → 3 (awaiting-approval)`: the running version, the desired one if it differs, and why it is outdated. */
 function versionCell({ version, running = version, latest, behind }: DeploymentView): string | number {
-  // `waiting` also stands for those that no upgrade is about to reach, and would read as a promise here.
+  // `waiting` also covers deployments that no upgrade is about to reach, so it would be misleading here.
   const status = behind === undefined || behind.is === 'waiting' ? '' : displayName(behind.is)
   const notes = [latest > version && `latest ${latest}`, status].filter(Boolean).join(', ')
   const versions = running === version ? version : `${running} → ${version}`
   return notes === '' ? versions : `${versions} (${notes})`
 }
 
-/** One order from the catalog. Its document is plain; what becomes of it is the business of its stack. */
+/** One instance of an offer. The document is plain, and its `stack` actor manages the lifecycle. */
 export const deployment = defineKind<DeploymentView>({
   ...declared,
   components: deploymentComponents,

@@ -21,14 +21,14 @@ const FLAG_ENGINES: Readonly<Record<keyof OrderFlags, { flag: string; engines: r
   adopt: { flag: '--adopt', engines: ['helm'] },
 }
 
-/** Throws if the options do not fit the deployment. */
+/** Throws if the options are invalid for the deployment. */
 export function withOrderOptions(
   preparation: Preparation,
   { path, order }: PlacedOrder,
   { state: bytes, ...given }: OrderOptions = {},
 ): PreparedOrder {
   const stack = contextAt(preparation.view, stackAddress(path))
-  // An adoption lasts until it succeeds. Otherwise a corrected order would install a second release.
+  // An adoption persists until it succeeds. Otherwise a corrected operation would install a second release.
   const pending = stack?.applied === null ? stack.declared.flags?.adopt : undefined
   const flags: OrderFlags = { ...(pending !== undefined && { adopt: pending }), ...given }
   for (const name of Object.keys(flags)) refuseUnfitFlag(order, name as keyof OrderFlags)
@@ -46,7 +46,7 @@ export function withOrderOptions(
   return { path, order: { ...flagged, state: copy }, blob }
 }
 
-/** An order as a later order or a drift check repeats it. */
+/** Strips the one-time options, so that a later operation or a drift check can repeat the operation. */
 export function withoutOrderOptions({ flags: _flags, state: _state, ...order }: Order): Order {
   return order
 }
@@ -87,7 +87,7 @@ export function openedState(
   return openPart(seals.keysOf(stateScope(path)), 'state', Buffer.from(blob(copy.digest)).toString())
 }
 
-/** The cases in which `terraform state push` demands `-force`. */
+/** Detects the cases in which `terraform state push` requires `-force`. */
 export function whyPushIsRisky(preparation: Preparation, stack: StackContext): string | undefined {
   const { path, order, state } = stack
   if (order?.engine !== 'terraform' || order.state === undefined || state === null) return undefined
@@ -102,7 +102,7 @@ export function whyPushIsRisky(preparation: Preparation, stack: StackContext): s
   return `The new state (serial ${after.serial}) is older than the current state (serial ${before.serial}).`
 }
 
-/** An encrypted OpenTofu state has these two fields in clear text, too. */
+/** An encrypted OpenTofu state also has these two fields in plaintext. */
 function terraformHeader(bytes: Uint8Array): { lineage: string; serial: number; json: string } | undefined {
   try {
     const state = JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>
@@ -123,7 +123,7 @@ function invalid(message: string): KonorError {
   return new KonorError('KONOR_ENGINE_INVALID', message, { help: 'Nothing was changed.' })
 }
 
-/** An older runner would ignore these parts of an order, and do something else. */
+/** Returns the runner features that an operation requires. An older runner would silently ignore those parts. */
 export function featuresFor(
   { flags, options, state }: Order,
   stack: StackContext | undefined,

@@ -6,80 +6,80 @@ import { contextAt } from '../../core/kernel/actor-record.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { ringSecret } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
-import { declare, TestEngine } from '../../core/leader/engine.test.kit.ts'
+import { declare, TestCore } from '../../core/leader/core.test.kit.ts'
 import { prepareApply } from '../../core/leader/prepare-apply.ts'
-import { STACK_PATH, type StackDeed, stackStory } from '../../core/leader/stack-story.test.kit.ts'
+import { STACK_PATH, type StackAction, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 import { KINDS } from '../../kinds.ts'
 
-const MAKE: readonly StackDeed[] = ['assign', 'add', 'assign', 'done']
+const MAKE: readonly StackAction[] = ['assign', 'add', 'assign', 'done']
 
 async function start(t: ExecutionContext) {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  const act = await stackStory(engine)
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const act = await stackScenario(core)
   return {
-    engine,
-    stack: () => contextAt(engine.leader.view, stackAddress(STACK_PATH)),
+    core,
+    stack: () => contextAt(core.leader.view, stackAddress(STACK_PATH)),
     apply: (kind: string, metadata: object, spec: object) =>
-      engine.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })),
-    async tell(...deeds: readonly StackDeed[]) {
-      for (const deed of deeds) await act(deed)
+      core.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })),
+    async play(...actions: readonly StackAction[]) {
+      for (const action of actions) await act(action)
     },
   }
 }
 
-test('outputs overwrite no entry that people wrote', async t => {
-  const { apply, tell, stack } = await start(t)
+test('outputs do not overwrite entries that users wrote', async t => {
+  const { apply, play, stack } = await start(t)
   await apply('ConfigSet', { path: STACK_PATH }, { entries: { size: 9 } })
-  await tell('order 1', ...MAKE)
+  await play('order 1', ...MAKE)
   t.regex(stack()?.trouble?.reason ?? '', /already has the key size/)
 })
 
-test("a group's manifest keeps the outputs also beside an edit of keys, as in a request", async t => {
-  const { engine, tell } = await start(t)
-  await tell('order 1', ...MAKE)
+test("a group's manifest keeps deployment outputs when it is combined with a key edit", async t => {
+  const { core, play } = await start(t)
+  await play('order 1', ...MAKE)
   const documents = parseManifests(
     [{ file: 'a', text: declare('w', 'eventual', '/stacks/base', 'users') }],
     KINDS,
   )
-  const request = engine.request('apply')
-  await engine.leader.submit(preparation =>
+  const request = core.request('apply')
+  await core.leader.submit(preparation =>
     prepareApply(preparation, request, documents, [{ path: '/stacks/base' }]),
   )
-  t.deepEqual(engine.group('users').sets, [STACK_PATH, '/stacks/base'])
+  t.deepEqual(core.group('users').sets, [STACK_PATH, '/stacks/base'])
 })
 
-test('a label moves no state to other runners', async t => {
-  const { apply, tell } = await start(t)
+test('a label change cannot move the engine state to other runners', async t => {
+  const { apply, play } = await start(t)
   await apply(
     'Offer',
     { name: 'db' },
     { engines: [{ where: { env: 'dev' }, script: '/db', runners: 'users' }, { script: '/db' }] },
   )
   await apply('Deployment', { path: STACK_PATH }, { uses: 'db' })
-  await tell(...MAKE)
+  await play(...MAKE)
   const relabelled = apply('Deployment', { path: STACK_PATH, labels: { env: 'dev' } }, { uses: 'db' })
   await t.throwsAsync(relabelled, { message: /would move the state of .* to other runners/ })
 })
 
-test('a job is tried again only where that orders what the job did', async t => {
-  const { engine, tell, stack } = await start(t)
-  const retry = (job = stack()?.job ?? '') => deploymentToRetry(engine.leader.view, job)
-  await tell('order 1', 'assign', 'add', 'assign', 'fail')
+test('a job can be retried only if the retry repeats the same operation', async t => {
+  const { core, play, stack } = await start(t)
+  const retry = (job = stack()?.job ?? '') => deploymentToRetry(core.leader.view, job)
+  await play('order 1', 'assign', 'add', 'assign', 'fail')
   const failed = stack()?.job
   t.is(retry(), STACK_PATH)
-  await tell('delete', 'assign', 'add', 'abort')
+  await play('delete', 'assign', 'add', 'abort')
   t.throws(() => retry(), { code: 'KONOR_ENGINE_NOT_POSSIBLE' })
   t.throws(() => retry(failed), { code: 'KONOR_ENGINE_NOT_POSSIBLE' })
 })
 
-test('a key is in use while a runner may be sealing with it', async t => {
-  const { engine, tell } = await start(t)
+test('a value key is in use while a runner may be sealing with it', async t => {
+  const { core, play } = await start(t)
   const secrets = [1, 2].map(byte => ringSecret('', new Uint8Array(32).fill(byte)))
   const seals = new Seals({ secrets: () => secrets, refresh: () => false })
-  const isOldUsed = async () => (await sealedInUse(engine.leader, seals)).byKey.has(secrets[0]?.id ?? '')
-  await tell('order 1')
+  const isOldUsed = async () => (await sealedInUse(core.leader, seals)).byKey.has(secrets[0]?.id ?? '')
+  await play('order 1')
   t.false(await isOldUsed())
-  await tell('assign')
+  await play('assign')
   t.true(await isOldUsed())
 })

@@ -8,8 +8,8 @@ import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbo
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { hiddenAt, isOfferedTo, kept } from '../../core/governance/reader.ts'
-import { sameBehind } from '../../core/governance/seal-entries.ts'
+import { hiddenAt, isOfferedTo, viewDenied } from '../../core/governance/reader.ts'
+import { samePlaintext } from '../../core/governance/seal-entries.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
@@ -28,7 +28,7 @@ import {
 } from '../../core/leader/documents-to-changes.ts'
 import { acceptedValues, refuseUnfitValues, withDefaults } from '../offers/form-values.ts'
 import type { Preparation } from '../../core/leader/leader.ts'
-import { groupNamed } from '../../core/leader/lookups.ts'
+import { groupNamed } from '../../core/leader/state-queries.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
@@ -38,20 +38,20 @@ import { withOrderOptions } from './order-flags.ts'
 import type { PreparedOrder } from '../../core/leader/module.ts'
 import { labelsAbove } from '../rules/rules.ts'
 
-/** One version of an offer, as its blob holds it. */
+/** One version of an offer, as stored in its blob. */
 export interface OfferContent {
   readonly spec: OfferSpec
   readonly files?: Readonly<Record<string, Uint8Array>>
 }
 
-/** A manifest may order the same offer a thousand times, and an offer has megabytes. */
+/** A manifest may deploy the same offer a thousand times, and an offer can be megabytes in size. */
 const decodedOffers = new WeakMap<Uint8Array, OfferContent>()
 
 type OfferVersion = Order['offer'] & OfferContent
 
 /**
- * What the Deployments among `documents` order, also those that are declared already: the same again is planned again,
- * which finds drift. Throws what the person who orders has to mend.
+ * Returns the operations for the Deployments in `documents`. An unchanged Deployment is planned again, which detects
+ * drift. Throws errors that the caller must fix.
  */
 export function ordersOf(
   preparation: Preparation,
@@ -67,7 +67,7 @@ export function ordersOf(
   )
 }
 
-/** What one Deployment among `documents` orders. Its references are not checked yet. */
+/** Returns the operation for one Deployment in `documents`. Its references are not checked yet. */
 export function orderOf(
   preparation: Preparation,
   { job, by }: { readonly job: string; readonly by: string },
@@ -75,33 +75,38 @@ export function orderOf(
   documents: readonly ManifestDocument[],
   checkForm = refuseUnfitValues,
 ): PlacedOrder {
-  if (hiddenAt(preparation.view, by, path)) throw kept(path)
+  if (hiddenAt(preparation.view, by, path)) throw viewDenied(path)
   const spec = given as unknown as DeploymentSpec
   const stack = contextAt(preparation.view, stackAddress(path))
   const offer = offerFor(preparation, by, spec, stack, documents)
-  const made = madeOf(preparation, { path, spec, labels }, offer, documents, checkForm)
-  const carried = upgradeUnderWay(stack, spec) !== undefined && { isUpgrade: true as const }
+  const made = engineInputsOf(preparation, { path, spec, labels }, offer, documents, checkForm)
+  const carried = openUpgradeOrder(stack, spec) !== undefined && { isUpgrade: true as const }
   return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made, ...carried } }
 }
 
 /**
- * What a deployment's document orders, with another version of its offer. It has no job yet. Its author stays who
- * declared it, since rules and shares go by that person's teams. Throws as `ordersOf` does.
+ * Returns the operation for a deployment's document with another offer version, without a job. The document's author
+ * remains the author, because rules and shares depend on that user's teams. Throws like `ordersOf`.
  */
 export function orderAt(preparation: Preparation, stack: StackContext, pin: Order['offer']): PlacedOrder {
   const { view, blob } = preparation
   const { path, declared } = stack
   const { by, spec, labels } = declared
-  const made = madeOf(preparation, { path, spec, labels }, { ...offerIn(blob(pin.digest)), ...pin }, [])
+  const made = engineInputsOf(
+    preparation,
+    { path, spec, labels },
+    { ...offerIn(blob(pin.digest)), ...pin },
+    [],
+  )
   const order: Order = { jobs: [], by, to: 'change', spec, labels, ...made, isUpgrade: true }
-  // References that were allowed once stay so, also when their author has left.
+  // References stay authorized, even after their author has left.
   const placesOf = ({ needs = [] }: Order) => digestOf(needs.map(need => [need.path, need.output, need.at]))
   if (placesOf(order) === placesOf(declared))
     return { path, order: { ...order, ...(declared.needs && { needs: declared.needs }) } }
   return withReferencesChecked(view, by, [{ path, order }])[0] ?? { path, order }
 }
 
-function madeOf(
+function engineInputsOf(
   { view, evaluate }: Preparation,
   { path, spec, labels }: Pick<Order, 'spec' | 'labels'> & { readonly path: string },
   offer: OfferVersion,
@@ -113,7 +118,7 @@ function madeOf(
     ...labels,
     ...labelsAbove(view, path, documents),
   })
-  refuseOtherMaker(stack, spec.uses, engine)
+  refuseEngineOrOfferChange(stack, spec.uses, engine)
   refuseUnfitDelivery(view, stack, options?.deliver, documents)
   if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
     throw invalid(
@@ -146,22 +151,26 @@ function madeOf(
 }
 
 /**
- * The open order of an upgrade, up or back. A document that is declared meanwhile gets its version, so that a pipeline
- * does not call the upgrade off. A pin does, and `upgrade: never` does until the apply has begun.
+ * Returns the open upgrade or rollback operation. A document that is declared meanwhile inherits its version, so that
+ * a pipeline does not cancel the upgrade. A pinned version cancels it, and so does `upgrade: never` before the apply
+ * starts.
  */
-function upgradeUnderWay(stack: StackContext | undefined, { version, upgrade }: DeploymentSpec) {
+function openUpgradeOrder(stack: StackContext | undefined, { version, upgrade }: DeploymentSpec) {
   if (stack?.declared.isUpgrade !== true || stack.order === null || stack.isDeleting) return undefined
-  const hasBegun = stack.touched?.offer.version === stack.declared.offer.version
-  return version === undefined && (upgrade !== 'never' || hasBegun) ? stack.declared : undefined
+  const hasStarted = stack.touched?.offer.version === stack.declared.offer.version
+  return version === undefined && (upgrade !== 'never' || hasStarted) ? stack.declared : undefined
 }
 
-/** The version that new deployments get in place of the newest, when the upgrade to that one went back. */
+/** Returns the version for new deployments if the upgrade to the newest version was rolled back. */
 export function fallbackFor(view: StateView, offer: string, newest: number): number | undefined {
   const upgrade = contextAt(view, upgradeAddress(offer))
   return upgrade?.to.version === newest && upgrade.back !== null ? upgrade.fallback : undefined
 }
 
-/** A manifest need not list what deployments gave a ConfigSet or a group: to apply it again takes no address away. */
+/**
+ * Preserves the outputs that deployments added to a ConfigSet or group, so that reapplying a manifest that omits them
+ * does not remove them.
+ */
 export function withOutputsKept(
   preparation: Preparation,
   documents: readonly ManifestDocument[],
@@ -172,7 +181,7 @@ export function withOutputsKept(
   return documents.map(document => {
     if (document.kind === 'ConfigSet') {
       const keys = contextAt(view, stackAddress(document.path))?.outputs.keys ?? []
-      // An edit starts from what runs, and must not bring back outputs that a group has refused.
+      // An edit starts from the running version and must not reintroduce outputs that a group rejected.
       if (keys.length === 0 || edited.some(({ path }) => path === document.path)) return document
       const given = Object.entries(declaredSet(preparation, document.path).entries).filter(([key]) =>
         keys.includes(key),
@@ -190,8 +199,8 @@ export function withOutputsKept(
 }
 
 /**
- * Refuses a change by hand of an entry that a deployment gave out: it would pass for the engine's word. An edit is
- * judged by the keys that it names, since it may start from an older version.
+ * Rejects manual changes to a deployment's outputs, which would be mistaken for engine results. An edit is checked by
+ * the keys that it names, because it may start from an older version.
  */
 export function refuseEditedOutputs(
   preparation: Preparation,
@@ -204,7 +213,7 @@ export function refuseEditedOutputs(
     const keys = contextAt(preparation.view, stackAddress(path))?.outputs.keys ?? []
     if (keys.length === 0) continue
     const edit = edits.find(one => one.path === path)
-    const [head, isSame] = [declaredSet(preparation, path).entries, sameBehind(preparation.seals, path)]
+    const [head, isSame] = [declaredSet(preparation, path).entries, samePlaintext(preparation.seals, path)]
     const key = keys.find(one =>
       edit === undefined
         ? !isSame(one, head[one] ?? null, entries[one] ?? null)
@@ -224,7 +233,10 @@ export function offerIn(bytes: Uint8Array): OfferContent {
   return content
 }
 
-/** The version that is named; else that of an upgrade under way; else the one that runs; else the newest. */
+/**
+ * Selects the offer version, in order of precedence: the named one, that of a running upgrade, the deployed one, the
+ * newest.
+ */
 function offerFor(
   { view, blob }: Preparation,
   by: string,
@@ -235,7 +247,7 @@ function offerFor(
   const { uses, version: named } = spec
   const known = declaredDocument(view, 'offer', uses)
   const coming = plainOf(together, 'offer').find(({ name }) => name === uses)
-  // Both: an offer that comes with the order must not open the older versions of one that is for other teams.
+  // Check both. An offer in the same apply must not expose older versions that are restricted to other teams.
   const specs = [coming, known].filter(one => one !== undefined).map(one => one.spec)
   if (specs.length === 0 || !specs.every(one => isOfferedTo(view, by, one)))
     throw new KonorError(
@@ -249,7 +261,7 @@ function offerFor(
   const isNew = coming !== undefined && documentDigest(coming) !== known?.head.digest
   const newest = (versions[0]?.version ?? 0) + Number(isNew)
   const own = stack?.declared.spec.uses === uses ? [stack.applied, stack.previous, stack.declared] : []
-  const present = own.length === 0 ? undefined : (upgradeUnderWay(stack, spec) ?? own[0])
+  const present = own.length === 0 ? undefined : (openUpgradeOrder(stack, spec) ?? own[0])
   const wanted = named ?? present?.offer.version ?? fallbackFor(view, uses, newest) ?? newest
   if (isNew && wanted === newest)
     return {
@@ -287,8 +299,8 @@ function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: L
   throw invalid(message, '/metadata/labels')
 }
 
-/** No engine reads the state of another, and another offer would take all that exists for its own. */
-function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine: string): void {
+/** An engine cannot read another engine's state, and another offer would treat the existing resources as its own. */
+function refuseEngineOrOfferChange(stack: StackContext | undefined, uses: string, engine: string): void {
   const adopting = stack?.state ? stack.declared : null
   const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : adopting)
   if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
@@ -296,7 +308,7 @@ function refuseOtherMaker(stack: StackContext | undefined, uses: string, engine:
   throw invalid(message, '/spec/uses')
 }
 
-/** What was made one way would be left behind by another, with nobody to take it away. */
+/** Changing the delivery method would orphan the resources that the old method created. */
 function refuseUnfitDelivery(
   view: StateView,
   stack: StackContext | undefined,
@@ -310,12 +322,12 @@ function refuseUnfitDelivery(
   const before = stack.touched.options?.deliver
   const losesArgo = argoOf(before) !== undefined && argoOf(deliver) === undefined
   if (before?.git === deliver?.git && before?.path === deliver?.path && !losesArgo) return
-  const way = (one: Deliver | undefined): string =>
+  const describeDelivery = (one: Deliver | undefined): string =>
     one === undefined
       ? 'applied by its runner'
       : `delivered to ${one.path} of ${one.git}${argoOf(one) ? ' for Argo CD' : ''}`
   throw invalid(
-    `${stack.path} is ${way(before)}, and cannot be ${way(deliver)}: delete it first`,
+    `${stack.path} is ${describeDelivery(before)}, and cannot be ${describeDelivery(deliver)}: delete it first`,
     '/spec/uses',
   )
 }

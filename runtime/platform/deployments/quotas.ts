@@ -8,10 +8,10 @@ import type { DeclareBody } from '../../core/leader/commands/declare-body.ts'
 import { USERS_NAMED_MAX } from '../../core/leader/commands/in-use.ts'
 import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
 
-// A deployment counts for as long as it has a stack: from the record that accepts its order until its engine says that
-// it is gone. There is no counter that a crash could leave wrong.
+// A deployment counts against quotas while its `stack` actor exists, from the record that accepts its operation until
+// its engine reports it deleted. There is no separate counter that a crash could corrupt.
 
-/** The limit on deployments of all offers together. */
+/** The quota key for deployments of all offers combined. */
 const ALL = 'deployments'
 
 const COUNTED: ActorIndex<'stack'> = {
@@ -31,13 +31,15 @@ export function quotaAt(view: StateView, namespace: string): NamespaceSpec['quot
   return document === undefined || document.head.deleted ? undefined : (document.spec as NamespaceSpec).quota
 }
 
-/** Refuses a job whose new deployments do not all fit. What exists stays changeable, also above a lowered quota. */
+/**
+ * Rejects a job whose new deployments exceed a quota. Existing deployments stay editable, even above a lowered quota.
+ */
 export function checkQuotas(view: StateView, by: string, body: DeclareBody): InputRefusal | undefined {
   const [first] = quotasExceeded(view, by, body)
   return first && { code: 'KONOR_ENGINE_QUOTA', ...first }
 }
 
-/** Each limit that the orders would go past. */
+/** Yields each quota that the operations would exceed. */
 export function* quotasExceeded(
   view: StateView,
   by: string,
@@ -54,9 +56,9 @@ export function* quotasExceeded(
     }
   }
   for (const { at, of, count } of added.values()) {
-    const coming = body.documents?.find(({ kind, name }) => kind === 'namespace' && name === at)
+    const pending = body.documents?.find(({ kind, name }) => kind === 'namespace' && name === at)
     const quota =
-      coming === undefined ? quotaAt(view, at) : (coming.declare?.spec as NamespaceSpec | undefined)?.quota
+      pending === undefined ? quotaAt(view, at) : (pending.declare?.spec as NamespaceSpec | undefined)?.quota
     const max = quota !== undefined && Object.hasOwn(quota, of) ? quota[of] : undefined
     const used = usedOf(view, at, of)
     if (max === undefined || used + count <= max) continue
@@ -74,7 +76,7 @@ function usersText(view: StateView, by: string, namespace: string, of: string): 
   return named.length === 0 ? '' : ` (${named.join(', ')}${more > 0 ? ` and ${more} more` : ''})`
 }
 
-/** Every place and name under which a quota could count a deployment, the nearest first. `inherit` ends none. */
+/** Returns every path and quota key that could count a deployment, nearest first. `inherit` does not affect quotas. */
 function limitsOver(path: string, uses: string): readonly (readonly [at: string, of: string])[] {
   const limits: [string, string][] = []
   for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/')))

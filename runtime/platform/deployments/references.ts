@@ -1,4 +1,4 @@
-import type { Need, Order } from '../../../actors/stack/context.ts'
+import type { OutputReference, Order } from '../../../actors/stack/context.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
@@ -7,14 +7,17 @@ import { readerOf } from '../../core/governance/reader.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { pointerOf } from '../../core/manifest/json-pointer.ts'
-import { neededPaths, needsOf, stepsOf, usersOf } from './dependencies.ts'
+import { neededPaths, needsOf, dependencyDepthsOf, dependentsOf } from './dependencies.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 import { USERS_NAMED_MAX } from '../../core/leader/commands/in-use.ts'
 
-/** Outputs that a refusal lists. */
+/** Maximum number of outputs that an error lists. */
 const OUTPUTS_NAMED_MAX = 20
 
-/** The orders of one job, each reference with the share that allows it. Throws for one that can never be resolved. */
+/**
+ * Authorizes the references of a job's operations, and records the share that allows each. Throws for a reference that
+ * can never be resolved.
+ */
 export function withReferencesChecked(
   view: StateView,
   by: string,
@@ -30,68 +33,68 @@ export function withReferencesChecked(
   return checked
 }
 
-/** Users that are being deleted themselves only make it wait. */
+/** Dependents that are being deleted only delay the deletion. */
 export function refuseUsedDeployment(view: StateView, by: string, path: string): void {
-  const users = usersOf(view, path).filter(({ isDeleting }) => !isDeleting)
-  if (users.length === 0) return
+  const dependents = dependentsOf(view, path).filter(({ isDeleting }) => !isDeleting)
+  if (dependents.length === 0) return
   const isSeen = seenBy(view, by)
-  const named = users.filter(user => isSeen(user.path)).slice(0, USERS_NAMED_MAX)
-  const others = users.filter(user => !named.includes(user))
+  const named = dependents.filter(dependent => isSeen(dependent.path)).slice(0, USERS_NAMED_MAX)
+  const others = dependents.filter(dependent => !named.includes(dependent))
   const teams = new Set(others.flatMap(needsOf).flatMap(need => (need.path === path ? (need.via ?? []) : [])))
   const whose = teams.size === 0 ? '' : ` (teams: ${[...teams].sort().join(', ')})`
   const rest = `${others.length} ${named.length > 0 ? 'more' : 'hidden from you'}${whose}`
-  const paths = named.map(user => user.path)
+  const paths = named.map(dependent => dependent.path)
   const listed = [paths.join(', '), others.length > 0 && rest].filter(Boolean).join(' and ')
   throw new KonorError('KONOR_ENGINE_IN_USE', `${path} is used by ${listed}`, {
-    details: { users: paths, count: users.length },
+    details: { users: paths, count: dependents.length },
     help: `Delete those deployments first, or remove their references. \`konor get dependencies ${path}\` lists them in order.`,
   })
 }
 
-/** What is not there and what is not shared get the same words: the refusal tells nobody what other teams have. */
+/** A missing deployment and an unshared one get the same error, so that it does not reveal other teams' deployments. */
 export function allowedNeed(
   view: StateView,
   by: string,
-  user: string,
-  need: Need,
+  dependent: string,
+  need: OutputReference,
   coming: Order | undefined,
-): Need {
+): OutputReference {
   const { path, output } = need
   const stack = contextAt(view, stackAddress(path))
   const { teams } = personOf(view, by)
   const needed = coming ?? stack?.declared
   const via = needed?.spec.share?.find(team => teams.has(team))
-  const isOwn = needsNoShare(view, by, user, path)
+  const isOwn = needsNoShare(view, by, dependent, path)
   if (needed === undefined || (!isOwn && via === undefined)) {
     const why = isOwn ? '' : ', or not shared with your teams: its owners can add your team to spec.share'
-    throw unresolvable(user, need, `deployment ${path} not found${why}`)
+    throw unresolvable(dependent, need, `deployment ${path} not found${why}`)
   }
   if (coming === undefined && stack?.isDeleting === true)
-    throw unresolvable(user, need, `${path} is being deleted`)
+    throw unresolvable(dependent, need, `${path} is being deleted`)
   const isSettled = coming === undefined && stack?.order === null && stack.applied?.digest === needed.digest
   if (isSettled && !stack.outputs.keys.includes(output))
-    throw unresolvable(user, need, noSuchOutput(need, stack.outputs.keys))
+    throw unresolvable(dependent, need, noSuchOutput(need, stack.outputs.keys))
   return isOwn || via === undefined ? need : { ...need, via }
 }
 
-export function noSuchOutput({ path, output }: Need, keys: readonly string[]): string {
+export function noSuchOutput({ path, output }: OutputReference, keys: readonly string[]): string {
   return `${path} has no output ${output} (available: ${keys.slice(0, OUTPUTS_NAMED_MAX).join(', ') || 'none'})`
 }
 
 /**
- * A reference can carry a sealed output to another path. So it needs no share only from people who could share it on
- * their own, or where both deployments pass the same gate.
+ * A reference can copy a sealed output to another path. It needs no share only if the author could share the output
+ * without approval, or if both deployments pass the same approval gate.
  */
-function needsNoShare(view: StateView, by: string, user: string, path: string): boolean {
+function needsNoShare(view: StateView, by: string, dependent: string, path: string): boolean {
   const namespaces = namespacesOf(view, path)
   if (!isPerson(by) || namespaces.length === 0) return true
   const role = roleIn(namespaces, personOf(view, by))
-  const isNear = namespacesOf(view, user)[0]?.path === namespaces[0]?.path
+  const isNear = namespacesOf(view, dependent)[0]?.path === namespaces[0]?.path
   return isAtLeast(role, isNear || approvalsIn(namespaces) === 0 ? 'editor' : 'publisher')
 }
 
 export function refuseCycle(view: StateView, by: string, coming: ReadonlyMap<string, Order>): void {
-  const { cycle } = stepsOf(coming.keys(), path => {
+  const { cycle } = dependencyDepthsOf(coming.keys(), path => {
     const [stack, order] = [contextAt(view, stackAddress(path)), coming.get(path)]
     if (order === undefined) return stack === undefined ? [] : neededPaths(stack)
     const needs = [...(order.needs ?? []), ...(stack?.touched?.needs ?? [])]
@@ -111,9 +114,9 @@ function seenBy(view: StateView, by: string): (path: string) => boolean {
   return path => reader.may('viewer', path)
 }
 
-function unresolvable(user: string, { at }: Need, message: string): KonorError {
+function unresolvable(dependent: string, { at }: OutputReference, message: string): KonorError {
   const pointer = pointerOf(['spec', 'with', ...at])
-  return new KonorError('KONOR_ENGINE_INVALID', `${user}: ${pointer}: ${message}`, {
+  return new KonorError('KONOR_ENGINE_INVALID', `${dependent}: ${pointer}: ${message}`, {
     errors: [{ pointer, message }],
     help: 'Nothing was changed. Correct the reference.',
   })

@@ -1,4 +1,10 @@
-import type { Need, Order, Resolution, SealedOutput, StackContext } from '../../../actors/stack/context.ts'
+import type {
+  OutputReference,
+  Order,
+  Resolution,
+  SealedOutput,
+  StackContext,
+} from '../../../actors/stack/context.ts'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -13,19 +19,19 @@ import {
 } from '../../core/manifest/output-references.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { isSealed, SEALED_KEY, type SealedValue } from '../../lib/sealing/sealed-value.ts'
-import { givenNow, isOutdated } from './dependencies.ts'
+import { currentOutputsDigest, isOutdated } from './dependencies.ts'
 import { declaredSet } from '../../core/leader/documents-to-changes.ts'
 import { acceptedValues, refuseUnfitValues } from '../offers/form-values.ts'
 import type { Preparation } from '../../core/leader/leader.ts'
 import { type OfferContent, offerIn } from './orders.ts'
 import { noSuchOutput } from './references.ts'
 
-/** Of the values of an order with the outputs in them, as JSON. Its stack keeps several orders in the state. */
+/** Maximum JSON length of an operation's resolved values. A `stack` actor stores several operations in the state. */
 const RESOLVED_LENGTH_MAX = 64 * 1024
 
 /**
- * An order's values with the outputs that it refers to. A sealed output stays a reference: it is opened only on its way
- * to the runner. Throws what makes the order fail.
+ * Resolves the output references in an operation's values. A sealed output stays a reference and is decrypted only
+ * when it is sent to the runner. An exception fails the operation.
  */
 export function resolveOrder(
   preparation: Preparation,
@@ -34,7 +40,7 @@ export function resolveOrder(
   offer?: OfferContent,
 ): Resolution {
   const { needs = [], engine, module } = order
-  const found = (need: Need): CborValue => {
+  const found = (need: OutputReference): CborValue => {
     const value = outputOf(preparation, need)
     if (value !== undefined) return value
     const keys = contextAt(preparation.view, stackAddress(need.path))?.outputs.keys ?? []
@@ -44,14 +50,14 @@ export function resolveOrder(
     const value = found(need)
     return isSealed(value) ? { [OUTPUT_KEY]: referenceTo(need) } : value
   })
-  const closed = needs.filter(need => isSealed(found(need)))
-  // A template can encode a value, so no search of what it renders would be sure to find it.
-  if (closed.length > 0 && order.options?.deliver !== undefined)
+  const sealedNeeds = needs.filter(need => isSealed(found(need)))
+  // A template can encode a value, so searching its output would not reliably find the secret.
+  if (sealedNeeds.length > 0 && order.options?.deliver !== undefined)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `${closed.map(referenceTo).join(', ')} is sealed, and ${order.spec.uses} would commit it to Git in plain text: pass the name of a Secret instead`,
+      `${sealedNeeds.map(referenceTo).join(', ')} is sealed, and ${order.spec.uses} would commit it to Git in plain text: pass the name of a Secret instead`,
     )
-  const sealed = closed.map(need => ({
+  const sealed = sealedNeeds.map(need => ({
     path: need.path,
     output: need.output,
     text: (found(need) as SealedValue)[SEALED_KEY],
@@ -64,14 +70,14 @@ export function resolveOrder(
   const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
   const stack = contextAt(preparation.view, stackAddress(path))
   const accepted = [order.values, ...acceptedValues(stack, order.offer)]
-  refuseUnfitValues(preparation.evaluate, order.spec.uses, form, values, { open: closed, accepted })
-  if (closed.length > 0) {
+  refuseUnfitValues(preparation.evaluate, order.spec.uses, form, values, { open: sealedNeeds, accepted })
+  if (sealedNeeds.length > 0) {
     const opened = openedValues(preparation, { ...order, values }).values
-    // The applied order keeps no sealed value to compare with, so its sealed fields stay accepted.
+    // The applied operation stores no sealed value to compare with, so its sealed fields stay accepted.
     const isApplied = stack?.applied?.digest === order.digest
-    refuseUnfitSecrets(preparation, order, form, opened, closed, isApplied ? [opened] : accepted)
+    refuseUnfitSecrets(preparation, order, form, opened, sealedNeeds, isApplied ? [opened] : accepted)
   }
-  const given = givenNow(preparation.view, order)
+  const given = currentOutputsDigest(preparation.view, order)
   const options = order.options ? [order.options] : []
   return {
     values,
@@ -81,7 +87,7 @@ export function resolveOrder(
   }
 }
 
-/** What the runner gets of a resolved order, and which of that it must keep secret. */
+/** Returns the decrypted values for the runner, and the secrets that it must redact. */
 export function openedValues(
   preparation: Preparation,
   { values, needs = [] }: Order,
@@ -89,7 +95,7 @@ export function openedValues(
 ): { readonly values: Entries; readonly secrets: readonly CborValue[] } {
   const sealed = needs.filter(({ at }) => isReference(valueAt(values, at)))
   const opened = withNeeds(values, sealed, need => {
-    // An output may be gone by the time that its user is destroyed.
+    // An output may no longer exist when its dependent is destroyed.
     const value = outputOf(preparation, need) ?? null
     return isSealed(value) ? preparation.seals.open(need.path, need.output, value) : value
   })
@@ -101,8 +107,8 @@ export function openedValues(
 }
 
 /**
- * As `openedValues`, with the sealed outputs that it was applied with: with those of now, a look would take a new
- * password for drift. Throws where they are not known any more.
+ * Like `openedValues`, but with the sealed outputs of the last apply. With the current ones, a drift check would
+ * report a new password as drift. Throws if the applied values are no longer known.
  */
 export function appliedValues(
   preparation: Preparation,
@@ -125,13 +131,13 @@ export function appliedValues(
   return { ...now, values }
 }
 
-/** The complaint itself is left out: it may name a key within the secret. */
+/** The validation error is omitted, because it may name a key inside the secret. */
 function refuseUnfitSecrets(
   { evaluate }: Preparation,
   { spec }: Order,
   form: Entries,
   opened: Entries,
-  closed: readonly Need[],
+  sealedNeeds: readonly OutputReference[],
   accepted: readonly Entries[],
 ): void {
   try {
@@ -139,13 +145,13 @@ function refuseUnfitSecrets(
   } catch {
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `the sealed value of ${closed.map(referenceTo).join(', ')} is not valid for the form of ${spec.uses}`,
+      `the sealed value of ${sealedNeeds.map(referenceTo).join(', ')} is not valid for the form of ${spec.uses}`,
     )
   }
 }
 
-/** Entries that people added at the path of a deployment are no outputs of it. */
-function outputOf(preparation: Preparation, { path, output }: Need): CborValue | undefined {
+/** Entries that users added at a deployment's path are not outputs. */
+function outputOf(preparation: Preparation, { path, output }: OutputReference): CborValue | undefined {
   const isOutput = contextAt(preparation.view, stackAddress(path))?.outputs.keys.includes(output)
   return isOutput === true ? declaredSet(preparation, path).entries[output] : undefined
 }

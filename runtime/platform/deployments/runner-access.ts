@@ -1,13 +1,14 @@
-// Which nodes may receive the work of a Namespace. A task carries the offer's code, the state and the opened inputs.
+// Decides which nodes may run a Namespace's tasks. A task contains the offer's code, the state and the decrypted
+// inputs.
 
-import type { NodeContext } from '../../../actors/node/chart.ts'
+import type { NodeContext } from '../../../actors/node/statechart.ts'
 import type { Assignment, Order } from '../../../actors/stack/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
-import { groupNamed } from '../../core/leader/lookups.ts'
+import { groupNamed } from '../../core/leader/state-queries.ts'
 import { isOpenGroup, mayAddNodes } from '../../core/leader/commands/open-groups.ts'
 import { hasItsGroup } from '../../core/leader/commands/token-validity.ts'
-import { heldBy } from '../../core/leader/selection.ts'
+import { joinedVia } from '../../core/leader/selection.ts'
 import { ownerOf } from '../../core/governance/access.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
 import { personOf } from '../../core/governance/person.ts'
@@ -56,7 +57,7 @@ export function mayRun(view: StateView, access: RunnerAccess, name: string): boo
   if (access.to === 'any' || access.to === 'none') return access.to === 'any'
   const { group } = access
   const node = contextAt(view, nodeAddress(name))
-  const via = heldBy(view, group, name)
+  const via = joinedVia(view, group, name)
   if (node === undefined || via === undefined) return false
   if (access.to === 'operator-nodes') return isAddedByOperator(view, node, group, via)
   const { openJoins = {} } = node
@@ -64,11 +65,13 @@ export function mayRun(view: StateView, access: RunnerAccess, name: string): boo
   return addedBy === undefined || mayAddNodes(view, addedBy, group)
 }
 
-/** The record that declared an order's offer version. Undefined for a version from before fold version 12. */
+/**
+ * Returns the record that declared an operation's offer version. Undefined for a version from before fold version 12.
+ */
 export function offerDeclaration(view: StateView, path: string, { spec, offer }: Order): Assignment['offer'] {
   const { digest, version } = offer
   const { versions = [] } = contextAt(view, addressNamed('offer', spec.uses)) ?? {}
-  // A preview can bring a version that is not declared yet. That version names the groups as they are now.
+  // A preview can include a version that is not declared yet. That version refers to the current groups.
   if (version > (versions[0]?.version ?? 0)) return { digest, seq: Number.MAX_SAFE_INTEGER }
   const seq = versions.find(one => one.version === version)?.seq
   if (seq !== undefined) return { digest, seq }
@@ -76,7 +79,7 @@ export function offerDeclaration(view: StateView, path: string, { spec, offer }:
   return assigned?.digest === digest ? assigned : undefined
 }
 
-/** The state can still hold the inputs of the last apply, so those count too. */
+/** The state can still contain the inputs of the last apply, so those count too. */
 function involvesNamespace(view: StateView, path: string, order: Order): boolean {
   const before = contextAt(view, stackAddress(path))?.touched?.needs ?? []
   const paths = [path, ...[...(order.needs ?? []), ...before].map(need => need.path)]
@@ -92,7 +95,7 @@ function isAddedByOperator(
   group: string,
   via: 'token' | 'labels',
 ): boolean {
-  // Only operators add the cluster's own machines, or select them for a group.
+  // Only operators can add cluster-level nodes or select them for a group.
   if (via === 'labels') return node.bound?.namespace === undefined
   return view
     .listUnder(TOKENS_BY_GROUP, group)

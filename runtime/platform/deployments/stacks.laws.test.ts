@@ -3,18 +3,18 @@ import fc from 'fast-check'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
-import { TestEngine } from '../../core/leader/engine.test.kit.ts'
-import { STACK_DEEDS, STACK_PATH, stackStory } from '../../core/leader/stack-story.test.kit.ts'
+import { TestCore } from '../../core/leader/core.test.kit.ts'
+import { STACK_ACTIONS, STACK_PATH, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 200 : 8
 
-test('whatever people and runners do, nothing is lost or repeated without a promotion, and no job is forgotten', async t => {
-  const stories = fc.array(fc.constantFrom(...STACK_DEEDS), { minLength: 80, maxLength: 120 })
-  const property = fc.asyncProperty(stories, async deeds => {
-    const engine = await TestEngine.start()
-    const act = await stackStory(engine)
-    const { view } = engine.leader
-    const look = () => {
+test('no sequence of actions destroys or repeats work without promotion, or loses a job', async t => {
+  const scenarios = fc.array(fc.constantFrom(...STACK_ACTIONS), { minLength: 80, maxLength: 120 })
+  const property = fc.asyncProperty(scenarios, async actions => {
+    const core = await TestCore.start()
+    const act = await stackScenario(core)
+    const { view } = core.leader
+    const inspect = () => {
       const record = view.get(stackAddress(STACK_PATH))
       return (
         record && {
@@ -23,10 +23,10 @@ test('whatever people and runners do, nothing is lost or repeated without a prom
         }
       )
     }
-    for (const deed of deeds) {
-      const before = look()
+    for (const deed of actions) {
+      const before = inspect()
       await act(deed)
-      const now = look()
+      const now = inspect()
       const waiting = [...(now?.order?.jobs ?? []), ...(now?.next?.jobs ?? [])]
       const open = view.list('job').filter(job => !isDone(job) && contextOf(job).stacks !== undefined)
       holds(
@@ -58,7 +58,7 @@ test('whatever people and runners do, nothing is lost or repeated without a prom
       holds('next', next === null || now.isIn('applying'))
       holds('doubts', doubts.length > 0 === now.isIn('unknown'))
     }
-    await engine.stop()
+    await core.stop()
   })
   await t.notThrowsAsync(fc.assert(property, { numRuns: RUNS }))
 })

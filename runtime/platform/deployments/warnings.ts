@@ -12,7 +12,7 @@ import { fallbackFor } from './orders.ts'
 
 const USED_NAMED_MAX = 3
 
-/** What is valid in offers and deployments, and likely a mistake. */
+/** Warns about offers and deployments that are valid but likely mistakes. */
 export function deploymentWarnings(
   view: StateView,
   shownTo: string,

@@ -4,7 +4,7 @@ import { closed, type Schema, text } from '../../core/manifest/json-schema.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import { nameSchema } from '../../core/manifest/schemas.ts'
 
-/** No folder begins with a dot: `..`, `.git` and `.github` are out of reach. */
+/** No folder may start with a dot, which excludes `..`, `.git` and `.github`. */
 const FOLDER = '([A-Za-z0-9_]|\\{name(space)?\\})([A-Za-z0-9_.-]|\\{name(space)?\\})*'
 const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 253 })
 
@@ -36,7 +36,7 @@ export const deliverSchema: Schema = closed(
   },
 )
 
-/** What is wrong with `deliver` beside the rest of its choice, which is at `pointer`. */
+/** Validates `deliver` against the rest of the engine choice at `pointer`. */
 export function deliverProblems(choice: EngineChoice, pointer: string): readonly Problem[] {
   const { deliver, ready, outputs } = choice
   if (deliver === undefined) return []

@@ -1,4 +1,5 @@
-// The `values` of an offer's engine entry. They override the form's defaults, and an order cannot change them.
+// Applies the `values` of an offer's engine entry. They override the form's defaults, and a deployment cannot change
+// them.
 
 import type { Order } from '../../../actors/stack/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -10,7 +11,7 @@ export function withFixedValues({ options }: Pick<Order, 'options'>, values: Ent
   return options?.values === undefined ? values : merged(values, options.values)
 }
 
-/** The path of the first chosen value that a fixed value would override. */
+/** Returns the path of the first chosen value that a fixed value would override. */
 export function overriddenChoice(chosen: Entries, fixed: Entries): readonly string[] | undefined {
   for (const [key, value] of Object.entries(fixed)) {
     const choice = Object.hasOwn(chosen, key) ? chosen[key] : undefined

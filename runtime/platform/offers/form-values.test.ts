@@ -2,7 +2,7 @@ import test from 'ava'
 import { unknownNestedFields } from '../../core/manifest/form-fields.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
-import { misfitsOf } from '../../core/manifest/value-schema.ts'
+import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
 import type { StackContext } from '../../../actors/stack/context.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -15,7 +15,7 @@ function unknownIn(server: Schema, value: unknown): readonly string[] {
   return unknownNestedFields(form, { server: value }).map(({ at }) => at.join('.'))
 }
 
-test('a nested object that lists its fields takes no others', t => {
+test('a nested object with listed fields rejects other fields', t => {
   const value = { size: 1, typo: 2 }
   for (const schema of [SERVER, { $ref: '#/$defs/server' }, { anyOf: [{ type: 'null' }, SERVER] }])
     t.deepEqual(unknownIn(schema, value), ['server.typo'])
@@ -25,7 +25,7 @@ test('a nested object that lists its fields takes no others', t => {
   t.deepEqual(unknownIn({ patternProperties: { '^a': SERVER } }, { a: value, b: value }), ['server.a.typo'])
 })
 
-test('a nested object takes other fields where its schema allows them', t => {
+test('a nested object accepts other fields if its schema allows them', t => {
   const allowing = [
     { type: 'object' },
     { properties: {} },
@@ -41,9 +41,9 @@ test('a nested object takes other fields where its schema allows them', t => {
   t.deepEqual(unknownIn(SERVER, { $output: '/a#b' }), [])
 })
 
-test('a deployment keeps an unknown nested field until its value or its offer version changes', t => {
+test('an unknown nested field is accepted until its value or the offer version changes', t => {
   const evaluate = (({ input }: { readonly input: { readonly schema: Schema; readonly entries: Entries } }) =>
-    misfitsOf(input.schema, input.entries, {})) as Evaluate
+    schemaViolationsOf(input.schema, input.entries, {})) as Evaluate
   const pinOf = (version: number) => ({ version, digest: digestOf(version) })
   const stack = {
     declared: { offer: pinOf(1), values: { server: { size: 1, old: 2 } } },

@@ -1,11 +1,11 @@
-import type { Need, Order, StackContext } from '../../../actors/stack/context.ts'
+import type { OutputReference, Order, StackContext } from '../../../actors/stack/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isReference } from '../../core/manifest/output-references.ts'
-import { unknownFieldText } from '../../core/manifest/expected.ts'
+import { unknownFieldText } from '../../core/manifest/schema-messages.ts'
 import {
-  rulesOnOtherFields,
+  constrainsOtherFields,
   type UnknownField,
   unknownNestedFields,
 } from '../../core/manifest/form-fields.ts'
@@ -17,17 +17,22 @@ import { CHECK_MS_MAX, isUnchecked, uncheckedProblem, withinTime } from '../../c
 
 const FORMS_KEPT_MAX = 256
 
-/** By their text. A validator is kept for the very object, and compiling one costs more than the rest of an order. */
+/**
+ * Keyed by JSON text. Validators are cached by object identity, and compiling one costs more than the rest of an
+ * operation.
+ */
 const closedForms = new Map<string, Entries>()
 
 export interface FormExceptions {
   /** References whose values are checked later, when they are known. */
-  readonly open?: readonly Need[]
-  /** Values that were accepted before. An unknown nested field passes while it has the same value in one of them. */
+  readonly open?: readonly OutputReference[]
+  /** Previously accepted values. An unknown nested field passes if it has the same value in one of them. */
   readonly accepted?: readonly Entries[]
 }
 
-/** Refuses values that do not fit the form. Unlisted fields are refused at any depth, unless the form allows them. */
+/**
+ * Rejects values that do not match the form. Unlisted fields are rejected at any depth, unless the form allows them.
+ */
 export function refuseUnfitValues(
   evaluate: Evaluate,
   uses: string,
@@ -52,8 +57,8 @@ export function refuseUnfitValues(
 }
 
 /**
- * The values of a deployment's orders for one offer version. Older releases accepted unknown nested fields, and such a
- * deployment must still be able to retry, roll back and apply its manifest again.
+ * Returns the values of a deployment's operations for one offer version. Older releases accepted unknown nested
+ * fields, and such a deployment must still be able to retry, roll back and reapply its manifest.
  */
 export function acceptedValues(
   stack: StackContext | undefined,
@@ -96,7 +101,7 @@ function closedForm(form: Entries): Entries {
   const known = closedForms.get(text)
   if (known !== undefined) return known
   if (closedForms.size >= FORMS_KEPT_MAX) closedForms.clear()
-  const closing = rulesOnOtherFields(form)
+  const closing = constrainsOtherFields(form)
     ? {}
     : { [isPlain(form) ? 'additionalProperties' : 'unevaluatedProperties']: false }
   const closed = { type: 'object', properties: {}, ...form, ...closing }
@@ -108,8 +113,8 @@ function isPlain(form: Entries): boolean {
   return !['allOf', 'anyOf', 'oneOf', 'if', '$ref', 'dependentSchemas'].some(word => word in form)
 }
 
-/** In a form with branches, one unknown value can cause any complaint. */
-function isAbout({ pointer, message }: Problem, { at }: Need, isPlainForm: boolean): boolean {
+/** In a form with branches, one unresolved value can cause any error. */
+function isAbout({ pointer, message }: Problem, { at }: OutputReference, isPlainForm: boolean): boolean {
   const place = pointerOf(at)
   if (!isPlainForm || pointer.startsWith(`${place}/`)) return true
   return pointer === place && !message.startsWith('unknown field')

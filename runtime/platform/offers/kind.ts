@@ -16,10 +16,10 @@ const TEAMS_MAX = 100
 const OUTPUTS_MAX = 64
 const READY_MAX = 32
 const INCLUDED_MAX = 64
-/** A stack keeps up to six orders in the state, each with these values. */
+/** The `stack` actor stores up to six operations in the state, each with these values. */
 const FIXED_LENGTH_MAX = 32 * 1024
-const LOOK_EVERY_MIN_S = 10
-/** Of all modules of one offer. */
+const DRIFT_CHECK_INTERVAL_MIN_S = 10
+/** Limits across all modules of one offer. */
 export const OFFER_FILES_MAX = 2_000
 export const OFFER_BYTES_MAX = 8 * 1024 * 1024
 
@@ -29,7 +29,7 @@ const folder = {
   maxLength: 1_024,
 }
 
-/** `Service/{name}-db`: a name may hold the deployment's, and nothing that people choose. */
+/** As in `Service/{name}-db`. A name may include the deployment's name, but no user input. */
 const OBJECT_NAME = '([a-zA-Z0-9.:-]|\\{name\\})+'
 const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 512 })
 
@@ -81,7 +81,7 @@ const choice = closed(
   },
 )
 
-/** What the platform team offers: a form of what people may choose, and the engines that make it. */
+/** An infrastructure template: an input form and the engines that provision it. */
 export const offer = plainKind<OfferSpec & Intervals>({
   kind: 'Offer',
   plural: 'offers',
@@ -195,14 +195,19 @@ function intervalProblems({ driftCheckInterval, lookEvery }: Intervals): readonl
   if (
     interval === undefined ||
     interval === 'never' ||
-    (parseDuration(interval) ?? 0) >= LOOK_EVERY_MIN_S * 1_000
+    (parseDuration(interval) ?? 0) >= DRIFT_CHECK_INTERVAL_MIN_S * 1_000
   )
     return []
   const pointer = `/spec/${driftCheckInterval === undefined ? 'lookEvery' : 'driftCheckInterval'}`
-  return [{ pointer, message: `expected never, or a duration of at least ${LOOK_EVERY_MIN_S}s, such as 6h` }]
+  return [
+    {
+      pointer,
+      message: `expected never, or a duration of at least ${DRIFT_CHECK_INTERVAL_MIN_S}s, such as 6h`,
+    },
+  ]
 }
 
-/** What people choose is written down in plain, so a form must not ask for a secret. */
+/** Inputs are stored in plaintext, so a form must not request a secret. */
 function secretFields(schema: unknown, at: readonly Step[]): readonly Problem[] {
   if (typeof schema !== 'object' || schema === null) return []
   const { writeOnly, format } = schema as { writeOnly?: unknown; format?: unknown }

@@ -8,10 +8,10 @@ import { type OfferSpec, engineOf } from '../../../actors/stack/offer.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { OFFER_FILES_MAX, OFFER_BYTES_MAX } from './kind.ts'
-import { OFFER_CLIMBS_MAX } from '../../network/links/runner-protocol.ts'
+import { OFFER_PARENT_DEPTH_MAX } from '../../network/links/runner-protocol.ts'
 import { SCRIPT_PROGRAMS } from '../../../actors/vocabulary/engine-plan.ts'
 
-/** Offers with the files of their modules: those that came with their manifest, or that their `spec` holds. */
+/** Attaches module files to offers, from the manifest upload or from `spec`. */
 export function withOfferFiles(
   documents: readonly ManifestDocument[],
   sources: readonly ManifestSource[],
@@ -53,7 +53,9 @@ function refuseUnfitFiles(
       `has ${names.length} files with ${sizeBytes} bytes in total: the limits are ${OFFER_FILES_MAX} files and ${OFFER_BYTES_MAX} bytes`,
     )
   const isAstray = (path: string): boolean =>
-    path.startsWith('/') || path.includes('\0') || `${path}/`.startsWith('../'.repeat(OFFER_CLIMBS_MAX + 1))
+    path.startsWith('/') ||
+    path.includes('\0') ||
+    `${path}/`.startsWith('../'.repeat(OFFER_PARENT_DEPTH_MAX + 1))
   const astray = names.find(path => isAstray(path) || /(^|\/)\.{0,2}$/.test(path))
   if (astray !== undefined)
     throw refusal(

@@ -33,7 +33,7 @@ const example = closed(
   },
 )
 
-/** What the deployments of the namespaces that name it have to keep. */
+/** A CEL expression that deployments must satisfy in the Namespaces that reference it. */
 export const rule = plainKind<RuleSpec>({
   kind: 'Rule',
   plural: 'rules',

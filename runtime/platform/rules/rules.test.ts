@@ -1,43 +1,43 @@
 import test, { type ExecutionContext } from 'ava'
 import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
-import { output, playedPlatform, thing } from '../deployments/controllers/played-platform.test.kit.ts'
+import { output, playedPlatform, deploymentAt } from '../deployments/controllers/played-platform.test.kit.ts'
 import { prepareRepair } from '../deployments/writes/deployment-writes.ts'
-import { TestEngine } from '../../core/leader/engine.test.kit.ts'
+import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { denialsOf } from './rules.ts'
-import { STACK_PATH, type StackDeed, stackStory } from '../../core/leader/stack-story.test.kit.ts'
+import { STACK_PATH, type StackAction, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import { governed, manifests } from '../../core/governance/central.test.kit.ts'
 import { evaluateInline } from '../../core/manifest/evaluation.ts'
 
-const MAKE: readonly StackDeed[] = ['order 1', 'assign', 'add', 'assign', 'done']
+const CREATE_STEPS: readonly StackAction[] = ['order 1', 'assign', 'add', 'assign', 'done']
 const ruleAt = (path: string, expression: string) =>
   `Rule ${path} ${JSON.stringify({ expression, message: 'Not so.' })}`
 
 async function start(t: ExecutionContext) {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  const act = await stackStory(engine)
-  const stack = () => contextAt(engine.leader.view, stackAddress(STACK_PATH))
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const act = await stackScenario(core)
+  const stack = () => contextAt(core.leader.view, stackAddress(STACK_PATH))
   return {
-    engine,
+    core,
     stack,
     rule: (expression: string) =>
-      engine.apply(
+      core.apply(
         manifests(
           ruleAt('/stacks/a', expression),
           'Namespace /stacks { approvals: 0, roles: { admin: [everyone] }, rules: [/stacks/a] }',
         ),
       ),
-    async tell(...deeds: readonly StackDeed[]) {
-      for (const deed of deeds) await act(deed)
+    async run(...operations: readonly StackAction[]) {
+      for (const operation of operations) await act(operation)
     },
-    /** The rules that deny the declared order with other values, or with a plan. */
+    /** Returns the rules that deny the declared operation, given other values or a plan. */
     denials(values: object, changes?: readonly ResourceChange[], add = 0) {
       const { declared } = stack() ?? t.fail('nothing is ordered')
       const plan = changes && (() => ({ changes, counts: { ...countChanges(changes), add } }))
       return denialsOf(
-        { view: engine.leader.view, evaluate: evaluateInline },
+        { view: core.leader.view, evaluate: evaluateInline },
         { path: STACK_PATH, order: { ...declared, values: values as never } },
         plan,
       )
@@ -45,42 +45,42 @@ async function start(t: ExecutionContext) {
   }
 }
 
-test('a rule refuses an order and its retry in its own words, and lets the deployment be deleted', async t => {
-  const { engine, rule, tell, stack } = await start(t)
-  await tell(...MAKE)
+test('a rule denies an operation and its retry with its own message, but allows deletion', async t => {
+  const { core, rule, run, stack } = await start(t)
+  await run(...CREATE_STEPS)
   await rule('deployment.with.size > 1')
   const refusal = { code: 'KONOR_ENGINE_RULE_DENIED', message: /denied by rule \/stacks\/a: Not so\./ }
   await t.throwsAsync(
-    engine.apply(manifests('Deployment /stacks/new { uses: db, with: { size: 1 } }')),
+    core.apply(manifests('Deployment /stacks/new { uses: db, with: { size: 1 } }')),
     refusal,
   )
-  await t.throwsAsync(engine.apply(manifests('Deployment /stacks/new { uses: db }')), {
+  await t.throwsAsync(core.apply(manifests('Deployment /stacks/new { uses: db }')), {
     message: /denied because rule \S+ cannot be evaluated \(.*size\)/,
   })
   await t.throwsAsync(
-    engine.leader.submit(preparation => prepareRepair(preparation, engine.request('retry'), STACK_PATH)),
+    core.leader.submit(preparation => prepareRepair(preparation, core.request('retry'), STACK_PATH)),
     refusal,
   )
-  await tell('delete', 'assign', 'add', 'promote', 'assign', 'done')
+  await run('delete', 'assign', 'add', 'promote', 'assign', 'done')
   t.is(stack(), undefined)
 })
 
-test('a rule that reads the plan fails the order at its plan, also that of a deletion', async t => {
-  const { rule, tell, stack } = await start(t)
+test('a rule that reads the plan fails the operation after planning, also for a deletion', async t => {
+  const { rule, run, stack } = await start(t)
   await rule('plan.changes.all(c, c.action == "add")')
-  await tell(...MAKE)
+  await run(...CREATE_STEPS)
   const made = stack()?.applied
   t.truthy(made)
-  for (const deed of ['order 2', 'delete'] as const) {
-    await tell(deed, 'assign', 'replace', 'promote', 'assign', 'done')
+  for (const operation of ['order 2', 'delete'] as const) {
+    await run(operation, 'assign', 'replace', 'promote', 'assign', 'done')
     t.is(stack()?.trouble?.reason, 'denied by rule /stacks/a: Not so.')
     t.deepEqual(stack()?.touched, made)
   }
 })
 
-test('a rule waits for an output that it reads, and denies what it cannot see of a plan', async t => {
-  const { rule, tell, denials } = await start(t)
-  await tell('order 1')
+test('a rule waits for the outputs that it reads, and denies a plan that it cannot fully see', async t => {
+  const { rule, run, denials } = await start(t)
+  await run('order 1')
   const reference = { $output: '/net#id' }
   await rule('deployment.with.size == 1')
   t.is(denials({ size: reference }).length, 0)
@@ -94,21 +94,23 @@ test('a rule waits for an output that it reads, and denies what it cannot see of
   t.regex(denials({}, [], 2_000)[0]?.fault ?? '', /2000 changes/)
 })
 
-test('no promotion gets past a rule that was declared at the gate, and a rule sees resolved outputs', async t => {
-  const { apply, steer, applied, condition } = await playedPlatform(t)
-  await apply(thing('/shop/db', { size: 1 }))
-  await apply(thing('/shop/db', { size: 2 }))
+test('a promotion cannot bypass a rule declared during approval, and rules see resolved outputs', async t => {
+  const { apply, control, applied, condition } = await playedPlatform(t)
+  await apply(deploymentAt('/shop/db', { size: 1 }))
+  await apply(deploymentAt('/shop/db', { size: 2 }))
   t.is(condition('/shop/db')?.state, 'paused')
   const rule = ruleAt('/rules/a', 'plan.replace == 0 && deployment.with.?of.orValue(0) != 1')
   await apply(manifests(rule, 'Namespace /shop { approvals: 0, rules: [/rules/a] }'))
-  await apply(thing('/shop/net', { id: 1 }) + thing('/shop/app', { of: output('/shop/net#id') }))
-  await steer('promote', '/shop/db')
+  await apply(
+    deploymentAt('/shop/net', { id: 1 }) + deploymentAt('/shop/app', { of: output('/shop/net#id') }),
+  )
+  await control('promote', '/shop/db')
   for (const path of ['/shop/db', '/shop/app'])
     t.regex(condition(path)?.waitsFor ?? '', /denied by rule \/rules\/a/)
   t.deepEqual(applied, ['apply /shop/db', 'apply /shop/net'])
 })
 
-test('namespaces below only add rules, and their admins cannot weaken one that is named above', async t => {
+test("child Namespaces can only add rules, and their admins cannot weaken a parent's rule", async t => {
   const { first, person, withNewKey } = await governed(t)
   const own = 'Namespace /shop/dev { inherit: false, roles: { admin: [devs] }, rules: [] }'
   const setUp = manifests(

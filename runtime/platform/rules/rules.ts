@@ -7,8 +7,8 @@ import { referencesIn } from '../../core/manifest/output-references.ts'
 import type { RuleSpec } from '../../core/manifest/document-kind.ts'
 import { type ManifestDocument, plainOf, type Labels } from '../../core/manifest/manifest-document.ts'
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
-import type { OrderQuestion } from '../../core/manifest/judge-order.ts'
-import type { PlanToJudge, RuleAnswer, RuleFacts } from '../../core/manifest/rule-expression.ts'
+import type { OrderRulesInput } from '../../core/manifest/evaluate-order.ts'
+import type { RulePlanInput, RuleResult, RuleFacts } from '../../core/manifest/rule-expression.ts'
 import type { Preparation } from '../../core/leader/leader.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
@@ -17,20 +17,21 @@ import type { PlanResult } from '../../network/links/runner-protocol.ts'
 import { openPart } from '../../lib/sealing/engine-state.ts'
 import { stateScope } from '../../lib/sealing/seals.ts'
 
-// Rules are asked where the leader prepares an input, and only what came of them is recorded: the fold knows no CEL.
+// A rule's denial. The leader evaluates rules while it prepares an input and records only the result, so the fold
+// never runs CEL.
 
 export interface Denial {
   /** The path of the rule. */
   readonly rule: string
   readonly message: string
-  /** Why it could not be evaluated; left out where it said no. */
+  /** Why the rule could not be evaluated. Absent if it returned false. */
   readonly fault?: string
 }
 
 type Evaluating = Pick<Preparation, 'view' | 'evaluate'>
 type NamedRule = RuleSpec & { readonly rule: string }
 
-/** Throws for the first order that a rule denies before there is a plan. `together` is declared in the same record. */
+/** Throws for the first operation that a rule denies before planning. `together` is declared in the same record. */
 export function refuseDenied(
   preparation: Evaluating,
   orders: readonly PlacedOrder[],
@@ -47,14 +48,14 @@ export function refuseDenied(
 }
 
 /**
- * What the rules at its path have against an order. Without `planOf` it is being accepted: a rule that reads the plan,
- * or the output of another deployment, waits for the plan. A deletion is judged by the rules that read the plan alone,
- * so that a deployment which breaks another rule can be taken away.
+ * Evaluates the rules at an operation's path. Without `planOf`, the operation is being accepted, and rules that read
+ * the plan or another deployment's output are deferred until planning. A deletion is checked only by rules that read
+ * the plan, so that a deployment that violates another rule can still be deleted.
  */
 export function denialsOf(
   { view, evaluate }: Evaluating,
   placed: PlacedOrder,
-  planOf: (() => PlanToJudge) | undefined,
+  planOf: (() => RulePlanInput) | undefined,
   together: readonly ManifestDocument[] = [],
 ): readonly Denial[] {
   const { rules, missing } = rulesFor(view, placed.path, together)
@@ -79,8 +80,8 @@ export function denialsOf(
   return [...missing, ...denials]
 }
 
-/** A rule that protects a resource from a destroy also keeps it in the state. */
-function withForgotten({ counts, changes, notes = [] }: PlanToJudge): PlanToJudge {
+/** A rule that protects a resource from a destroy also prevents its removal from the state. */
+function withForgotten({ counts, changes, notes = [] }: RulePlanInput): RulePlanInput {
   const forgotten = notes.flatMap(({ kind, needsApproval, address }) =>
     kind === 'forget' && needsApproval && address !== undefined
       ? [{ address, action: 'destroy', why: 'removed from the state, but not destroyed' } as const]
@@ -93,8 +94,8 @@ function withForgotten({ counts, changes, notes = [] }: PlanToJudge): PlanToJudg
   }
 }
 
-/** If the rules exceed a limit together, each is evaluated alone to find the rule at fault. */
-function answersTo(evaluate: Evaluate, input: OrderQuestion): readonly RuleAnswer[] {
+/** If the rules together exceed a limit, each is evaluated separately to find the one at fault. */
+function answersTo(evaluate: Evaluate, input: OrderRulesInput): readonly RuleResult[] {
   const output = evaluate({ kind: 'order', input })
   if (!('exceeded' in output)) return output
   if (input.expressions.length === 1) return [{ fault: output.exceeded }]
@@ -154,12 +155,12 @@ function factsOf(
   }
 }
 
-/** Rules see the real addresses. */
+/** Rules see the unmasked resource addresses. */
 export function planForRules(
   { seals }: Pick<Preparation, 'seals'>,
   path: string,
-  { unmasked, ...plan }: PlanToJudge & Pick<PlanResult, 'unmasked'>,
-): PlanToJudge {
+  { unmasked, ...plan }: RulePlanInput & Pick<PlanResult, 'unmasked'>,
+): RulePlanInput {
   if (unmasked === undefined) return plan
   const opened = openPart(seals.keysOf(stateScope(path)), 'plan', unmasked)
   if (opened === undefined)
@@ -167,13 +168,13 @@ export function planForRules(
       'KONOR_SEAL_KEY_UNKNOWN',
       `this central has no key that decrypts the plan of ${path}`,
     )
-  const { changes, notes = [] } = JSON.parse(opened.toString()) as PlanToJudge
-  // Central's own notes come before those of the runner.
+  const { changes, notes = [] } = JSON.parse(opened.toString()) as RulePlanInput
+  // Central's notes precede the runner's.
   const own = (plan.notes ?? []).slice(0, (plan.notes?.length ?? 0) - notes.length)
   return { counts: plan.counts, changes, notes: [...own, ...notes] }
 }
 
-/** Of the namespaces that a path is in; a nearer one overrides. */
+/** Returns the merged labels of a path's enclosing Namespaces. The nearest one wins. */
 export function labelsAbove(view: StateView, path: string, together: readonly ManifestDocument[]): Labels {
   const parts = path.split('/')
   const coming = plainOf(together, 'namespace')

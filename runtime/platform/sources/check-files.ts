@@ -4,11 +4,13 @@ import { DOCUMENTS_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
 import type { ReadManifests } from '../../core/manifest/parse-manifests.ts'
 import { type FoundFile, unreadable } from './disk/source-folder.ts'
-import { breathe, refuseRefuted } from '../../server/central/writes/refuse-refuted.ts'
+import { yieldToEventLoop, refuseRefuted } from '../../server/central/writes/refuse-refuted.ts'
 import { withOfferFiles } from '../offers/offer-files.ts'
 
-/** What the platform team writes. Orders and values have approvals and an undo, which a source would go past. */
-const TAKEN = ['offer', 'rule', 'schema', 'team', 'policy', 'namespace', 'check']
+/**
+ * The kinds that a platform team manages. Deployments and values have approvals and undo, which a source would bypass.
+ */
+const SUPPORTED_KINDS = ['offer', 'rule', 'schema', 'team', 'policy', 'namespace', 'check']
 const PROBLEM_LENGTH_MAX = 500
 
 export interface GoodFile {
@@ -27,7 +29,9 @@ export interface CheckedFiles {
   readonly bad: readonly BadFile[]
 }
 
-/** Judges each file by itself, as `konor apply` would. What depends on the state is asked when it is declared. */
+/**
+ * Validates each file independently, like `konor apply`. Checks that depend on the state run when the file is applied.
+ */
 export async function checkFiles(files: readonly FoundFile[], read: ReadManifests): Promise<CheckedFiles> {
   const good: GoodFile[] = []
   const bad: BadFile[] = []
@@ -40,7 +44,7 @@ export async function checkFiles(files: readonly FoundFile[], read: ReadManifest
     count += 'problems' in outcome ? 1 : outcome.documents.length
     if (count > DOCUMENTS_MAX)
       throw unreadable(`it has more than ${DOCUMENTS_MAX} documents: split it into several sources`)
-    await breathe()
+    await yieldToEventLoop()
   }
   return { good, bad }
 }
@@ -55,8 +59,9 @@ async function checkFile(
   try {
     documents = await read([source])
     const problems = documents.flatMap(document => {
-      if (TAKEN.includes(document.kind === 'Plain' ? document.of : document.kind.toLowerCase())) return []
-      const message = `${addressOfDocument(document)} cannot be managed by a source, which supports only the kinds ${TAKEN.join(', ')}: use konor apply`
+      if (SUPPORTED_KINDS.includes(document.kind === 'Plain' ? document.of : document.kind.toLowerCase()))
+        return []
+      const message = `${addressOfDocument(document)} cannot be managed by a source, which supports only the kinds ${SUPPORTED_KINDS.join(', ')}: use konor apply`
       return [problemAt(file, document.origin.line, message)]
     })
     return problems.length > 0
@@ -67,7 +72,9 @@ async function checkFile(
   }
 }
 
-/** A refusal as problems of a file. Throws again what is no fault of the file, such as a leader that is gone. */
+/**
+ * Converts a rejection into a file's problems. Rethrows errors that are not the file's fault, such as a lost leader.
+ */
 export function problemsOf({ file, documents }: GoodFile, thrown: unknown): readonly SourceProblem[] {
   if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
   const placed = thrown.errors.flatMap(({ line, pointer, message }) =>
@@ -81,12 +88,12 @@ export function problemsOf({ file, documents }: GoodFile, thrown: unknown): read
   return [problemAt(file, (named ?? documents[0])?.origin.line ?? 1, thrown.message)]
 }
 
-/** A message that begins with its own `FILE:LINE: ` knows the line better. */
-export function problemAt(file: string, line: number, said: string): SourceProblem {
-  const [, own, rest] = (said.startsWith(file) && /^:(\d+): (.*)$/s.exec(said.slice(file.length))) || []
+/** A `FILE:LINE: ` prefix in the message overrides `line`. */
+export function problemAt(file: string, line: number, message: string): SourceProblem {
+  const [, own, rest] = (message.startsWith(file) && /^:(\d+): (.*)$/s.exec(message.slice(file.length))) || []
   return {
     file,
     line: Number(own ?? line),
-    message: (rest ?? said).slice(0, PROBLEM_LENGTH_MAX).toWellFormed(),
+    message: (rest ?? message).slice(0, PROBLEM_LENGTH_MAX).toWellFormed(),
   }
 }

@@ -3,7 +3,7 @@ import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Instruction, InputRefusal } from '../../../actors/vocabulary/instruction.ts'
 import { personOf } from '../../core/governance/person.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
-import type { Input, Route } from '../../core/kernel/input.ts'
+import type { Input, CommandHandler } from '../../core/kernel/input.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { owningSource, SYNC_KIND, syncedOf } from '../../core/governance/synced.ts'
 import {
@@ -16,11 +16,11 @@ import {
 import { firstOf } from '../../core/leader/commands/role-checks.ts'
 import { ownsSourceChange } from '../access-rules.ts'
 
-/** Each one is a copy on the disk of central, and a secret that every webhook is tried with. */
+/** Each source costs a copy on central's disk, and a secret that every webhook call is checked against. */
 export const SOURCES_MAX = 32
 
-/** Records what a look at a source found, where no job does. */
-export const syncRoute: Route = (view, { body, by }) => {
+/** Records the result of polling a source when no job records it. */
+export const syncCommand: CommandHandler = (view, { body, by }) => {
   const change = body as unknown as DocumentChange
   const { commit = null } = change.declare?.spec ?? {}
   return {
@@ -30,7 +30,7 @@ export const syncRoute: Route = (view, { body, by }) => {
   }
 }
 
-/** A source that is deleted owns nothing any more. Its documents stay, and can be edited by hand. */
+/** Releases the documents of a deleted source. They remain and can be edited manually. */
 export function releaseDocuments(view: StateView, { documents = [], job }: DeclareBody): Instruction[] {
   return documents.flatMap(({ kind, name, declare }) => {
     const base = kind === 'source' && declare === null ? versionOf(view, documentAddress(SYNC_KIND, name)) : 0
@@ -38,13 +38,13 @@ export function releaseDocuments(view: StateView, { documents = [], job }: Decla
   })
 }
 
-/** What sources have against an input, with or without namespaces: undefined means nothing. */
+/** Checks an input against the rules for sources, with or without Namespaces. Returns undefined if allowed. */
 export function checkSources(view: StateView, { route, by, body }: Input): InputRefusal | undefined {
   if (route === 'delete-policy')
     return checkOwned(view, by, policyAddress((body as { readonly policy: string }).policy), true)
   if (route !== 'declare') return undefined
   const { documents = [], policies = [], action } = body as unknown as Partial<DeclareBody>
-  // Sealing anew changes no value.
+  // Resealing changes no value.
   if (action === SEAL_ACTION) return undefined
   const changed = policies.filter(({ name, namespace, digest }) => {
     const before = contextAt(view, policyAddress(name))
@@ -86,7 +86,7 @@ function checkDeclaredSources(
   return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'SOURCES_MAX', max: SOURCES_MAX } }
 }
 
-/** What is gone from its source may be deleted by hand, and another source may take it. */
+/** A document that was removed from its source may be deleted manually or claimed by another source. */
 function checkOwned(
   view: StateView,
   by: string,

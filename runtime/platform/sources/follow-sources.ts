@@ -9,13 +9,13 @@ import { type SourceDisk, createSourceDisk } from './disk/source-disk.ts'
 import { unreadable } from './disk/source-folder.ts'
 import type { Closers } from '../../server/central/compose-options.ts'
 import type { WritesContext } from '../../server/central/writes/writes-context.ts'
-import { FollowedSource, type Following } from './followed-source.ts'
+import { FollowedSource, type FollowOptions } from './followed-source.ts'
 import { declaredSources, sourceReads } from './source-views.ts'
 
 const noDisk = () => Promise.reject(unreadable('this central has no data directory for sources'))
 const NO_DISK: SourceDisk = { read: noDisk, secretIn: noDisk, forget: async () => {} }
 
-/** Follows every declared source for as long as this central leads. It begins with a look at each. */
+/** Polls every declared source while this central leads, starting with an immediate poll of each. */
 export function followSources(
   context: WritesContext,
   { dataDir, logger }: { readonly dataDir?: string; readonly logger: Logger },
@@ -25,7 +25,7 @@ export function followSources(
   const disk = dataDir === undefined ? NO_DISK : createSourceDisk(dataDir)
   const followed = new Map<string, FollowedSource>()
   let last: Promise<unknown> = Promise.resolve()
-  const inTurn: Following['inTurn'] = work => {
+  const inTurn: FollowOptions['inTurn'] = work => {
     const working = last.then(work)
     last = working.catch(() => undefined)
     return working
@@ -35,9 +35,9 @@ export function followSources(
     followed.set(name, source)
     return source
   }
-  for (const { name } of declaredSources(leader.view)) follow(name).begin()
+  for (const { name } of declaredSources(leader.view)) follow(name).restart()
   const stopListening = leader.onFolded(({ changed }) => {
-    for (const address of changed) if (hasKind(address, 'source')) follow(restOf(address)).begin()
+    for (const address of changed) if (hasKind(address, 'source')) follow(restOf(address)).restart()
   })
   closers.push(async () => {
     stopListening()
@@ -65,8 +65,8 @@ export function followSources(
     async wakeSources(hook) {
       const signed = await Promise.all(
         declaredSources(leader.view).map(async ({ name, spec }) => {
-          const outcome = await judgeHook(hook, spec as unknown as SourceSpec, disk, logger)
-          if (outcome === 'woken') void follow(name).look()
+          const outcome = await verifyHook(hook, spec as unknown as SourceSpec, disk, logger)
+          if (outcome === 'woken') void follow(name).poll()
           return outcome
         }),
       )
@@ -75,7 +75,7 @@ export function followSources(
   }
 }
 
-async function judgeHook(
+async function verifyHook(
   { headers, body }: PushHook,
   { webhookSecretFile, branch = BRANCH_DEFAULT }: SourceSpec,
   disk: SourceDisk,

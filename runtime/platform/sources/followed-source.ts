@@ -13,52 +13,52 @@ import { unreadable } from './disk/source-folder.ts'
 import type { WritesContext } from '../../server/central/writes/writes-context.ts'
 import { type CheckedFiles, checkFiles } from './check-files.ts'
 import { SyncRun } from './run-sync.ts'
-import type { Seen } from './source-views.ts'
+import type { LastPoll } from './source-views.ts'
 import { checkedDocuments } from '../../core/manifest/deferred-checks.ts'
 import { withBlobs } from '../../server/central/writes/preview.ts'
 
-/** How long Git may talk to a host in one look. */
+/** Timeout of the Git fetch in one poll. */
 export const FETCH_MS_MAX = 120_000
 
-export interface Following {
+export interface FollowOptions {
   readonly context: WritesContext
   readonly disk: SourceDisk
   readonly logger: Logger
-  /** Runs the syncs of all sources one after the other, so that two cannot both take one document. */
+  /** Serializes the syncs of all sources, so that two cannot claim the same document. */
   inTurn<Result>(work: () => Promise<Result>): Promise<Result>
 }
 
 type Changes = SyncView['changes']
 
-/** The looks of the leader at the source of one name: one at a time, and one more after each interval. */
+/** Polls one source on the leader at a fixed interval, one poll at a time. */
 export class FollowedSource {
-  seen: Seen | undefined
+  seen: LastPoll | undefined
   readonly #name: string
-  readonly #following: Following
+  readonly #following: FollowOptions
   #last: Promise<unknown> = Promise.resolve()
   #underWay: Promise<Changes> | undefined
-  /** A look that has not begun yet: it serves all who ask before it does. */
+  /** A queued poll. All requests that arrive before it starts share it. */
   #waiting: Promise<Changes> | undefined
   #read:
     | { readonly mark: string; readonly commit: string | undefined; readonly files: CheckedFiles }
     | undefined
-  /** Rises when what is under way is not wanted any more. */
-  #turn = 0
+  /** Generation counter. It increases to invalidate the poll in progress. */
+  #generation = 0
   #isStopped = false
   #cancelTimer: CancelTimer = () => {}
   #endGit: (reason: string) => void = () => {}
 
-  constructor(name: string, following: Following) {
+  constructor(name: string, following: FollowOptions) {
     this.#name = name
     this.#following = following
   }
 
-  /** The source is new, has another spec, or was deleted: nothing that was seen of it holds. */
-  begin(): void {
+  /** Discards cached state and polls again. Call when the source is created, changed or deleted. */
+  restart(): void {
     this.#interrupt()
     this.seen = undefined
     this.#read = undefined
-    void this.look()
+    void this.poll()
   }
 
   async stop(): Promise<void> {
@@ -67,34 +67,34 @@ export class FollowedSource {
     await this.#last
   }
 
-  /** A look that begins after this call. Never rejects: a failure is in `seen`. */
-  look(prunedBy?: string): Promise<Changes> {
+  /** Runs a poll that starts after this call. Never rejects. A failure is stored in `seen`. */
+  poll(prunedBy?: string): Promise<Changes> {
     if (prunedBy === undefined && this.#waiting !== undefined) return this.#waiting
-    const looking: Promise<Changes> = this.#last.then(async () => {
-      if (this.#waiting === looking) this.#waiting = undefined
-      this.#underWay = this.#lookNow(prunedBy)
+    const polling: Promise<Changes> = this.#last.then(async () => {
+      if (this.#waiting === polling) this.#waiting = undefined
+      this.#underWay = this.#pollNow(prunedBy)
       return this.#underWay.finally(() => (this.#underWay = undefined))
     })
-    if (prunedBy === undefined) this.#waiting = looking
-    this.#last = looking
-    return looking
+    if (prunedBy === undefined) this.#waiting = polling
+    this.#last = polling
+    return polling
   }
 
-  /** As `look`, with the changes of a look that it had to wait for. */
+  /** Like `poll`, but also returns the changes of a poll that was already running. */
   async sync(prunedBy?: string): Promise<Changes> {
-    return (await Promise.all([this.#underWay ?? Promise.resolve([]), this.look(prunedBy)])).flat()
+    return (await Promise.all([this.#underWay ?? Promise.resolve([]), this.poll(prunedBy)])).flat()
   }
 
   #interrupt(): void {
-    this.#turn++
+    this.#generation++
     this.#cancelTimer()
     this.#endGit('the fetch was cancelled')
   }
 
-  async #lookNow(prunedBy: string | undefined): Promise<Changes> {
+  async #pollNow(prunedBy: string | undefined): Promise<Changes> {
     const { context, disk, logger } = this.#following
     const { leader, clock } = context
-    const [source, turn] = [this.#name, this.#turn]
+    const [source, turn] = [this.#name, this.#generation]
     if (this.#isStopped) return []
     this.#cancelTimer()
     const declared = declaredDocument(leader.view, 'source', source)
@@ -107,7 +107,7 @@ export class FollowedSource {
     const spec = declared.spec as unknown as SourceSpec
     const refuseOutdated = (view: StateView): void => {
       if (
-        turn !== this.#turn ||
+        turn !== this.#generation ||
         declaredDocument(view, 'source', source)?.head.version !== declared.head.version
       )
         throw unreadable('the source was changed during the read')
@@ -125,13 +125,13 @@ export class FollowedSource {
         logger.error({ err: thrown, source }, 'polling a source failed')
       failure = (thrown as Error).message
     }
-    if (turn !== this.#turn) return changes
+    if (turn !== this.#generation) return changes
     if (failure !== undefined && failure !== this.seen?.failure)
       logger.warn({ source, reason: failure }, 'cannot read a source; its resources are unchanged')
     this.seen = { atMs: clock.wallMs(), ...(failure !== undefined && { failure }) }
     this.#cancelTimer = clock.startTimer(
       durationMs(spec.interval ?? INTERVAL_DEFAULT),
-      () => void this.look(),
+      () => void this.poll(),
     )
     return changes
   }

@@ -48,13 +48,13 @@ const optional = {
   },
 }
 
-/** No message repeats the address: it may hold a password. */
+/** No message repeats the URL, because it may contain a password. */
 function urlFault({ url: given, tokenFile }: SourceSpec): string | undefined {
   const parsed = /^(https?|ssh|git|file):\/\//.test(given) && URL.canParse(given) ? new URL(given) : undefined
   if (parsed === undefined && !given.startsWith('/') && !SSH_SHORT.test(given))
     return 'expected https://…, ssh://…, git@HOST:PATH, or an absolute path on central'
   const { protocol = '', username = '', password = '', search = '', hostname = '' } = parsed ?? {}
-  // Some hosts take a token in the place of the user.
+  // Some Git hosts accept a token as the user name.
   if (password !== '' || search !== '' || (username !== '' && protocol !== 'ssh:'))
     return 'expected a URL without a user, password or query, because the URL is stored unencrypted: set tokenFile to a file on central that contains the token, and set user to the account name'
   if (tokenFile === undefined || protocol === 'https:' || (protocol === 'http:' && LOOPBACK.test(hostname)))
@@ -134,7 +134,7 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'REASON', cell: view => troubleOf(view), sparse: true },
 ]
 
-/** Why not everything is as the source says; undefined when it is. */
+/** Summarizes why the source is not fully synced. Returns undefined if it is. */
 export function troubleOf({ status: { failure, problems, kept } }: SourceView): string | undefined {
   const files = new Set(problems.map(problem => problem.file)).size
   const parts = [
@@ -154,7 +154,7 @@ export const keptColumns: readonly Column<KeptDocument>[] = [
   { title: 'REASON', cell: one => one.reason },
 ]
 
-/** A Git repository or a folder from which the leader declares the documents of a platform. */
+/** A Git repository or folder that the leader syncs manifests from. */
 export const source = defineKind<SourceView>({
   ...declared,
   components: {

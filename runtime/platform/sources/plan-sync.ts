@@ -9,14 +9,14 @@ import { namespacesOf } from '../../core/governance/namespaces.ts'
 import { personOf } from '../../core/governance/person.ts'
 
 export interface SyncPlan {
-  /** Files whose documents no other file or source has. */
+  /** Files whose documents conflict with no other file or source. */
   readonly files: readonly GoodFile[]
   readonly problems: readonly SourceProblem[]
-  /** What the source owned before and still owns, with what is gone from its files marked so. */
+  /** Documents that the source still owns. Those missing from its files are marked `gone`. */
   readonly owned: ReadonlyMap<string, OwnedDocument>
 }
 
-/** Which files of a source may be declared, and what is gone from it. */
+/** Determines which files of a source may be applied and which documents were removed. */
 export function planSync(
   view: StateView,
   source: string,
@@ -35,7 +35,7 @@ export function planSync(
   const owned = before.map((entry): (typeof before)[number] => {
     const [address, { gone, reason: _, ...place }] = entry
     if (!isGone(entry)) return [address, places.has(address) || gone === undefined ? place : entry[1]]
-    // What was held stays held: new files must not make "most" into "some".
+    // A held deletion stays held, so that new files cannot dilute the mass deletion check.
     const isHeld = !prune && (gone === undefined ? isMostGone : gone === 'held')
     return [address, { ...place, gone: isHeld ? 'held' : 'due' }]
   })
@@ -51,7 +51,7 @@ export function isDeclared(view: StateView, address: string): boolean {
   return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
 }
 
-/** Address → the file that counts for it: of several the one that had it before, or else the first. */
+/** Maps each address to its file. If several files declare it, the previous file wins, or else the first. */
 function placesOf(files: readonly GoodFile[], before: SyncPlan['owned']): ReadonlyMap<string, string> {
   const places = new Map<string, string>()
   for (const { file, documents } of files)
@@ -85,8 +85,8 @@ function clashesOf(
 }
 
 /**
- * A Source with an owner takes only documents of that Namespace. The fold authorizes every change, but a Source also
- * adopts documents that it leaves unchanged, and nobody else can edit those afterwards.
+ * A Source with an owner accepts only documents of that Namespace. The fold authorizes every change, but a Source also
+ * adopts unchanged documents, which locks them against other editors.
  */
 function whyForeign(view: StateView, source: string, document: ManifestDocument): string | undefined {
   const { adminOf } = personOf(view, addressNamed('source', source))
@@ -96,7 +96,9 @@ function whyForeign(view: StateView, source: string, document: ManifestDocument)
   return `is outside Namespace ${adminOf}, which owns this source: set its path or metadata.namespace within that Namespace`
 }
 
-/** A document may have moved into a file that cannot be parsed: it is not gone while such a file has its name. */
+/**
+ * A document may have moved into an unparsable file. It is not treated as removed while such a file contains its name.
+ */
 function mayDeclare({ text }: BadFile, address: string): boolean {
   const name = restOf(address as Address).replaceAll('.', '\\.')
   return new RegExp(`(name|path)["']?\\s*:\\s*["']?/?${name}(?![\\w./-])`).test(text)

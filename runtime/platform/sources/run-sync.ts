@@ -23,35 +23,35 @@ import { type CheckedFiles, type GoodFile, problemAt, problemsOf } from './check
 import { isDeclared, planSync } from './plan-sync.ts'
 import type { PlatformCommand } from '../commands.ts'
 
-export interface SyncWish {
+export interface SyncRequest {
   readonly source: string
   readonly commit?: string | undefined
   readonly files: CheckedFiles
-  /** The person who said `--prune`. */
+  /** The user who passed `--prune`. */
   readonly prunedBy?: string | undefined
-  /** Asked before each record: throws when the source is no longer what was read. */
+  /** Called before each record. Throws if the source has changed since it was read. */
   refuseOutdated(view: StateView): void
 }
 
-/** Every look compares all documents, and an offer may have megabytes of files. */
+/** Cached, because every poll compares all documents and an offer may have megabytes of files. */
 const digests = new WeakMap<ManifestDocument, string>()
 
 /**
- * Makes the state what the files of one source say, as far as it can be. Each step is tried before it is recorded, so a
- * sync that finds what the last one found writes nothing, not even a refusal.
+ * Reconciles the state with one source's files, as far as possible. Each step is dry-run first, so a repeated sync
+ * writes nothing, not even a rejection.
  */
 export class SyncRun {
   readonly #context: WritesContext
-  readonly #wish: SyncWish
+  readonly #request: SyncRequest
   readonly #caller: Caller
   readonly #changes: SyncView['changes'][number][] = []
   readonly #problems: SourceProblem[] = []
   #owned = new Map<string, OwnedDocument>()
 
-  constructor(context: WritesContext, wish: SyncWish) {
-    const { source, commit, prunedBy } = wish
+  constructor(context: WritesContext, request: SyncRequest) {
+    const { source, commit, prunedBy } = request
     this.#context = context
-    this.#wish = wish
+    this.#request = request
     const message = [commit && `commit ${commit}`, prunedBy && `pruned by ${prunedBy}`]
       .filter(Boolean)
       .join(', ')
@@ -63,7 +63,7 @@ export class SyncRun {
   }
 
   async run(): Promise<SyncView['changes']> {
-    const { source, files, prunedBy } = this.#wish
+    const { source, files, prunedBy } = this.#request
     const plan = planSync(this.#context.leader.view, source, files, prunedBy !== undefined)
     this.#owned = new Map(plan.owned)
     this.#problems.push(...plan.problems)
@@ -73,7 +73,10 @@ export class SyncRun {
     return this.#changes
   }
 
-  /** All in one job where that passes. Otherwise in rounds, since a file may need what another one declares. */
+  /**
+   * Applies all files in one job if possible. Otherwise applies them in rounds, because one file may depend on
+   * another.
+   */
   async #declareAll(files: readonly GoodFile[]): Promise<void> {
     for (const one of files.filter(file => this.#differing(file).length === 0)) this.#take([one], [])
     let left = files.filter(file => this.#differing(file).length > 0)
@@ -91,19 +94,19 @@ export class SyncRun {
     }
   }
 
-  /** The record that declares the documents also says that the source owns them. Answers the refusal, if any. */
+  /** Declares the documents and records the source's ownership atomically. Returns the rejection, if any. */
   async #declare(files: readonly GoodFile[]): Promise<Error | undefined> {
     const { view } = this.#context.leader
     const documents = files.flatMap(file => this.#differing(file))
     const added = documents.map(addressOfDocument).filter(address => !isDeclared(view, address))
-    const asked = jobRequest(this.#context, this.#caller, 'apply')
+    const submission = jobRequest(this.#context, this.#caller, 'apply')
     const synced = {
-      ...syncedOf(view, this.#wish.source),
+      ...syncedOf(view, this.#request.source),
       documents: Object.fromEntries(this.#ownedWith(files, documents)),
     }
     const refusal = await this.#submit(preparation => {
       refuseUndeclaredChecks(preparation.view, documents)
-      const { input, blobs = [] } = prepareApply(preparation, asked, documents)
+      const { input, blobs = [] } = prepareApply(preparation, submission, documents)
       const body = input.body as unknown as DeclareBody
       const all = [...(body.documents ?? []), this.#changeTo(preparation.view, synced)]
       return { input: inputOf(this.#caller, 'declare', { ...body, documents: all }), blobs }
@@ -127,9 +130,9 @@ export class SyncRun {
     }
   }
 
-  /** A document keeps its commit until it changes, or moves to another file. */
+  /** A document retains its commit until it changes or moves to another file. */
   #ownedWith(files: readonly GoodFile[], declared: readonly ManifestDocument[]): Map<string, OwnedDocument> {
-    const { commit } = this.#wish
+    const { commit } = this.#request
     const owned = new Map(this.#owned)
     for (const { file, documents } of files)
       for (const document of documents) {
@@ -140,13 +143,13 @@ export class SyncRun {
     return owned
   }
 
-  /** In rounds: what one document used may go after it. */
+  /** Deletes in rounds, because removing one document may free its dependencies. */
   async #removeDue(): Promise<void> {
     for (let size = Infinity; this.#owned.size < size;) {
       size = this.#owned.size
       for (const [address, owned] of this.#owned) {
         if (owned.gone !== 'due') continue
-        const asked = jobRequest(this.#context, this.#caller, `${kindOf(address as Address)}.delete`)
+        const submission = jobRequest(this.#context, this.#caller, `${kindOf(address as Address)}.delete`)
         const { name } = contextAt(this.#context.leader.view, address as Address<'document'>) ?? {}
         const reason = this.#whyKept(address, owned)
         if (reason !== undefined) {
@@ -156,7 +159,7 @@ export class SyncRun {
         const refusal =
           name === undefined
             ? undefined
-            : await this.#submit(prepareRemoval(this.#context, asked, kindOf(address as Address), name))
+            : await this.#submit(prepareRemoval(this.#context, submission, kindOf(address as Address), name))
         if (refusal !== undefined) {
           this.#owned.set(address, { ...owned, reason: problemAt(owned.file, 1, refusal.message).message })
           continue
@@ -167,7 +170,7 @@ export class SyncRun {
     }
   }
 
-  /** A slip in a file must not take rights, quotas or rules off what they guard. */
+  /** A mistake in a file must not remove the roles, quotas or rules that protect resources. */
   #whyKept(address: string, { file }: OwnedDocument): string | undefined {
     if (this.#problems.some(problem => problem.file === file))
       return `${file} is invalid, so its resources are not pruned`
@@ -178,7 +181,7 @@ export class SyncRun {
   }
 
   async #record(): Promise<void> {
-    const { source, commit } = this.#wish
+    const { source, commit } = this.#request
     const { leader } = this.#context
     const byPlace = this.#problems.toSorted((a, b) =>
       a.file === b.file ? a.line - b.line : a.file < b.file ? -1 : 1,
@@ -191,7 +194,7 @@ export class SyncRun {
     const digest = digestOf(synced as unknown as CborValue)
     if (declaredDocument(leader.view, SYNC_KIND, source)?.head.digest === digest) return
     await leader.submit(({ view }) => {
-      this.#wish.refuseOutdated(view)
+      this.#request.refuseOutdated(view)
       return {
         input: inputOf<PlatformCommand>(
           { ...this.#caller, scopes: ['system'] },
@@ -203,16 +206,16 @@ export class SyncRun {
   }
 
   #changeTo(view: StateView, synced: Synced): DocumentChange {
-    const name = this.#wish.source
+    const name = this.#request.source
     const spec = synced as unknown as Readonly<Record<string, CborValue>>
     const base = versionOf(view, documentAddress(SYNC_KIND, name))
     return { kind: SYNC_KIND, name, base, declare: { digest: digestOf(spec), labels: {}, spec } }
   }
 
-  /** Answers why the state refuses it. Throws what may pass by itself, which ends the sync. */
+  /** Returns the rejection, if any. Throws transient errors, which end the sync. */
   async #submit(prepare: (preparation: Preparation) => Prepared): Promise<Error | undefined> {
     const guarded = (preparation: Preparation): Prepared => {
-      this.#wish.refuseOutdated(preparation.view)
+      this.#request.refuseOutdated(preparation.view)
       return prepare(preparation)
     }
     try {
@@ -246,7 +249,7 @@ export class SyncRun {
       digests.set(sealed, digest)
       return declaredDocument(view, document.of, document.name)?.head.digest === digest
     } catch {
-      // Declaring it says what is wrong.
+      // Applying the document will report the error.
       return false
     }
   }

@@ -1,4 +1,4 @@
-import type { DocumentContext } from '../../../actors/document/chart.ts'
+import type { DocumentContext } from '../../../actors/document/statechart.ts'
 import { documentKind } from '../../../actors/vocabulary/address.ts'
 import type { SourceControl, SourceSpec, SourceStatus, SourceView } from '../../core/contract/source-views.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
@@ -7,11 +7,11 @@ import { SYNC_KIND, syncedOf } from '../../core/governance/synced.ts'
 import { contextOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../lib/ports/iso-time.ts'
-import { notFound } from '../../server/central/reads/look-up.ts'
+import { notFound } from '../../server/central/reads/lookup.ts'
 import { pageOf } from '../../server/central/reads/page-of.ts'
 
-/** The last look of this central at a source. It is in no record: most looks find nothing new. */
-export interface Seen {
+/** This central's last poll of a source. It is not journaled, because most polls find no change. */
+export interface LastPoll {
   readonly atMs: number
   readonly failure?: string
 }
@@ -21,10 +21,10 @@ export function declaredSources(view: StateView): readonly DocumentContext[] {
   return all.filter(({ head }) => !head.deleted)
 }
 
-/** Without `seenOf`, of a central that follows no source: it tells what the journal has. */
+/** A central that polls no sources omits `seenOf`, and reports only journaled state. */
 export function sourceReads(
-  standing: PositionedState,
-  seenOf: (name: string) => Seen | undefined = () => undefined,
+  positioned: PositionedState,
+  seenOf: (name: string) => LastPoll | undefined = () => undefined,
 ): Pick<SourceControl, 'source' | 'sources'> {
   const view = ({ name, labels, spec, head }: DocumentContext): SourceView => ({
     kind: 'Source',
@@ -35,21 +35,22 @@ export function sourceReads(
     updatedAt: isoTime(head.atMs),
     by: head.by,
     status: {
-      ...statusOf(standing.view, name, seenOf(name)),
+      ...statusOf(positioned.view, name, seenOf(name)),
       ...(spec['target'] === true && { state: 'target' as const }),
     },
   })
   return {
-    sources: page => pageOf({ items: declaredSources(standing.view), keyOf: ({ name }) => name, view }, page),
+    sources: page =>
+      pageOf({ items: declaredSources(positioned.view), keyOf: ({ name }) => name, view }, page),
     source(name) {
-      const found = declaredDocument(standing.view, 'source', name)
+      const found = declaredDocument(positioned.view, 'source', name)
       if (found === undefined) throw notFound('source', name)
       return view(found)
     },
   }
 }
 
-function statusOf(view: StateView, name: string, seen: Seen | undefined): SourceStatus {
+function statusOf(view: StateView, name: string, seen: LastPoll | undefined): SourceStatus {
   const { commit, documents, problems } = syncedOf(view, name)
   const changedMs = declaredDocument(view, SYNC_KIND, name)?.head.atMs
   const owned = Object.entries(documents).sort(([a], [b]) => (a < b ? -1 : 1))

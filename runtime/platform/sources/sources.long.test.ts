@@ -15,12 +15,12 @@ import { deliveredText } from '../../lib/git/delivered-file.ts'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import { gitRepository } from '../../konta/repository.test.kit.ts'
 import { ADMIN, TestCentrals } from '../../server/central/centrals.test.kit.ts'
-import { centralAt, manifest, team, told } from './sources.test.kit.ts'
+import { centralAt, manifest, team, summarizeSync } from './sources.test.kit.ts'
 
 const TOKEN = 'token-of-the-test'
 const BASIC = Buffer.from(`x-access-token:${TOKEN}`).toString('base64')
 
-/** Serves a repository on loopback as a host does, to callers with the token. Without `isUp` it never answers. */
+/** Serves a repository on loopback to callers with the token. Never responds while `isUp` is false. */
 async function hostOf(t: ExecutionContext, folder: string) {
   const host = { url: '', isUp: true, ignored: 0 }
   const server = createServer((request, response) => {
@@ -50,7 +50,7 @@ async function hostOf(t: ExecutionContext, folder: string) {
   return host
 }
 
-test('a repository on a host is followed with its token, woken by webhooks, and outlives a restart', async t => {
+test('a remote repository is synced with its token, triggered by webhooks, and survives a restart', async t => {
   t.timeout(120_000)
   const { url: folder, commit, git } = gitRepository(t)
   const offer = manifest('Offer', 'db', { engines: [{ terraform: 'db' }] })
@@ -102,31 +102,31 @@ test('a repository on a host is followed with its token, woken by webhooks, and 
   const again = await centralAt(t, data)
   await pollUntil('Git waits for the host', () => host.ignored > 0)
   t.deepEqual(again.control.source('main').status, { ...before, state: 'unknown' })
-  // It does not wait for that Git.
+  // Closing must not wait for the hanging Git process.
   await again.close()
 
   writeFileSync(journalPaths(data).copied, '')
-  const looking = await centralAt(t, data)
-  t.like(await looking.sync('main'), { code: 'KONOR_ENGINE_LOOKING' })
-  t.like(await looking.ask('GET', 'sources/main'), { status: { state: 'unknown', commit: second } })
+  const recovering = await centralAt(t, data)
+  t.like(await recovering.sync('main'), { code: 'KONOR_ENGINE_LOOKING' })
+  t.like(await recovering.ask('GET', 'sources/main'), { status: { state: 'unknown', commit: second } })
   t.is(host.ignored, 1, 'a central that only looks asks no host')
 })
 
-test('what runners have delivered into a followed source declares nothing, and changes no module', async t => {
+test('files that runners deliver into a synced source declare nothing and change no module', async t => {
   const { url, commit } = gitRepository(t)
   commit({ 'web.yaml': manifest('Offer', 'web', { engines: [{ kubernetes: 'web' }] }), 'web/a.yaml': 'a: 1' })
   const { follow, sync } = await centralAt(t)
-  t.deepEqual(told(await follow('main', { url })), ['added offer/web'])
+  t.deepEqual(summarizeSync(await follow('main', { url })), ['added offer/web'])
   const delivered = deliveredText('/db', team('intruders'))
   commit({ 'staging/db/a.yaml': delivered, 'web/db/a.yaml': delivered })
-  t.deepEqual(told(await sync('main')), [])
+  t.deepEqual(summarizeSync(await sync('main')), [])
 })
 
-test('a path or branch that is not there removes nothing', async t => {
+test('a missing path or branch removes nothing', async t => {
   const { url, commit, git } = gitRepository(t)
   commit({ 'catalog/a.yaml': team('a') })
   const { follow, sync } = await centralAt(t)
-  t.deepEqual(told(await follow('main', { url, path: 'catalog' })), ['added team/a'])
+  t.deepEqual(summarizeSync(await follow('main', { url, path: 'catalog' })), ['added team/a'])
   git('mv', 'catalog', 'elsewhere')
   commit()
   const kept = { state: 'unreadable', documents: { length: 1 } }
@@ -135,7 +135,7 @@ test('a path or branch that is not there removes nothing', async t => {
   t.like(await follow('main', { url }), { changes: { length: 0 }, source: { status: { state: 'synced' } } })
 })
 
-test('the leader looks again after the interval, and a new leader goes on', async t => {
+test('the leader polls again after the interval, and a new leader continues', async t => {
   const { url, commit } = gitRepository(t)
   commit({ 'a.yaml': team('a'), 'b.yaml': team('b') })
   const centrals = new TestCentrals()

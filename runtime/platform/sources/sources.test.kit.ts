@@ -17,7 +17,7 @@ export function manifest(kind: string, name: string, spec: object): string {
 
 export const team = (name: string, member = 'ana'): string => manifest('Team', name, { members: [member] })
 
-/** Null removes a file. */
+/** A null value removes the file. */
 export function writeFiles(folder: string, files: Readonly<Record<string, string | null>>): void {
   for (const [name, text] of Object.entries(files)) {
     const file = join(folder, name)
@@ -27,8 +27,8 @@ export function writeFiles(folder: string, files: Readonly<Record<string, string
   }
 }
 
-/** A sync in short: its changes, its bad files, and what it kept. */
-export function told({ changes, source: { status } }: SyncView): readonly string[] {
+/** Summarizes a sync as its changes, invalid files and retained documents. */
+export function summarizeSync({ changes, source: { status } }: SyncView): readonly string[] {
   return [
     ...changes.map(({ change, address }) => `${change} ${address}`).sort(),
     ...status.problems.map(({ file, line }) => `bad ${file}:${line}`),
@@ -36,7 +36,7 @@ export function told({ changes, source: { status } }: SyncView): readonly string
   ]
 }
 
-/** A real central in this process. */
+/** Starts a real central in this process. */
 export async function centralAt(t: ExecutionContext, dataDir = tempDir(t)) {
   const ports = { http: '127.0.0.1:0', link: '127.0.0.1:0', gossip: '127.0.0.1:0' }
   const world = { clock: nodeClock, random: nodeRandom, logger: silentLogger, faults: noFaults }
@@ -48,8 +48,8 @@ export async function centralAt(t: ExecutionContext, dataDir = tempDir(t)) {
     ...world,
   })
   t.teardown(() => running.close())
-  const firstKey = readFileSync(running.adminKeyFile, 'utf8').trim()
-  const ask = async (method: string, path: string, body?: string, key = firstKey) => {
+  const rootKey = readFileSync(running.adminKeyFile, 'utf8').trim()
+  const ask = async (method: string, path: string, body?: string, key = rootKey) => {
     const type = body?.startsWith('{') === true ? 'application/json' : 'application/yaml'
     const headers = { 'x-api-key': key, ...(body && { 'content-type': type }) }
     const response = await fetch(`${running.httpUrl}/api/v1/${path}`, {

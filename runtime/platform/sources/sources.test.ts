@@ -3,23 +3,23 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { BEHIND_GRACE_MS, sourcesBehind } from './sources-behind.ts'
-import { centralAt, manifest, team, told, writeFiles } from './sources.test.kit.ts'
+import { centralAt, manifest, team, summarizeSync, writeFiles } from './sources.test.kit.ts'
 
-/** A central that follows a plain folder as the source `main`. */
+/** Starts a central that syncs a plain folder as the source `main`. */
 async function following(t: ExecutionContext, files: Readonly<Record<string, string>>) {
   const [central, url] = [await centralAt(t), tempDir(t)]
   writeFiles(url, files)
   const { source } = await central.follow('main', { url })
   const change = async (next: Readonly<Record<string, string | null>>, query = '') => {
     writeFiles(url, next)
-    return told(await central.sync('main', query))
+    return summarizeSync(await central.sync('main', query))
   }
   return { ...central, url, first: source.status, change }
 }
 
 const offer = (module: string): string => manifest('Offer', 'db', { engines: [{ terraform: module }] })
 
-test('a bad file of a source is named and keeps what it had, while the others go on', async t => {
+test('an invalid file is reported and retains its documents, while other files still sync', async t => {
   const { first, change, ask, control, url } = await following(t, {
     'a.yaml': team('a'),
     'b.yaml': team('b'),
@@ -61,7 +61,7 @@ test('a bad file of a source is named and keeps what it had, while the others go
   }
 })
 
-test('when most of a source is gone nothing goes without prune, and nothing that is used', async t => {
+test('a mass deletion requires prune, and documents in use are never removed', async t => {
   const { change, ask, control } = await following(t, {
     'a.yaml': team('a'),
     'b.yaml': team('b'),
@@ -78,15 +78,15 @@ test('when most of a source is gone nothing goes without prune, and nothing that
   t.regex((await ask('GET', 'sources/main')).status.kept[0].reason, /used by namespace\/shop/)
   let nowMs = 0
   const alert = sourcesBehind(control, { monotonicMs: () => nowMs })
-  t.is(alert.look(), undefined, 'a new leader neither raises nor clears')
+  t.is(alert.evaluate(), undefined, 'a new leader neither raises nor clears')
   nowMs += BEHIND_GRACE_MS
-  t.like(alert.look(), [{ subject: 'source/main' }])
+  t.like(alert.evaluate(), [{ subject: 'source/main' }])
   await ask('DELETE', 'namespaces/shop')
   t.deepEqual(await change({}), ['removed schema/s'])
-  t.deepEqual(alert.look(), [])
+  t.deepEqual(alert.evaluate(), [])
 })
 
-test('a document of a source has one writer, and a source is for operators', async t => {
+test('a synced document has a single writer, and only operators may manage a source', async t => {
   const policy = (uses: string): string => manifest('Policy', 'p', { uses })
   const { ask, follow, sync, url } = await following(t, { 'a.yaml': team('a'), 'p.yaml': policy('strong') })
   for (const edit of [team('a', 'bo'), policy('eventual')])
@@ -97,9 +97,9 @@ test('a document of a source has one writer, and a source is for operators', asy
     t.like(await ask('POST', 'diff', JSON.stringify(await ask('GET', path))), { changed: false })
   const other = tempDir(t)
   writeFiles(other, { 'a.yaml': team('a', 'bo') })
-  t.deepEqual(told(await follow('other', { url: other })), ['bad a.yaml:1'])
+  t.deepEqual(summarizeSync(await follow('other', { url: other })), ['bad a.yaml:1'])
   await ask('DELETE', 'sources/main')
-  t.deepEqual(told(await sync('other')), ['adopted team/a'])
+  t.deepEqual(summarizeSync(await sync('other')), ['adopted team/a'])
   t.like(await ask('POST', 'apply', policy('eventual')), { kind: 'apply' })
 
   const { key } = await ask('POST', 'keys', '{ "name": "ci" }')
@@ -118,7 +118,7 @@ test('a document of a source has one writer, and a source is for operators', asy
   }
 })
 
-test('a slip in a file takes no namespace off its data, and declares nothing of a module', async t => {
+test('a mistake in a file removes no namespace that protects data, and module files declare nothing', async t => {
   const shop = manifest('Namespace', '/shop', { approvals: 0 })
   const { change, ask } = await following(t, {
     'all.yaml': [team('old'), manifest('Namespace', '/blog', { approvals: 0 })].join('---\n'),

@@ -15,41 +15,41 @@ import type { PageFiles } from './page-files.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
 
-/** What tells one environment from another at a glance. */
+/** Visually distinguishes one environment from another. */
 export interface Environment {
   readonly label: string
-  /** As CSS has it: `crimson`, `#a02020`. */
+  /** A CSS color, such as `crimson` or `#a02020`. */
   readonly colour?: string
 }
 
-/** The centrals of this cluster, as this one knows them. */
+/** This central's view of the cluster's centrals. */
 export interface Centrals {
   list(): readonly CentralView[]
-  /** Where REST of those is that were ever heard of, also while they are away. */
+  /** Returns the REST URLs of all centrals seen so far, including unreachable ones. */
   urls(): readonly string[]
-  /** Whether writes are for this one. */
+  /** Whether this central is the leader. */
   leads(): boolean
-  /** Where writes are passed on to; undefined while nobody is known to lead. */
+  /** Returns the URL for forwarded writes, or undefined if no leader is known. */
   leaderUrl(): string | undefined
-  /** A seal over some text that only a central of this cluster can make. */
+  /** Signs text so that only a central of this cluster can produce the signature. */
   seal(text: string): string
-  /** Why no central can write now, when that is known: better said at once than waited for. */
+  /** Returns the reason why no central can write now, if known, so that writes can fail fast. */
   refusal(): KonorError | undefined
-  /** At the leader: gives the lead to the central `to`, or to any other one, and resolves when that one leads. */
+  /** Call on the leader. Hands over to `to`, or to any other central, and resolves when that central leads. */
   handOver(caller: Caller, to: string | undefined): Promise<HandOverView>
 }
 
 export interface ApiOptions {
   readonly environment?: Environment
-  /** The path of `--public-url`, where it has one: `/konor`. */
+  /** The path of `--public-url`, if any, such as `/konor`. */
   readonly publicPath?: string
-  /** The provider that vouches for people; left out: API keys alone let in. */
+  /** Authenticates users. If omitted, only API keys are accepted. */
   readonly identity?: IdentityProvider
-  /** Takes the spans of writes; left out: none are made. */
+  /** Receives the spans of writes. If omitted, tracing is off. */
   readonly tracer?: Tracer
-  /** Gets denied requests and previews. */
+  /** Receives denied requests and previews. */
   readonly auditLog?: AuditLog | undefined
-  /** Lets HTTP without TLS leave the machine: for a network that is encrypted by other means. */
+  /** Allows plain HTTP on non-loopback addresses, for networks that are encrypted by other means. */
   readonly insecureHttp?: boolean
   readonly rateLimitPerSecond?: number
 }
@@ -60,23 +60,23 @@ export interface ApiDependencies {
   readonly clock: Clock
   readonly random: Random
   readonly metrics: Metrics
-  /** Left out: this central is the only one. */
+  /** Omitted for a single central. */
   readonly centrals?: Centrals
-  /** Left out: this central plays none. */
+  /** Omitted if this central runs no rehearsals. */
   readonly rehearsals?: Rehearsals
   readonly kinds: readonly Kind[]
-  /** The inspector; left out: a line that tells how to build it. */
+  /** The inspector's files. If omitted, central serves a line that explains how to build it. */
   readonly pages?: PageFiles
-  /** Left out: sessions that end with this process. */
+  /** Defaults to sessions that end with this process. */
   readonly sessions?: Sessions
   readonly options: ApiOptions
 }
 
-/** What every route gets: the dependencies and what the server shares among requests. */
+/** The dependencies and shared server state that every route receives. */
 export interface ApiContext extends ApiDependencies {
   readonly pages: PageFiles
   readonly sessions: Sessions
-  /** Aborted when the server closes: ends event streams and waits. */
+  /** Aborted when the server closes, which ends event streams and waits. */
   readonly closing: AbortSignal
   readonly streams: StreamLimits
 }

@@ -7,7 +7,7 @@ import { KINDS } from '../../kinds.ts'
 
 const YAML = { 'content-type': 'application/yaml' }
 
-test('every route but health needs a key, in either header', async t => {
+test('every route except health needs a key, in either header', async t => {
   const { url } = await startTestApi(t)
   t.is((await fetch(`${url}/health`)).status, 200)
   t.is((await fetch(`${url}/health/ready`)).status, 200)
@@ -24,14 +24,14 @@ test('every route but health needs a key, in either header', async t => {
   t.is((await fetch(`${url}/api/v1/groups`, { headers: { 'x-api-key': 'wrong' } })).status, 401)
 })
 
-test('a client that sends far too much is told so, and does not just lose the connection', async t => {
+test('an oversized body gets a 413 response instead of a dropped connection', async t => {
   const { send } = await startTestApi(t)
   const set = { a: 'x'.repeat(22 * 1024 * 1024) }
   for (const path of ['/api/v1/config/a/b/', '/api/v1/config/a/b/', '/api/v1/config/a/b/'])
     t.is((await send('PATCH', path, { set })).status, 413)
 })
 
-test('problems of the framework are problem documents too', async t => {
+test('framework errors are also problem documents', async t => {
   const { call, send } = await startTestApi(t)
   const huge = JSON.stringify({ value: 'x'.repeat(1024 * 1024) })
   const json = { 'content-type': 'application/json' }
@@ -80,7 +80,7 @@ test('problems of the framework are problem documents too', async t => {
   }
 })
 
-test('validation names the place in the body', async t => {
+test('validation errors point to their location in the body', async t => {
   const { send } = await startTestApi(t)
   const response = await send('POST', '/api/v1/groups/payments/tokens', { uses: '3', expires: 'soon' })
   const { errors } = (await response.json()) as { errors: { pointer: string; message: string }[] }
@@ -88,7 +88,7 @@ test('validation names the place in the body', async t => {
   t.deepEqual(errors.map(({ pointer }) => pointer).sort(), ['/expires', '/uses'])
 })
 
-test('the only central refuses an index far ahead, and waits for no caller without a key', async t => {
+test('a single central rejects an index far ahead, and never waits for an unauthenticated caller', async t => {
   const { url, call } = await startTestApi(t)
   const ahead = await call('/api/v1/groups?index=1-999')
   t.is(ahead.status, 422)
@@ -96,7 +96,7 @@ test('the only central refuses an index far ahead, and waits for no caller witho
   t.is((await fetch(`${url}/health?index=1-999`)).status, 200)
 })
 
-test('a write answers 202 with the job and its location; a read sees it at its index', async t => {
+test('a write returns 202 with the job and its location, and a read at its index sees it', async t => {
   const { send, call } = await startTestApi(t)
   const put = await send('PUT', '/api/v1/config/teams/payments/stripe/rate-limit', { value: 1000 })
   const job = (await put.json()) as { id: string; index: string }
@@ -113,7 +113,7 @@ test('a write answers 202 with the job and its location; a read sees it at its i
   t.is(known.status, 304)
 })
 
-test('fresh reads behind a barrier', async t => {
+test('a fresh read waits for a barrier', async t => {
   const { call } = await startTestApi(t)
   const before = (await call('/api/v1/freeze')).headers.get('konor-index')
   const after = (await call('/api/v1/freeze?fresh=true')).headers.get('konor-index')
@@ -121,7 +121,7 @@ test('fresh reads behind a barrier', async t => {
   t.is(after, '1-1')
 })
 
-test('configuration is negotiated: JSON, YAML, raw', async t => {
+test('configuration supports content negotiation for JSON, YAML and raw text', async t => {
   const { send, call } = await startTestApi(t)
   await send('PUT', '/api/v1/config/a/b/text', { value: 'hello: world' })
   await send('PUT', '/api/v1/config/a/b/list', { value: [1, 2] })
@@ -158,7 +158,7 @@ test('a list of keys pages through one immutable version', async t => {
   t.is((await call(`/api/v1/config/x/z/?cursor=${first.next}`)).status, 400)
 })
 
-test('Prefer: wait answers the end of the job, or the job as it stands', async t => {
+test('Prefer: wait returns the finished job, or its current state on timeout', async t => {
   const { call, finish } = await startTestApi(t)
   const apply = (wait: string) =>
     call('/api/v1/apply', { method: 'POST', body: 'a: 1', headers: { ...YAML, prefer: `wait=${wait}` } })
@@ -191,7 +191,7 @@ test('Prefer: wait answers the end of the job, or the job as it stands', async t
   })
 })
 
-test('an idempotent request carries the digest of what it does', async t => {
+test('an idempotent request carries a digest of its content', async t => {
   const { call, callers } = await startTestApi(t)
   const apply = (body: string) =>
     call('/api/v1/apply', { method: 'POST', body, headers: { ...YAML, 'idempotency-key': 'k1' } })
@@ -202,7 +202,7 @@ test('an idempotent request carries the digest of what it does', async t => {
   t.is((await apply('a: 2')).status, 422)
 })
 
-test('manifests come as YAML, JSON or named files, and errors name the file', async t => {
+test('manifests are accepted as YAML, JSON or named files, and errors name the file', async t => {
   const { call } = await startTestApi(t)
   const body = JSON.stringify({ sources: [{ file: 'a.yaml', text: '' }] })
   const headers = { 'content-type': 'application/vnd.konor.sources+json' }
@@ -218,7 +218,7 @@ test('manifests come as YAML, JSON or named files, and errors name the file', as
   t.is(latin.status, 400)
 })
 
-test('one trace goes through: header in, header out, problem', async t => {
+test('the trace ID propagates to the response header and the problem document', async t => {
   const { call, callers } = await startTestApi(t)
   const traceId = '0af7651916cd43dd8448eb211c80319c'
   const traceparent = `00-${traceId}-b7ad6b7169203331-01`
@@ -229,7 +229,7 @@ test('one trace goes through: header in, header out, problem', async t => {
   t.true(callers[0]?.traceparent?.includes(traceId))
 })
 
-test('a key that asks too often is slowed down', async t => {
+test('a key that exceeds the rate limit is throttled', async t => {
   const { call } = await startTestApi(t, { rateLimitPerSecond: 1 })
   const answers = await Promise.all(Array.from({ length: 12 }, () => call('/api/v1/freeze')))
   const limited = answers.find(({ status }) => status === 429)
@@ -244,7 +244,7 @@ test('a key that asks too often is slowed down', async t => {
   )
 })
 
-test('readiness has a line per check', async t => {
+test('readiness reports each check', async t => {
   const { send, url } = await startTestApi(t)
   await send('POST', '/api/v1/freeze')
   const response = await fetch(`${url}/health/ready`)
@@ -252,7 +252,7 @@ test('readiness has a line per check', async t => {
   t.like(await response.json(), { ready: false, checks: [{ name: 'journal', ok: false, detail: 'full' }] })
 })
 
-test('answers carry security headers and never the key', async t => {
+test('responses have security headers and never contain the key', async t => {
   const { call } = await startTestApi(t)
   const { headers } = await call('/api/v1/groups')
   t.is(headers.get('x-content-type-options'), 'nosniff')
@@ -260,14 +260,14 @@ test('answers carry security headers and never the key', async t => {
   t.is(headers.get('x-frame-options'), 'DENY')
 })
 
-test('plain HTTP stays on the machine unless it is said', async t => {
+test('plain HTTP is limited to loopback unless explicitly allowed', async t => {
   const { api } = await startTestApi(t)
   for (const address of ['0.0.0.0:0', '[::]:0', '192.0.2.1:80'])
     await t.throwsAsync(api.listen(address), { code: 'KONOR_API_INSECURE_BIND' })
   await t.throwsAsync(api.listen('nonsense'), { code: 'KONOR_API_LISTEN_FAILED' })
 })
 
-test('the page of an error is where its problem says, also for somebody without a key', async t => {
+test("a problem's type links to its error page, which needs no key", async t => {
   const { url } = await startTestApi(t)
   const refused = await fetch(`${url}/api/v1/groups`)
   const { type } = (await refused.json()) as { type: string }
@@ -278,7 +278,7 @@ test('the page of an error is where its problem says, also for somebody without 
   }
 })
 
-test('a body that is far too deep is refused with the bound, whatever takes it', async t => {
+test('a deeply nested body is rejected with the limit on every route', async t => {
   const { url, send, call } = await startTestApi(t)
   const deep = `${'['.repeat(20_000)}${']'.repeat(20_000)}`
   const headers = { 'content-type': 'application/json' }
@@ -294,12 +294,12 @@ test('a body that is far too deep is refused with the bound, whatever takes it',
     t.is(answer.status, 400, path)
     t.like(await answer.json(), { code: 'KONOR_API_MALFORMED_BODY', details: { max: 256 } })
   }
-  // Brackets within a text open nothing.
+  // Brackets inside a string do not count as nesting.
   t.is((await send('PUT', '/api/v1/config/a/b', { value: deep })).status, 202)
   t.is((await fetch(`${url}/health`)).status, 200)
 })
 
-test('rollout controls and rollback make jobs', async t => {
+test('rollout controls and rollback create jobs', async t => {
   const { send } = await startTestApi(t)
   for (const action of ['pause', 'resume', 'promote', 'abort', 'retry'])
     t.like(await (await send('POST', `/api/v1/groups/payments/rollout/${action}`)).json(), {
@@ -313,7 +313,7 @@ test('rollout controls and rollback make jobs', async t => {
   t.is((await send('POST', '/api/v1/groups/payments/tokens', { uses: 3, expires: '24h' })).status, 201)
 })
 
-test('a body cannot reach a prototype, however it is spelled', async t => {
+test('prototype pollution is rejected in any spelling', async t => {
   const { call } = await startTestApi(t)
   const json = { 'content-type': 'application/json' }
   for (const key of ['__proto__', '\\u005f_proto__', '__\\u0070roto__']) {

@@ -5,28 +5,27 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import type { VerifiedToken } from '../../core/identity/identity-provider.ts'
 import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Admitted, Caller, Holder } from '../../core/contract/caller.ts'
+import type { AuthenticatedCaller, Caller, CredentialHolder } from '../../core/contract/caller.ts'
 import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { recordAccessStep } from './route-access.ts'
 import { type BrowserSession, type Sessions, setSessionCookie } from './sessions/sessions.ts'
 
-/** Methods with which the page in a browser only reads. */
-const READING = new Set(['GET', 'HEAD'])
-/** Tokens of identity providers are JWTs: three parts, the first of which is a JSON object. API keys have no dots. */
+/** Safe methods, which need no CSRF token. */
+const SAFE_METHODS = new Set(['GET', 'HEAD'])
+/** Matches a JWT, which has three parts and starts with a JSON object. API keys contain no dots. */
 const TOKEN = /^ey[\w-]*\.[\w-]+\.[\w-]*$/
 
 /**
- * Demands an API key or a token of the identity provider (`X-API-Key`, or bearer), or the session of a browser that
- * showed one, on every route whose schema does not do without. Keys are compared inside `Control`, which stores hashes
- * only.
+ * Requires an API key or identity provider token (`X-API-Key` or bearer), or a browser session, on every route that is
+ * not public. `Control` compares keys and stores only their hashes.
  */
-export function demandApiKey(app: FastifyInstance, context: ApiContext): void {
+export function requireAuthentication(app: FastifyInstance, context: ApiContext): void {
   const { control, sessions } = context
   app.addHook('onRequest', async (request, reply) => {
     if (request.routeOptions.schema?.security?.length === 0) return
     const key = presentedKey(request)
-    if (key !== undefined && TOKEN.test(key)) return admit(app, context, request, reply, key)
+    if (key !== undefined && TOKEN.test(key)) return authenticateToken(app, context, request, reply, key)
     const session = key === undefined ? sessions.in(request.headers.cookie) : undefined
     request.holder = key === undefined ? session?.holder : { keyDigest: apiKeyDigest(key) }
     request.principal = request.holder && control.principalOf(request.holder)
@@ -41,19 +40,19 @@ export function demandApiKey(app: FastifyInstance, context: ApiContext): void {
   })
 }
 
-/** Whether what the sender of a request showed is still good: an answer may take hours. */
-export function stillHolds(
+/** Whether the request's credential is still valid. A response may stream for hours. */
+export function isCredentialValid(
   { control, sessions, clock }: Pick<ApiContext, 'control' | 'sessions' | 'clock'>,
   { holder, session, holdsUntilMs }: FastifyRequest,
 ): boolean {
   if (holder === undefined || control.principalOf(holder) === undefined) return false
   if (holdsUntilMs !== undefined && clock.wallMs() >= holdsUntilMs) return false
-  // A browser that has used its session meanwhile comes back at once, with one that lasts longer.
+  // A browser whose session was extended in the meantime reconnects at once with the newer cookie.
   return session === undefined || (sessions.isOpen(session) && clock.wallMs() < session.untilMs)
 }
 
-/** Somebody with a token of the identity provider. */
-async function admit(
+/** Authenticates an identity provider token. */
+async function authenticateToken(
   app: FastifyInstance,
   { control, centrals, options: { identity } }: ApiContext,
   request: FastifyRequest,
@@ -66,7 +65,7 @@ async function admit(
       reply,
       'this central accepts only API keys, because it was started without --oidc-issuer',
     )
-  const vouched = await vouchedFor(app, request, reply, identity.verify(token))
+  const vouched = await verifyOrDeny(app, request, reply, identity.verify(token))
   request.holder = { person: vouched.name }
   request.holdsUntilMs = vouched.expiresAtMs
   try {
@@ -77,12 +76,13 @@ async function admit(
     return
   }
   if (request.principal === undefined) throw inNoTeam(vouched)
-  // Somebody else may have had this name before: what is open is theirs alone.
+  // Another user may have had this name before. Use the resolved principal, so that open sessions and streams belong
+  // only to this user.
   request.holder = { person: restOf(request.principal.principal as Address) }
 }
 
-/** A token that is not good counts as a bad key does. */
-export async function vouchedFor(
+/** An invalid token counts as a failed attempt, like an invalid key. */
+export async function verifyOrDeny(
   app: FastifyInstance,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -112,7 +112,7 @@ function continueSession(
   request: FastifyRequest,
   reply: FastifyReply,
 ): void {
-  if (!READING.has(request.method) && !sessions.isCsrfOf(session, request.headers['x-konor-csrf'])) {
+  if (!SAFE_METHODS.has(request.method) && !sessions.isCsrfOf(session, request.headers['x-konor-csrf'])) {
     throw new KonorError(
       'KONOR_API_CSRF',
       'browser writes require the X-Konor-CSRF header: get its value from GET /api/v1/session',
@@ -131,35 +131,35 @@ function presentedKey({ headers }: FastifyRequest): string | undefined {
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** The caller; set by the authentication hook, so always there in a handler that is not public. */
-    principal: Admitted | undefined
-    /** What they showed. */
-    holder: Holder | undefined
-    /** When that ends by itself: of a token. */
+    /** The caller. The authentication hook sets it for every non-public route. */
+    principal: AuthenticatedCaller | undefined
+    /** The credential that the caller presented. */
+    holder: CredentialHolder | undefined
+    /** When the credential expires, if it is a token. */
     holdsUntilMs: number | undefined
-    /** The caller is new to the cluster: the leader has to record them first. */
+    /** The user is new to the cluster, and the leader must record them first. */
     isUnmet: boolean
-    /** The session of a browser; undefined for a caller that sent the key itself. */
+    /** The browser session. Undefined if the caller sent a key. */
     session: BrowserSession | undefined
-    /** The address of the client, when another central passed its request on; undefined when the client asked here. */
+    /** The client's address, if another central forwarded the request. */
     askedFrom: string | undefined
-    /** W3C trace context that this request goes on with. */
+    /** The W3C trace context of this request. */
     traceparent: string
     traceId: string
-    /** The body as it came, for digests; undefined without a body. */
+    /** The raw body, for digests. Undefined if there is no body. */
     bodyBytes: Buffer | undefined
-    /** Wall of the monotonic clock at arrival, for the duration metric. */
+    /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
   }
 }
 
-/** The authenticated sender of a request. */
-export function admittedOf({ principal }: FastifyRequest): Admitted {
+/** Returns the authenticated sender of a request. */
+export function admittedOf({ principal }: FastifyRequest): AuthenticatedCaller {
   if (principal === undefined) throw new KonorError('KONOR_API_UNAUTHENTICATED', 'an API key is required')
   return principal
 }
 
-/** The caller of a request, with all that tells a repetition from a second request. */
+/** Returns the caller of a request, including the fields that distinguish a retry from a new request. */
 export function callerOf(request: FastifyRequest): Caller {
   const { principal, scopes } = admittedOf(request)
   const idempotencyKey = idempotencyKeyOf(request)
@@ -174,14 +174,14 @@ export function callerOf(request: FastifyRequest): Caller {
   }
 }
 
-/** The same caller for what a request does second: under its own key the first part is remembered already. */
+/** Derives the caller for a request's second write. The first write already used the original idempotency key. */
 export function callerOfSecond(caller: Caller): Caller {
   const { idempotencyKey } = caller
   // No client can send a key with a space.
   return idempotencyKey === undefined ? caller : { ...caller, idempotencyKey: `${idempotencyKey} second` }
 }
 
-/** A client: a key at an address, since many people and programs may share one key. */
+/** Identifies a client by key and address, because many users and programs may share one key. */
 export function clientOf(request: FastifyRequest): string {
   return `${admittedOf(request).principal} ${request.ip}`
 }
@@ -195,7 +195,7 @@ function idempotencyKeyOf(request: FastifyRequest): string | undefined {
   throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
 }
 
-/** What is not ASCII comes percent-encoded. A `%` that encodes nothing, as in `50% more`, stays. */
+/** Non-ASCII text arrives percent-encoded. A `%` that encodes nothing, as in `50% more`, is preserved. */
 function messageOf({ headers }: FastifyRequest): Pick<Caller, 'message'> {
   const message = unescape(String(headers['konor-message'] ?? '')).trim()
   if (message === '') return {}
@@ -205,8 +205,8 @@ function messageOf({ headers }: FastifyRequest): Pick<Caller, 'message'> {
 }
 
 /**
- * The digest is kept in the journal, and a reader of the journal could guess at bodies until one fits. So it covers the
- * idempotency key too, which is in no record.
+ * The digest is journaled, so a reader of the journal could brute-force the body. The idempotency key, which is in no
+ * record, serves as a salt.
  */
 function digestsOf(
   request: FastifyRequest,
@@ -217,7 +217,7 @@ function digestsOf(
   return { requestDigest: digestOf([idempotencyKey, digest]), formerDigest: digest }
 }
 
-/** The digest covers what the request does: its method, its address with the query, its precondition and its body. */
+/** Hashes the request's method, URL with query, preconditions and body. */
 function digestOfRequest(request: FastifyRequest) {
   const { method, url, headers } = request
   const head = JSON.stringify([method, url, headers['if-match'] ?? null, headers['if-none-match'] ?? null])

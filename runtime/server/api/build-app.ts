@@ -11,13 +11,13 @@ import {
 import type { ApiContext } from './api-context.ts'
 import { traceRequests } from './trace-requests.ts'
 import { auditRequests } from './audit-requests.ts'
-import { demandApiKey } from './authenticate.ts'
-import { withoutPrefix } from './below-path.ts'
+import { requireAuthentication } from './authenticate.ts'
+import { withoutPrefix } from './path-prefix.ts'
 import { keepConsistent } from './consistency.ts'
 import {
-  answerBroken,
-  answerProblems,
-  answerUnknownRoutes,
+  handleClientError,
+  handleErrors,
+  handleUnknownRoutes,
   sendProblem,
   toKonorError,
 } from './error-handler.ts'
@@ -29,7 +29,7 @@ import {
   rewriteDeploymentUrl,
   validateRequests,
 } from './parse-request.ts'
-import { passOnToLeader } from './pass-on.ts'
+import { forwardToLeader } from './forward-to-leader.ts'
 import { countDenied, limitRate } from './rate-limits.ts'
 import type { TlsPair } from './renew-certificate.ts'
 import { enforceAccessRules } from './route-access.ts'
@@ -37,24 +37,24 @@ import { ADMIN_AUDIT } from './routes/admin.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
 
-/** The HTTP application with all its routes, ready but not listening. */
+/** Builds the HTTP application with all routes, without listening. */
 export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<FastifyInstance> {
   const app = createApp(context, tls)
   const components = componentsOf(context.kinds)
   validateRequests(app, components)
   for (const [name, schema] of Object.entries(components)) app.addSchema({ ...schema, $id: name })
   enforceAccessRules(app)
-  answerProblems(app, context)
-  answerUnknownRoutes(app)
+  handleErrors(app, context)
+  handleUnknownRoutes(app)
   observeRequests(app, context)
   if (context.options.tracer !== undefined) traceRequests(app, context, context.options.tracer)
   auditRequests(app, context)
   secureHeaders(app, tls !== undefined)
   await app.register(swagger, openApiOptions(context.control.health().version))
   countDenied(app, context)
-  demandApiKey(app, context)
+  requireAuthentication(app, context)
   limitRate(app, context)
-  passOnToLeader(app, context)
+  forwardToLeader(app, context)
   keepConsistent(app, context)
   acceptJsonBodies(app)
   for (const declare of routes) await app.register(async scope => declare(scope, context))
@@ -75,8 +75,8 @@ function createApp(
     forceCloseConnections: 'idle',
     logger: false,
     requestTimeout: REQUEST_RECEIVE_MS_MAX,
-    clientErrorHandler: (error, socket) => answerBroken(error, socket, random),
-    // A request on an open connection is served also while central stops: the parts that it needs close later.
+    clientErrorHandler: (error, socket) => handleClientError(error, socket, random),
+    // Serve requests on open connections during shutdown. Their dependencies close later.
     return503OnClosing: false,
     rewriteUrl: (request: { readonly url?: string | undefined; readonly method?: string | undefined }) =>
       rewriteDeploymentUrl(
@@ -84,19 +84,19 @@ function createApp(
         request.method,
       ),
     routerOptions: { maxParamLength: URL_PATH_LENGTH_MAX },
-    // A URL that cannot be routed is answered before any hook ran: it gets its trace here.
+    // An unroutable URL fails before any hook runs, so it gets its trace ID here.
     frameworkErrors(error, request, reply) {
       request.traceId = traceIdOf(continueTrace(undefined, random)) ?? ''
       void sendProblem(toKonorError(error), request, reply)
     },
   }
-  // The cast forgets only which kind of server it is, which no route looks at.
+  // The cast drops only the server type, which no route uses.
   return tls === undefined
     ? Fastify(options)
     : Fastify({ ...options, https: { cert: tls.cert, key: tls.key } } as FastifyServerOptions)
 }
 
-/** Gives each request its trace, counts it and logs it. Headers and bodies are never logged: they hold secrets. */
+/** Traces, measures and logs each request. Headers and bodies are never logged, because they contain secrets. */
 function observeRequests(app: FastifyInstance, { clock, logger, metrics, random }: ApiContext): void {
   app.decorateRequest('principal', undefined)
   app.decorateRequest('holder', undefined)
@@ -131,7 +131,7 @@ function observeRequests(app: FastifyInstance, { clock, logger, metrics, random 
   })
 }
 
-/** What every answer carries: nothing of the API may be cached by others, framed, sniffed or run. */
+/** Sent with every response, to prevent caching, framing, sniffing and script execution. */
 const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   'Cache-Control': 'no-store',
   'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",

@@ -16,14 +16,14 @@ interface ConsistencyQuery {
 }
 
 /**
- * `?index=` holds a request until this replica has folded that far, `?fresh=true` until it has folded a barrier of its
- * own; every answer says in `Konor-Index` how far the replica was when it was written, so a reader that passes it on
- * never reads backward.
+ * Provides read consistency. `?index=` delays a request until this replica has folded that record, and `?fresh=true`
+ * until it has folded a new barrier. Every response has the replica's position in `Konor-Index`, so a client that
+ * passes it on gets monotonic reads.
  */
 export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiContext): void {
   app.addHook('preHandler', async (request, reply) => {
     const { querystring, security } = request.routeOptions.schema ?? {}
-    // The query of a page means something else, and callers without a key must not make central wait or write.
+    // A page's query has other meanings, and unauthenticated callers must not make central wait or write.
     if (querystring === undefined || security?.length === 0) return undefined
     const { index, fresh } = (request.query ?? {}) as ConsistencyQuery
     if (index !== undefined) {
@@ -31,7 +31,7 @@ export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiC
       try {
         await control.waitForIndex(index, INDEX_WAIT_MS_MAX)
       } catch (thrown) {
-        // Any caller can name an index that never comes: that is no failure of central, and stays out of its log.
+        // Any caller can name an index that never arrives. That is not a server failure, so it is not logged.
         if (!isKonorError(thrown, 'KONOR_ENGINE_TIMEOUT')) throw thrown
         return sendProblem(thrown, request, reply)
       }
@@ -40,14 +40,14 @@ export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiC
     return undefined
   })
   app.addHook('onSend', async (_request, reply, payload) => {
-    // What the leader answered to a request that was passed on says it by itself.
+    // A forwarded response already has the leader's index.
     if (!reply.hasHeader('Konor-Index')) reply.header('Konor-Index', control.index())
     if (control.health().role === 'looking') reply.header('Konor-Role', 'looking')
     return payload
   })
 }
 
-/** The only central has folded every index that it gave out. A caller may wait for the next record, and no further. */
+/** A single central has folded every index that it issued. A caller may wait for the next record, but no further. */
 function refuseUnwritten(index: string, at: string): void {
   const [timeline, seq = 0] = index.split('-').map(Number)
   const [ownTimeline, ownSeq = 0] = at.split('-').map(Number)
@@ -58,7 +58,7 @@ function refuseUnwritten(index: string, at: string): void {
   })
 }
 
-/** Of every route that answers from the state alone. */
+/** The `at` parameter of routes that read only the state. */
 export const atQuery: Readonly<Record<string, Schema>> = {
   at: {
     ...integer,
@@ -67,23 +67,24 @@ export const atQuery: Readonly<Record<string, Schema>> = {
   },
 }
 
-/** The same of what the journal tells, newest first: no replay is needed. */
+/** The `at` parameter of routes that list journal history, which need no replay. */
 export const historyAtQuery: Readonly<Record<string, Schema>> = {
   at: { ...integer, minimum: 1, description: 'include only records up to this journal sequence number' },
 }
 
-/** What a request reads from: the present, or with `?at=SEQ` what was. */
+/** Returns the reads for a request: the current state, or a past one with `?at=SEQ`. */
 export async function readsAt(
   context: Pick<ApiContext, 'control' | 'closing'>,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<StateReads> {
   const { at } = request.query as { readonly at?: number }
-  const reads = at === undefined ? context.control : await context.control.at(at, untilGone(context, reply))
+  const reads =
+    at === undefined ? context.control : await context.control.at(at, disconnectSignal(context, reply))
   return guardReads(reads, readerOf({ control: reads }, request))
 }
 
-/** What the sender of a request may look at: rights are those of now, also for what was. */
+/** Returns the sender's read permissions. Current permissions also apply to past states. */
 export function readerOf(
   { control }: { readonly control: Pick<AccessReads, 'readerOf'> },
   request: FastifyRequest,
@@ -92,8 +93,8 @@ export function readerOf(
   return control.readerOf(admittedOf(request).principal)
 }
 
-/** Aborts when the reader leaves or the server closes: a replay for nobody stops. */
-export function untilGone({ closing }: Pick<ApiContext, 'closing'>, reply: FastifyReply): AbortSignal {
+/** Returns a signal that aborts when the client disconnects or the server closes, which stops abandoned replays. */
+export function disconnectSignal({ closing }: Pick<ApiContext, 'closing'>, reply: FastifyReply): AbortSignal {
   const gone = new AbortController()
   reply.raw.once('close', () => gone.abort())
   return AbortSignal.any([gone.signal, closing])

@@ -10,15 +10,16 @@ import { Sessions } from './sessions/sessions.ts'
 
 export interface Api {
   /**
-   * Listens on `host:port` (`[::1]:port` for IPv6; port 0 takes a free one) and answers the base URL. Throws
-   * `KONOR_API_INSECURE_BIND` without TLS off loopback, `KONOR_API_LISTEN_FAILED` when the port is taken.
+   * Listens on `host:port` and returns the base URL. Use `[::1]:port` for IPv6, and port 0 for a free port. Throws
+   * `KONOR_API_INSECURE_BIND` for a non-loopback address without TLS, and `KONOR_API_LISTEN_FAILED` if the port is in
+   * use.
    */
   listen(address: string, tls?: TlsFiles): Promise<string>
-  /** Takes no more requests, ends event streams, lets answers under way finish. */
+  /** Stops accepting requests, ends event streams, and lets in-flight responses finish. */
   close(): Promise<void>
 }
 
-/** The REST surface of a central over its `Control`. */
+/** Creates central's REST API on top of `Control`. */
 export async function createApi(dependencies: ApiDependencies): Promise<Api> {
   const closing = new AbortController()
   const context = {

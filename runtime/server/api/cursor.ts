@@ -9,23 +9,23 @@ export interface PageQuery {
 
 const CURSOR_LENGTH_MAX = 4096
 
-/** The page that a query asks of the list `list`. A cursor of another list, or a forged one, is refused. */
+/** Converts a query to a page request for `list`. Rejects a malformed cursor or one from another list. */
 export function pageRequest(list: string, query: PageQuery): PageRequest {
   const limit = query.limit ?? PAGE_ITEMS_DEFAULT
   return query.cursor === undefined ? { limit } : { limit, cursor: openCursor(list, query.cursor) }
 }
 
-/** As `pageRequest`, of what the journal tells: it may begin at a record of the past. */
+/** Like `pageRequest`, for journal history, which may start at a past record. */
 export function historyRequest(list: string, query: PageQuery & { readonly at?: number }): HistoryRequest {
   return { ...pageRequest(list, query), ...(query.at === undefined ? {} : { atSeq: query.at }) }
 }
 
-/** The page with its inner cursor made opaque for `list`. */
+/** Wraps the page's inner cursor in an opaque cursor for `list`. */
 export function sealPage<Item>(list: string, page: Page<Item>): Page<Item> {
   return { items: page.items, next: page.next === null ? null : sealCursor(list, page.next) }
 }
 
-/** An opaque cursor that is only good for the list it came from. */
+/** Returns an opaque cursor that is valid only for its list. */
 export function sealCursor(list: string, inner: string): string {
   return Buffer.from(JSON.stringify([list, inner])).toString('base64url')
 }
@@ -52,7 +52,7 @@ function invalidCursor(cause?: unknown): KonorError {
   )
 }
 
-/** The sequence number in `TIMELINE-SEQ` or `TIMELINE-SEQ.K`. */
+/** Returns the sequence number in `TIMELINE-SEQ` or `TIMELINE-SEQ.K`. */
 export function seqIn(index: string): number {
   return Number(/^\d+-(\d+)/.exec(index)?.[1])
 }

@@ -2,11 +2,11 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import test from 'ava'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { answerBroken } from './error-handler.ts'
+import { handleClientError } from './error-handler.ts'
 
-test('a client that never closes its side keeps no connection open', async t => {
+test('a client that never closes its side cannot hold the connection open', async t => {
   const server = createServer({ allowHalfOpen: true }, socket =>
-    answerBroken(new Error('no method'), socket, nodeRandom),
+    handleClientError(new Error('no method'), socket, nodeRandom),
   )
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')

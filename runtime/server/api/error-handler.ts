@@ -2,7 +2,7 @@ import { STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { exampleOf } from '../../core/manifest/expected.ts'
+import { exampleOf } from '../../core/manifest/schema-messages.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { PROBLEM_MEDIA_TYPE, problemOf } from '../../core/contract/problem.ts'
 import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
@@ -10,8 +10,11 @@ import type { Random } from '../../lib/ports/random.ts'
 import { continueTrace } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 
-/** Turns whatever is thrown into a problem document: coded errors by the table, the framework's by their meaning. */
-export function answerProblems(app: FastifyInstance, { logger }: ApiContext): void {
+/**
+ * Converts every thrown error to a problem document. Coded errors use the error table, and framework errors are mapped
+ * to codes.
+ */
+export function handleErrors(app: FastifyInstance, { logger }: ApiContext): void {
   app.setErrorHandler((thrown: FastifyError, request, reply) => {
     const error = toKonorError(thrown)
     if (error.spec.status >= 500)
@@ -20,7 +23,7 @@ export function answerProblems(app: FastifyInstance, { logger }: ApiContext): vo
   })
 }
 
-/** Answers the problem of `error`, with `members` (a failed job) beside it. */
+/** Sends `error` as a problem document, merged with `members`, such as a failed job. */
 export function sendProblem(
   error: KonorError,
   request: FastifyRequest,
@@ -28,8 +31,8 @@ export function sendProblem(
   members: object = {},
 ): FastifyReply {
   const { status, retryable } = error.spec
-  // Closing at once would break the connection under a client that still sends, and the answer would be lost. What
-  // comes is thrown away instead, for as long as a request may take to arrive.
+  // Closing now would reset a client that is still sending, and it would lose the response. Discard the remaining body
+  // instead, up to the request timeout.
   if (status === 413) reply.removeHeader('connection')
   if ((status === 429 || status === 503) && retryable && !reply.hasHeader('Retry-After'))
     reply.header('Retry-After', '1')
@@ -49,7 +52,10 @@ const FRAMEWORK_CODES: Readonly<Record<string, KonorError['code']>> = {
   FST_ERR_MAX_PARAM_LENGTH: 'KONOR_API_INVALID_REQUEST',
 }
 
-/** The operating error that a thrown thing stands for; what is not ours and not the caller's is an internal one. */
+/**
+ * Converts a thrown error to a `KonorError`. Anything that is neither coded nor a client error becomes an internal
+ * error.
+ */
 export function toKonorError(thrown: FastifyError): KonorError {
   if (thrown instanceof KonorError) return thrown
   if (thrown.validation !== undefined) return invalidRequest(thrown)
@@ -71,8 +77,9 @@ function invalidRequest(thrown: FastifyError): KonorError {
       const { parentSchema } = error as { readonly parentSchema?: Schema }
       const isText = error.keyword === 'pattern' || error.keyword === 'not'
       const example = isText ? exampleOf(parentSchema) : undefined
-      const told = example === undefined ? message : `must be ${example}`
-      const what = extra === undefined ? `${told}${allowed}` : `${told}: ${JSON.stringify(extra)}`
+      const expectation = example === undefined ? message : `must be ${example}`
+      const what =
+        extra === undefined ? `${expectation}${allowed}` : `${expectation}: ${JSON.stringify(extra)}`
       return where === 'body'
         ? { pointer: instancePath, message: what }
         : {
@@ -93,8 +100,8 @@ interface KnownRoute {
   readonly methods: Set<string>
 }
 
-/** Answers 405 with `Allow` where the path is known, else 404. Must be called before the routes are declared. */
-export function answerUnknownRoutes(app: FastifyInstance): void {
+/** Responds with 405 and `Allow` for a known path, and 404 otherwise. Call before declaring routes. */
+export function handleUnknownRoutes(app: FastifyInstance): void {
   const known = new Map<string, KnownRoute>()
   app.addHook('onRoute', ({ url, method }) => {
     const route = known.get(url) ?? { pattern: patternOf(url), methods: new Set<string>() }
@@ -119,13 +126,13 @@ function patternOf(url: string): RegExp {
   return new RegExp(`^${source}$`)
 }
 
-/** Answers what is no request that could be routed, with a problem like every refusal, and closes the connection. */
-export function answerBroken(
+/** Responds to malformed HTTP with a problem document and closes the connection. */
+export function handleClientError(
   cause: Error & { readonly code?: string },
   socket: Pick<Socket, 'writable' | 'end' | 'destroy'>,
   random: Random,
 ): void {
-  // The client is gone: an answer would reach nobody.
+  // The client has disconnected.
   if (cause.code === 'ECONNRESET' || !socket.writable) return void socket.destroy()
   const error = errorOf(cause)
   const body = JSON.stringify(problemOf(error, '', traceIdOf(continueTrace(undefined, random)) ?? ''))
@@ -136,7 +143,7 @@ export function answerBroken(
     `Content-Length: ${Buffer.byteLength(body)}`,
     'Connection: close',
   ]
-  // A client that never closes its side would keep the connection, and a central that stops would wait for it.
+  // Destroy the socket, or a client that never closes its side would block shutdown.
   socket.end(`${head.join('\r\n')}\r\n\r\n${body}`, () => socket.destroy())
 }
 

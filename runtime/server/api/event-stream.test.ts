@@ -4,7 +4,7 @@ import { EVENT_HEARTBEAT_MS } from '../../core/contract/rest-terms.ts'
 import { GOOD_KEY } from './memory-control.test.kit.ts'
 import { startTestApi } from './start-test-api.test.kit.ts'
 
-/** Reads a stream until its text holds `wanted`, then leaves. */
+/** Reads a stream until its text contains `wanted`, then disconnects. */
 async function readUntil(url: string, wanted: string, headers: Record<string, string> = {}): Promise<string> {
   const leave = new AbortController()
   const response = await fetch(url, { headers: { 'x-api-key': GOOD_KEY, ...headers }, signal: leave.signal })
@@ -20,7 +20,7 @@ async function readUntil(url: string, wanted: string, headers: Record<string, st
 
 const idsOf = (text: string): string[] => [...text.matchAll(/^id: (\S+)$/gm)].map(([, id]) => id ?? '')
 
-test('resumes after any id without gap or repetition, by header or query', async t => {
+test('resumes after any ID without gaps or duplicates, by header or query', async t => {
   const { url, publish } = await startTestApi(t)
   for (let index = 0; index < 10; index++) publish('THING_DONE', `job/j${index}`, { index })
   const all = await readUntil(`${url}/api/v1/events?since=1-0.0`, 'id: 1-10.0\n')
@@ -37,7 +37,7 @@ test('resumes after any id without gap or repetition, by header or query', async
   t.deepEqual(idsOf(await readUntil(`${url}/api/v1/events?since=1-2.0`, 'id: 1-10.0\n', header)), ['1-10.0'])
 })
 
-test('a foreign timeline or compacted history begins with a reset and its snapshot', async t => {
+test('a foreign timeline or compacted history starts with a reset and a snapshot', async t => {
   const { url, publish, compact } = await startTestApi(t)
   for (let index = 0; index < 5; index++) publish('THING_DONE', `job/j${index}`, {})
   compact(3)
@@ -47,7 +47,7 @@ test('a foreign timeline or compacted history begins with a reset and its snapsh
   }
 })
 
-test('a filter hides other groups, and a heartbeat moves the position past them', async t => {
+test('a filter hides other groups, and a heartbeat advances the position past them', async t => {
   const clock = new VirtualClock()
   const { url, publish } = await startTestApi(t, {}, clock)
   publish('A', 'group/orders', {})
@@ -67,7 +67,7 @@ test('a filter hides other groups, and a heartbeat moves the position past them'
   t.regex(await reading, /: heartbeat\nid: 1-4\.0\n\n/)
 })
 
-test('the connection ends with its stream, or a server that closes would wait for it', async t => {
+test('the connection closes with its stream, so that it cannot delay shutdown', async t => {
   const { url } = await startTestApi(t)
   const leave = new AbortController()
   const response = await fetch(`${url}/api/v1/events`, {
@@ -78,14 +78,14 @@ test('the connection ends with its stream, or a server that closes would wait fo
   leave.abort()
 })
 
-test('malformed positions are refused before the stream begins', async t => {
+test('malformed positions are rejected before the stream starts', async t => {
   const { call } = await startTestApi(t)
   t.is((await call('/api/v1/events?since=1-x')).status, 400)
   t.is((await call('/api/v1/events', { headers: { 'last-event-id': 'nonsense' } })).status, 400)
   t.is((await call('/api/v1/events', { headers: { accept: 'application/json' } })).status, 406)
 })
 
-test('a caller has a bound on its streams', async t => {
+test('the number of streams per caller is limited', async t => {
   const { url, call } = await startTestApi(t)
   const leave = new AbortController()
   const open = (): Promise<Response> =>

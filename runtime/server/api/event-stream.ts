@@ -17,23 +17,23 @@ interface Stream {
   readonly raw: ServerResponse
   readonly events: AsyncIterable<EventView | ResetView>
   readonly signal: AbortSignal
-  /** Whether its reader still may; asked when a key was revoked, and at each heartbeat. */
+  /** Whether the client is still authorized. Checked on each revocation and heartbeat. */
   readonly mayRead: () => boolean
-  /** The event as its reader may see it; undefined when it is hidden. */
+  /** Returns the event as the client may see it, or undefined if it is hidden. */
   readonly redact: (event: EventView | ResetView) => EventView | ResetView | undefined
   readonly group: string | undefined
-  /** Whether each event names its type as the type of the message, too. */
+  /** Whether to send each event's type as the SSE event type. */
   readonly isTyped: boolean
-  /** Whether its reader may still read; asked when a key was revoked, and now and then. */
+  /** Whether the client is still authorized. Checked on each revocation and periodically. */
   readonly isAllowed?: () => boolean
   readonly clock: Clock
   readonly metrics: Metrics
 }
 
 /**
- * Writes events until the reader leaves, the server closes or the events end. While the reader's socket is full
- * nothing more is read from the source, whose own bound then ends a reader that stays too slow: it connects again
- * with the id it had, and nothing is lost.
+ * Writes events until the client disconnects, the server closes or the source ends. A full socket applies backpressure
+ * to the source, whose buffer limit then drops a slow client. That client reconnects with its last ID and loses
+ * nothing.
  */
 export async function streamEvents(stream: Stream): Promise<void> {
   const { raw, signal, mayRead, group, isTyped, metrics } = stream
@@ -70,7 +70,7 @@ function isRevocation(event: EventView | ResetView): boolean {
   return !('reset' in event) && /^(key|person)\.revoked$/.test(event.type)
 }
 
-/** Waits until the reader has taken what was written; one that takes nothing for too long is let go. */
+/** Waits for the socket to drain. Disconnects a client that stalls for too long. */
 async function drained({ raw, signal, clock }: Stream): Promise<void> {
   const stopWaiting = clock.startTimer(EVENT_STALL_MS_MAX, () => raw.destroy())
   try {
@@ -89,10 +89,10 @@ function repeat(clock: Clock, everyMs: number, act: () => void): () => void {
   return () => cancel()
 }
 
-/** Position in the public events: `TIMELINE-SEQ.K`. */
+/** Matches an event ID, `TIMELINE-SEQ.K`. */
 export const EVENT_ID_PATTERN = '^[0-9]{1,15}-[0-9]{1,15}\\.[0-9]{1,15}$'
 
-/** Where to begin: after an event, or so long ago. */
+/** The stream's starting point, as an event ID or a duration. */
 export const sinceSchema: Schema = {
   type: 'string',
   pattern: `${EVENT_ID_PATTERN}|${DURATION_PATTERN}`,
@@ -101,8 +101,8 @@ export const sinceSchema: Schema = {
 }
 
 /**
- * One event as `text/event-stream` writes it. JSON holds no line break, so one `data` line is enough. A browser hears
- * only types that it names beforehand: untyped, it hears all.
+ * Formats one event for `text/event-stream`. JSON has no line breaks, so one `data` line suffices. A browser receives
+ * only the event types that it subscribes to, so untyped frames let it receive all.
  */
 function eventFrame(event: EventView | ResetView, isTyped = true): string {
   if ('reset' in event) {
@@ -114,14 +114,14 @@ function eventFrame(event: EventView | ResetView, isTyped = true): string {
 }
 
 /**
- * Breaks a silence. With an id it also moves the reader's position past events that its filter hid: an `id` line
- * without `data` dispatches nothing but is remembered (HTML standard, 9.2.6).
+ * Formats a keepalive. With an ID, it also advances the client past filtered events, because an `id` line without
+ * `data` is stored but dispatches nothing (HTML standard, 9.2.6).
  */
 function heartbeatFrame(passedId: string | undefined): string {
   return passedId === undefined ? ': heartbeat\n\n' : `: heartbeat\nid: ${passedId}\n\n`
 }
 
-/** Whether an event concerns a group: its own address, one below it, or one that names it in its data. */
+/** Whether an event has a group's address, an address below it, or the group's name in its data. */
 function concernsGroup(event: EventView, group: string): boolean {
   const [, name] = event.address.split('/', 2)
   const kind = event.address.slice(0, event.address.indexOf('/'))
@@ -133,14 +133,14 @@ const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'sub'])
 export const EVENT_STREAM = 'text/event-stream'
 
 /**
- * The connection ends with its stream. One that is kept for further requests would hold up a server that closes, until
- * nobody has asked anything on it for more than a minute.
+ * Closes the connection with its stream. A keep-alive connection would delay shutdown until it has been idle for over
+ * a minute.
  */
 export const STREAM_HEADERS = { 'Content-Type': EVENT_STREAM, 'X-Accel-Buffering': 'no', Connection: 'close' }
 
-/** Counts the open event streams of each client: one that forgets to close them takes no place of others. */
+/** Limits open event streams per client, so that one client's leak cannot starve others. */
 export interface StreamLimits {
-  /** Takes a place, or throws `KONOR_API_STREAMS_EXHAUSTED`. The answer gives it back; calling it twice is fine. */
+  /** Acquires a slot, or throws `KONOR_API_STREAMS_EXHAUSTED`. Returns an idempotent release function. */
   take(client: string): () => void
   readonly open: number
 }

@@ -10,7 +10,7 @@ interface Document {
 
 const generated = generateOpenApi('0.0.0-test', KINDS)
 
-test('the document is OpenAPI 3.1 and every reference in it leads somewhere', async t => {
+test('the document is OpenAPI 3.1 and all its references resolve', async t => {
   const text = await generated
   const document = JSON.parse(text) as Document
   t.is(document.openapi, '3.1.0')
@@ -22,7 +22,7 @@ test('the document is OpenAPI 3.1 and every reference in it leads somewhere', as
   }
 })
 
-test('it has the routes of the contract, as the contract writes them', async t => {
+test('the document has every route of the contract', async t => {
   const { paths } = JSON.parse(await generated) as Document
   const expected: Readonly<Record<string, readonly string[]>> = {
     '/health': ['get'],
@@ -69,7 +69,7 @@ test('it has the routes of the contract, as the contract writes them', async t =
     for (const method of methods) t.true(paths[path]?.[method] !== undefined, `${method} ${path}`)
 })
 
-test('clients can be generated from it: each operation has a name of its own, and its headers', async t => {
+test('each operation has a unique ID and lists its headers, so that clients can be generated', async t => {
   const { paths } = JSON.parse(await generated) as {
     readonly paths: Readonly<Record<string, Readonly<Record<string, Described>>>>
   }

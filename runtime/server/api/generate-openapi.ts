@@ -8,7 +8,7 @@ import { createMetrics } from './metrics/create-metrics.ts'
 import { Sessions } from './sessions/sessions.ts'
 import type { Kind } from '../../core/kinds/kind.ts'
 
-/** The OpenAPI 3.1 document of all routes, as the text of `docs/reference/openapi.json`. */
+/** Generates the OpenAPI 3.1 document of all routes, as the text of `docs/reference/openapi.json`. */
 export async function generateOpenApi(version: string, kinds: readonly Kind[]): Promise<string> {
   const health: Control['health'] = () => ({
     ready: false,
@@ -19,7 +19,7 @@ export async function generateOpenApi(version: string, kinds: readonly Kind[]): 
     version,
   })
   const app = await buildApp({
-    // Declaring the routes asks a control for its version only; no request is ever served.
+    // Declaring routes reads only the version from `Control`. No request is served.
     control: { health } as Control,
     logger: silentLogger,
     clock: nodeClock,

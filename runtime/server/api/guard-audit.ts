@@ -8,7 +8,7 @@ import { seqIn } from './cursor.ts'
 type Entry = Pick<AuditView, 'actor' | 'resource' | 'detail'>
 
 /**
- * The audit log as a caller may read it. An entry is for its actor and for readers of everything that it changed.
+ * Filters the audit log for a caller. An entry is visible to its actor and to readers of everything that it changed.
  * Without strict access, other callers get entries about cluster-wide resources without the IP address and message.
  */
 export async function guardedAudit(
@@ -21,7 +21,7 @@ export async function guardedAudit(
     const then = reader.seesAll ? reader : reader.asOf(seq)
     return (
       filter.keep?.(data, seq) !== false &&
-      !then.isKept(data) &&
+      !then.mentionsHidden(data) &&
       accessTo(then, data as unknown as Entry) !== 'none'
     )
   }

@@ -1,19 +1,19 @@
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import { type DeploymentView, isAsOrdered } from '../../core/contract/deployment-views.ts'
+import { type DeploymentView, isInDesiredState } from '../../core/contract/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../../core/contract/reads.ts'
-import { kept } from '../../core/governance/reader.ts'
+import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { redactJob } from './redact.ts'
 
 type Guarded = DeploymentReads & PlatformReads & Pick<StateReads, 'job' | 'jobs' | 'jobSummary'>
 
-/** Offers, deployments, their graph and their jobs, as a person may read them. */
+/** Applies a reader's permissions to offers, deployments, their graph and their jobs. */
 export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
   const isOpen = (path: string): boolean => reader.may('viewer', path)
-  const isShown = (path: string): boolean => reader.sightOf(path) !== 'none'
-  const demanded = (path: string, isAllowed = isOpen): string => {
-    if (!isAllowed(path)) throw kept(path)
+  const isShown = (path: string): boolean => reader.visibilityOf(path) !== 'none'
+  const requirePath = (path: string, isAllowed = isOpen): string => {
+    if (!isAllowed(path)) throw viewDenied(path)
     return path
   }
   const shown = (view: DeploymentView): DeploymentView =>
@@ -21,15 +21,19 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
   return {
     catalog: (page, search) => reads.catalog(page, search, reader.seesOffer),
     offer: name => reads.offer(name, reader.seesOffer),
-    deployment: async path => shown(await reads.deployment(demanded(path, isShown))),
-    deploymentPlan: path => reads.deploymentPlan(demanded(path)),
+    deployment: async path => shown(await reads.deployment(requirePath(path, isShown))),
+    deploymentPlan: path => reads.deploymentPlan(requirePath(path)),
     async deployments(page, filter) {
-      const sight = filter?.shared === true ? 'shared' : 'all'
-      const { items, ...rest } = await reads.deployments(page, filter, path => reader.sightOf(path) === sight)
+      const visibility = filter?.shared === true ? 'shared' : 'all'
+      const { items, ...rest } = await reads.deployments(
+        page,
+        filter,
+        path => reader.visibilityOf(path) === visibility,
+      )
       return { items: items.map(shown), ...rest }
     },
-    dependencies: path => reads.dependencies(path && demanded(path, isShown), { isShown, isOpen }),
-    quota: path => reads.quota(demanded(path)),
+    dependencies: path => reads.dependencies(path && requirePath(path, isShown), { isShown, isOpen }),
+    quota: path => reads.quota(requirePath(path)),
     quotas: page => reads.quotas(page, isOpen),
     teamQuotas: (team, page) => reads.teamQuotas(team, page, isOpen),
     teamRoles: team => reads.teamRoles(team, isOpen),
@@ -40,7 +44,8 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     },
     jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).sees),
     jobLog(id) {
-      if (reads.job(id).deployments?.some(({ path }) => !isOpen(path))) throw kept(`the log of job ${id}`)
+      if (reads.job(id).deployments?.some(({ path }) => !isOpen(path)))
+        throw viewDenied(`the log of job ${id}`)
       return reads.jobLog(reads.job(id, reader.seesJob).id)
     },
   }
@@ -52,7 +57,7 @@ function hideOthers(reader: Reader, { overridden, ...rest }: DeploymentView): De
   return { ...rest, usedBy, ...(shown.length > 0 && { overridden: shown }) }
 }
 
-/** What is needed to refer to a deployment. Each field is named, so that a new one stays hidden. */
+/** Returns only the fields needed to reference a shared deployment. It is an allowlist, so new fields stay hidden. */
 function sharedPart(reader: Reader, view: DeploymentView): DeploymentView {
   const { path, uses, version, latest, engine, state, updatedAt } = view
   const outputs = Object.entries(view.outputs)
@@ -64,7 +69,7 @@ function sharedPart(reader: Reader, view: DeploymentView): DeploymentView {
     latest,
     engine,
     state,
-    ...(!isAsOrdered(state) && { waitsFor: 'the team that shares it' }),
+    ...(!isInDesiredState(state) && { waitsFor: 'the team that shares it' }),
     outputs: Object.fromEntries(outputs.filter(([, value]) => !isSealed(value))),
     usedBy: view.usedBy.filter(user => reader.may('viewer', user)),
     updatedAt,

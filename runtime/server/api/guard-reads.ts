@@ -7,25 +7,22 @@ import type { DiffView, Keep, PlanView, StateReads } from '../../core/contract/r
 import type { RequestView } from '../../core/contract/request-views.ts'
 import type { DocumentView, Page, PathView, RunningView } from '../../core/contract/views.ts'
 import { notifyIn } from '../../core/governance/notify.ts'
-import { kept } from '../../core/governance/reader.ts'
+import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import type { Plan } from '../../core/planner/plan.ts'
 import { hostOf, shownAddress } from '../../lib/sealing/sealed-address.ts'
 import { guardDeployments } from './guard-deployments.ts'
 import { redactGroup, redactGroupNode, redactNode, redactRevision, redactVersion } from './redact.ts'
 
-/**
- * Reads as a person may do them: what a namespace keeps from them is refused, and lists leave it out before they are
- * cut into pages.
- */
+/** Applies a reader's permissions to all reads. Denies hidden resources, and filters lists before pagination. */
 export function guardReads(reads: StateReads, reader: Reader): StateReads {
   const actors: StateReads['actors'] = (page, filter) =>
     reads.actors(page, { ...filter, keep: address => reader.sees(address) })
   const document: StateReads['document'] = (kind, name) => {
-    if (isPath(name)) demandPath(reader, name)
+    if (isPath(name)) requirePathAccess(reader, name)
     // As in the catalog, an offer for other teams is not found.
     if (kind === 'offer') always.offer(name)
-    demandListed(reader, kind, name)
+    requireListed(reader, kind, name)
     return hideWebhooks(reader, kind, reads.document(kind, name))
   }
   const documents: StateReads['documents'] = (kind, page) => {
@@ -38,7 +35,7 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
   if (reader.seesAll) return over(reads, always)
   const ofPath = <Rest extends readonly unknown[], Result>(read: (path: string, ...rest: Rest) => Result) => {
     return (path: string, ...rest: Rest): Result => {
-      demandPath(reader, path)
+      requirePathAccess(reader, path)
       return read(path, ...rest)
     }
   }
@@ -46,11 +43,12 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     read: (group: string, ...rest: Rest) => Promise<Result>,
   ) => {
     return async (group: string, ...rest: Rest): Promise<Result> => {
-      demandListed(reader, 'group', group)
-      demandGroup(reads, reader, group)
+      requireListed(reader, 'group', group)
+      requireGroupAccess(reads, reader, group)
       const found = await read(group, ...rest)
-      // An older revision may have layered paths that the group does not list any more.
-      if (reader.isKept(sourcesIn(found))) throw kept(`some ConfigSets of group ${group} at that revision`)
+      // An older revision may have layered paths that the group no longer lists.
+      if (reader.mentionsHidden(sourcesIn(found)))
+        throw viewDenied(`some ConfigSets of group ${group} at that revision`)
       return found
     }
   }
@@ -68,15 +66,15 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     ...guardFleet(reads, reader),
     effective: ofGroup(reads.effective),
     groupDiff: ofGroup(reads.groupDiff),
-    // A job that is kept from the reader is not found.
+    // A job that is hidden from the reader is not found.
     jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(always.job(id).id)),
     ...always,
   })
 }
 
-/** Groups, nodes and policies. */
+/** Guards reads of groups, nodes and policies. */
 function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
-  const group = (name: string): string => demandListed(reader, 'group', name)
+  const group = (name: string): string => requireListed(reader, 'group', name)
   return {
     group: name => redactGroup(reader, reads.group(group(name))),
     groups: page => mapPage(reads.groups(page, listed(reader, 'group')), one => redactGroup(reader, one)),
@@ -85,14 +83,14 @@ function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
     groupNodes: (name, page, filter) =>
       mapPage(reads.groupNodes(group(name), page, filter), one => redactGroupNode(reader, name, one)),
     oddNodes: name => reads.oddNodes(group(name)).map(one => redactGroupNode(reader, name, one)),
-    node: name => redactNode(reader, reads.node(demandListed(reader, 'node', name))),
+    node: name => redactNode(reader, reads.node(requireListed(reader, 'node', name))),
     nodes: page => mapPage(reads.nodes(page, listed(reader, 'node')), one => redactNode(reader, one)),
     nodeBriefs: () => reads.nodeBriefs().filter(({ name }) => listed(reader, 'node')(name)),
     nodeMap(query) {
       if (query.group !== undefined) group(query.group)
       return reads.nodeMap(query, address => reader.sees(address))
     },
-    policy: name => reads.policy(demandListed(reader, 'policy', name)),
+    policy: name => reads.policy(requireListed(reader, 'policy', name)),
     policies: page => reads.policies(page, listed(reader, 'policy')),
   }
 }
@@ -101,13 +99,13 @@ function mapPage<Item>({ items, next }: Page<Item>, change: (item: Item) => Item
   return { items: items.map(change), next }
 }
 
-/** The filter for a list of one kind. */
+/** Returns the visibility filter for a list of one kind. */
 export function listed(reader: Reader, kind: string): Keep {
   return name => reader.sees(addressNamed(kind, name))
 }
 
 /** Returns the name. A hidden resource is reported as not found. */
-export function demandListed(reader: Reader, kind: string, name: string): string {
+export function requireListed(reader: Reader, kind: string, name: string): string {
   if (listed(reader, kind)(name)) return name
   throw new KonorError(
     'KONOR_ENGINE_NOT_FOUND',
@@ -115,9 +113,9 @@ export function demandListed(reader: Reader, kind: string, name: string): string
   )
 }
 
-/** Cluster-wide state is for every caller, or with strict access for operators only. */
-export function demandClusterWide(reader: Reader, what: string): void {
-  if (reader.isStrict) throw kept(what)
+/** Cluster-wide state is visible to every caller, or only to operators under strict access. */
+export function requireClusterWide(reader: Reader, what: string): void {
+  if (reader.isStrict) throw viewDenied(what)
 }
 
 /** A ConfigSet names the groups that run other versions of it. */
@@ -135,57 +133,57 @@ function withListedGroups<View extends Pick<PathView, 'running' | 'startsFrom'>>
   }
 }
 
-/** Copying would lose the reads of a central whose role may change: they are looked up at each call. */
+/**
+ * Uses the prototype chain instead of a copy, because reads are resolved per call on a central whose role can change.
+ */
 function over(reads: StateReads, guarded: Partial<StateReads>): StateReads {
   return Object.assign(Object.create(reads) as StateReads, guarded)
 }
 
-/** For what shows the state as it is, with everything in it. */
-export function demandAll({ seesAll }: Reader, what: string): void {
-  if (!seesAll) throw kept(what)
+/** Requires full read access, for views of the unfiltered state. */
+export function requireFullAccess({ seesAll }: Reader, what: string): void {
+  if (!seesAll) throw viewDenied(what)
 }
 
-/** One actor as it is. Drafts are also kept from people who may look at everything that is published. */
-export function demandActor(reader: Reader, address: string): void {
-  demandAll(reader, 'the internal state of actors')
-  if (reader.isKept(address)) throw kept(address)
+/** Requires access to an actor's raw state. Drafts are hidden even from users who may read all published resources. */
+export function requireActorAccess(reader: Reader, address: string): void {
+  requireFullAccess(reader, 'the internal state of actors')
+  if (reader.mentionsHidden(address)) throw viewDenied(address)
 }
 
-/** A plan without the groups that layer paths which the reader may not see. Its digest covers them all the same. */
+/** Omits the groups that layer paths hidden from the reader. The plan's digest still covers them. */
 export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view: PlanView): PlanView {
   if (reader.seesAll) return view
   const plan = view.plan as unknown as Plan
-  if (reader.isKept([plan.heads, plan.documents ?? null] as unknown as CborValue))
-    throw kept('part of this plan')
+  if (reader.mentionsHidden([plan.heads, plan.documents ?? null] as unknown as CborValue))
+    throw viewDenied('part of this plan')
   const groups = plan.groups.filter(
     ({ group, sets }) => !isClosed(reads, reader, group) && sets.every(path => reader.may('viewer', path)),
   )
   return { ...view, plan: { ...plan, groups } as unknown as CborValue }
 }
 
-/**
- * A difference without the groups that layer paths which the reader may not see. Refused when the change itself is of
- * such a path.
- */
+/** Omits the groups that layer paths hidden from the reader. Throws if the change itself is to a hidden path. */
 export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
   for (const { address, changes } of diff.documents ?? []) {
     const path = `/${restOf(address as Address)}`
-    if (reader.isKept(address)) throw kept(reader.isKept(path) && !reader.isStrict ? path : address)
-    const tellsWebhooks =
+    if (reader.mentionsHidden(address))
+      throw viewDenied(reader.mentionsHidden(path) && !reader.isStrict ? path : address)
+    const revealsWebhooks =
       kindOf(address as Address) === 'namespace' && changes.some(({ key }) => key === 'notify')
-    if (tellsWebhooks && !reader.may('admin', path)) throw kept(`the webhooks of ${path}`)
+    if (revealsWebhooks && !reader.may('admin', path)) throw viewDenied(`the webhooks of ${path}`)
   }
   if (reader.seesAll) return diff
-  for (const { path } of diff.sets) demandPath(reader, path)
+  for (const { path } of diff.sets) requirePathAccess(reader, path)
   const hidden = diff.groups
-    .filter(one => isClosed(reads, reader, one.group) || reader.isKept(sourcesIn({ groups: [one] })))
+    .filter(one => isClosed(reads, reader, one.group) || reader.mentionsHidden(sourcesIn({ groups: [one] })))
     .map(({ group }) => group)
   if (hidden.length === 0) return diff
   const groups = diff.groups.filter(({ group }) => !hidden.includes(group))
-  return { ...diff, groups, hidden: hidden.filter(group => !reader.isKept(groupAddress(group))) }
+  return { ...diff, groups, hidden: hidden.filter(group => !reader.mentionsHidden(groupAddress(group))) }
 }
 
-/** The difference that a request makes, without the paths that are kept from somebody who has a say in others. */
+/** Omits hidden paths from a change request's diff, for a reviewer who has access to only some of its paths. */
 export function shownRequestDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
   return shownDiff(reads, reader, {
     ...diff,
@@ -193,24 +191,24 @@ export function shownRequestDiff(reads: Pick<StateReads, 'group'>, reader: Reade
   })
 }
 
-/** A request without the changes and manifests of paths that the reader may not see. `base` names what it changes. */
+/** Omits a change request's changes and manifests for hidden paths. `base` names the changed resources. */
 export function shownRequest(reader: Reader, request: RequestView): RequestView {
   const isShown = (path: string): boolean => !isPath(path) || reader.may('viewer', path)
   if (reader.seesAll || Object.keys(request.base).every(isShown)) return request
-  // Manifests are one text, which is left out as a whole: the difference has the part that may be seen.
+  // The manifests are one text, so they are omitted entirely. The diff shows the visible part.
   const { documents: _, ...rest } = request
   return { ...rest, changes: request.changes.filter(({ path }) => isShown(path)), problems: [] }
 }
 
-export function demandPath(reader: Reader, path: string): void {
-  if (!reader.may('viewer', path)) throw kept(path)
+export function requirePathAccess(reader: Reader, path: string): void {
+  if (!reader.may('viewer', path)) throw viewDenied(path)
 }
 
-function demandGroup(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): void {
-  if (isClosed(reads, reader, group)) throw kept(`the configuration of group ${group}`)
+function requireGroupAccess(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): void {
+  if (isClosed(reads, reader, group)) throw viewDenied(`the configuration of group ${group}`)
 }
 
-/** Whether the reader may not read the configuration of a group. A group that does not exist yet is open. */
+/** Whether the reader may not read a group's configuration. A group that does not exist yet is readable. */
 function isClosed(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): boolean {
   if (reader.reads(groupAddress(group))) return false
   try {
@@ -222,7 +220,7 @@ function isClosed(reads: Pick<StateReads, 'group'>, reader: Reader, group: strin
   }
 }
 
-/** The paths that values come from. */
+/** Returns the source paths of the values in a view. */
 function sourcesIn(view: unknown): string[] {
   const { from = {}, groups = [] } = view as {
     readonly from?: Readonly<Record<string, string>>
@@ -233,8 +231,8 @@ function sourcesIn(view: unknown): string[] {
 }
 
 /**
- * A document as somebody may read it. Of the webhooks that a Namespace names its admins see the sealed address, which
- * they may give back, and everybody else the host. Of an address that is stored in plain, nobody sees more than that.
+ * Redacts a Namespace's webhook URLs. Its admins see the sealed URL, which they can submit again. Other callers see
+ * only the host, and so do admins if the URL is stored as plaintext.
  */
 function hideWebhooks(reader: Reader, kind: string, view: DocumentView): DocumentView {
   const notify = notifyIn(kind, view as Readonly<Record<string, CborValue>>)

@@ -31,8 +31,8 @@ interface Version {
 type Value = EntryChange['set'][string]
 
 /**
- * A `Control` in memory for the tests of the surface: it really keeps versions, compares and sets, remembers
- * idempotency keys and resumes events; it has no rollouts and no durability. What a test does not need throws.
+ * An in-memory `Control` for API tests. It implements versions, compare-and-swap, idempotency keys and resumable
+ * events, but no rollouts or durability. Unimplemented methods throw.
  */
 export function createMemoryControl() {
   const sets = new Map<string, Version[]>()
@@ -164,7 +164,7 @@ export function createMemoryControl() {
         while (!['succeeded', 'failed', 'cancelled'].includes(job(id).state))
           await once(changed, 'change', { signal: deadline })
       } catch {
-        // Only the deadline aborts: the job is answered as it stands.
+        // The deadline expired. Return the job's current state.
       }
       return job(id)
     },
@@ -201,7 +201,7 @@ export function createMemoryControl() {
       return accept('rollout-keep', caller)
     },
     undoTarget: async () => null,
-    // As of one that rolls out already.
+    // Behaves like a job that is already rolling out.
     cancelJob: async (id, mode) =>
       mode === 'abort-and-observe' ? job(id) : { ...job(id), warnings: [`job ${id} goes on`] },
     rollback: async (_group, to, caller) => accept(`rollback-${to ?? 'previous'}`, caller),

@@ -1,7 +1,7 @@
 import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 
-/** The parts of an OpenAPI document that are written here. */
+/** The parts of an OpenAPI document that this package modifies. */
 export interface OpenApiDocument {
   readonly paths?: Readonly<Record<string, Readonly<Record<string, Operation>>>>
   readonly components: { readonly schemas: Record<string, Schema> }
@@ -20,8 +20,8 @@ export interface Operation {
 export const named = (name: string): { readonly $ref: string } => ({ $ref: `#/components/schemas/${name}` })
 
 /**
- * Moves each object that a route declares for itself among the named schemas, since generators make poor types of
- * nameless ones: a page of `Job` is `JobPage`, and the others are `PostKeysBody` and `PostKeysAnswer`.
+ * Moves each inline object schema into the named components, because generators create poor types for anonymous
+ * schemas. A page of `Job` becomes `JobPage`, and others get names such as `PostKeysBody` and `PostKeysAnswer`.
  */
 export function nameSchemas(document: OpenApiDocument): OpenApiDocument {
   const { schemas } = document.components

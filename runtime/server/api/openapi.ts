@@ -21,7 +21,7 @@ position, or use \`?fresh=true\` for a linearizable read.
 
 You can percent-encode a whole path parameter, including its slashes.`
 
-/** How the OpenAPI 3.1 document is made from the route schemas. */
+/** Returns the options for generating the OpenAPI 3.1 document from the route schemas. */
 export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
   const facts = new Map<string, FastifyContextConfig>()
   return {
@@ -48,7 +48,7 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
       return { schema, url }
     },
     transformObject: document =>
-      documentEdges(('openapiObject' in document ? document.openapiObject : {}) as OpenApiDocument, facts),
+      completeDocument(('openapiObject' in document ? document.openapiObject : {}) as OpenApiDocument, facts),
     refResolver: {
       buildLocalReference: (json, _baseUri, _fragment, index) =>
         typeof json['$id'] === 'string' ? json['$id'] : `schema${index}`,
@@ -57,26 +57,26 @@ export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
 }
 
 /**
- * Completes the document with what route schemas do not say: names of operations, headers of requests and answers, and
- * the bodies that a parser turns into another shape before they are validated. Clients are generated from it.
+ * Adds what route schemas omit and client generators need: operation IDs, request and response headers, and bodies
+ * that a parser transforms before validation.
  */
-function documentEdges(
+function completeDocument(
   document: OpenApiDocument,
   facts: ReadonlyMap<string, FastifyContextConfig>,
 ): OpenApiDocument {
   for (const [path, operations] of Object.entries(document.paths ?? {}))
     for (const [method, operation] of Object.entries(operations)) {
-      const said = facts.get(`${method} ${path}`) ?? {}
-      const { isVersioned = false, takesManifests = false } = said
+      const config = facts.get(`${method} ${path}`) ?? {}
+      const { isVersioned = false, takesManifests = false } = config
       operation.operationId = operationId(method, path)
       const headers =
-        method === 'get' ? readHeaders(path, isVersioned) : writeHeaders(method, said, operation)
+        method === 'get' ? readHeaders(path, isVersioned) : writeHeaders(method, config, operation)
       if (headers.length > 0) operation.parameters = [...(operation.parameters ?? []), ...headers]
       if (takesManifests) documentManifests(operation)
       if (makesJob(operation)) operation.responses['422'] = jobFailed()
       documentOptionalBody(operation)
       for (const [status, response] of Object.entries(operation.responses)) {
-        response.headers = answerHeaders(status, method, isVersioned, operation)
+        response.headers = responseHeaders(status, method, isVersioned, operation)
         documentTexts(response.content ?? {})
       }
     }
@@ -84,7 +84,7 @@ function documentEdges(
   return nameSchemas(document)
 }
 
-/** `GET /api/v1/groups/{name}/nodes` is `getGroupsNameNodes`; a slash at the end makes a path a list. */
+/** Maps `GET /api/v1/groups/{name}/nodes` to `getGroupsNameNodes`. A trailing slash appends `List`. */
 function operationId(method: string, path: string): string {
   const words = path
     .replace(/^\/api\/v1\//, '')
@@ -102,14 +102,14 @@ function readHeaders(path: string, isVersioned: boolean): object[] {
     : []
 }
 
-function writeHeaders(method: string, said: FastifyContextConfig, operation: Operation): object[] {
+function writeHeaders(method: string, config: FastifyContextConfig, operation: Operation): object[] {
   if (operation.security?.length === 0) return []
   const once = header(
     'Idempotency-Key',
     'Central applies repeated writes with the same key only once, for 24 hours.',
   )
   const writes = [
-    ...(said.happensAgain === true ? [] : [once]),
+    ...(config.happensAgain === true ? [] : [once]),
     header(
       'Konor-Message',
       'A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.',
@@ -119,7 +119,7 @@ function writeHeaders(method: string, said: FastifyContextConfig, operation: Ope
   writes.unshift(
     header('Prefer', '`wait=SECONDS` delays the response until the job finishes or the time expires.'),
   )
-  if (said.isVersioned !== true && method !== 'delete') return writes
+  if (config.isVersioned !== true && method !== 'delete') return writes
   return [
     ...writes,
     header('If-Match', 'The expected `ETag`, such as `"7"`. The response is 412 if it does not match.'),
@@ -127,22 +127,25 @@ function writeHeaders(method: string, said: FastifyContextConfig, operation: Ope
   ]
 }
 
-function answerHeaders(status: string, method: string, isVersioned: boolean, operation: Operation): object {
+function responseHeaders(status: string, method: string, isVersioned: boolean, operation: Operation): object {
   const all = {
-    'Konor-Index': answered(
+    'Konor-Index': responseHeader(
       'The journal position of this central. Pass it as `?index=` to read at least this state.',
     ),
   }
   if (status === 'default')
-    return { ...all, 'Retry-After': answered('Seconds to wait before a retry, for status 429 and 503.') }
+    return {
+      ...all,
+      'Retry-After': responseHeader('Seconds to wait before a retry, for status 429 and 503.'),
+    }
   if (method !== 'get' && makesJob(operation))
     return {
       ...all,
-      Location: answered('The URL of the job.'),
-      'Preference-Applied': answered('The maximum wait time that central applied.'),
+      Location: responseHeader('The URL of the job.'),
+      'Preference-Applied': responseHeader('The maximum wait time that central applied.'),
     }
   if (!isVersioned) return all
-  return { ...all, ETag: answered('The version of the resource.'), Vary: answered('`Accept`') }
+  return { ...all, ETag: responseHeader('The version of the resource.'), Vary: responseHeader('`Accept`') }
 }
 
 const makesJob = ({ responses }: Operation): boolean =>
@@ -155,7 +158,7 @@ const header = (name: string, description: string): object => ({
   schema: text,
   description,
 })
-const answered = (description: string): object => ({ schema: text, description })
+const responseHeader = (description: string): object => ({ schema: text, description })
 
 const manifest: Schema = {
   type: 'object',
@@ -175,7 +178,7 @@ const jobFailed = (): Operation['responses'][string] => ({
   content: { [PROBLEM_MEDIA_TYPE]: { schema: named('Problem') } },
 })
 
-/** A route takes a missing body as null; to a client it is a body that may be left out. */
+/** A route treats a missing body as null. Clients see it as an optional body. */
 function documentOptionalBody({ requestBody }: Operation): void {
   const json = requestBody?.content[JSON_TYPE]
   const type = json?.schema['type']
@@ -185,7 +188,7 @@ function documentOptionalBody({ requestBody }: Operation): void {
   json.schema = { ...json.schema, type: 'object' }
 }
 
-/** A route has one schema for all its media types, but a stream and a bare value are text. */
+/** A route has one schema for all its media types, but streams and raw values are text. */
 function documentTexts(content: Record<string, { schema: Schema }>): void {
   if (content[JSON_TYPE] === undefined) return
   for (const type of [EVENT_STREAM, RAW_TYPE]) if (type in content) content[type] = { schema: text }

@@ -5,15 +5,15 @@ import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { brotliCompress, constants, gzip } from 'node:zlib'
 
-/** The files of the inspector by their names below its folder: `index.html`, `assets/index-4f2a.js`. */
+/** The inspector's files by relative path, such as `index.html` or `assets/index-4f2a.js`. */
 export type PageFiles = ReadonlyMap<string, PageFile>
 
-/** Where the build puts the inspector: beside the compiled programs. */
+/** The inspector's build output, next to the compiled code. */
 const INSPECTOR_FOLDER = fileURLToPath(new URL('../../../inspector/', import.meta.url))
 
 /**
- * Reads the inspector as it was built; nothing where it was not. All of it is read at the start, so that no request
- * ever names a file to the disk. A file may have its compressed forms beside it, as `NAME.br` and `NAME.gz`.
+ * Reads the built inspector, or returns no files if it is not built. Loads everything at startup, so that no request
+ * path reaches the file system. Uses precompressed `NAME.br` and `NAME.gz` files if present.
  */
 export async function readPageFiles(folder = INSPECTOR_FOLDER): Promise<PageFiles> {
   const bodies = new Map<string, Buffer>()
@@ -43,7 +43,7 @@ async function filesIn(folder: string): Promise<readonly string[]> {
 
 export type Encoding = 'br' | 'gzip'
 
-/** The encodings in the order of their worth. */
+/** In order of preference. */
 const ENCODINGS: readonly Encoding[] = ['br', 'gzip']
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -59,9 +59,9 @@ const TYPES: Readonly<Record<string, string>> = {
   webmanifest: 'application/manifest+json',
   woff2: 'font/woff2',
 }
-/** These are compressed already. */
-const DENSE = new Set(['png', 'woff2'])
-/** Nearly as small as the best, in a tenth of the time. */
+/** File types that are already compressed. */
+const PRECOMPRESSED = new Set(['png', 'woff2'])
+/** Nearly as small as the maximum quality, in a tenth of the time. */
 const BROTLI_QUALITY = 9
 
 const compress: Readonly<Record<Encoding, (body: Buffer) => Promise<Buffer>>> = {
@@ -70,30 +70,30 @@ const compress: Readonly<Record<Encoding, (body: Buffer) => Promise<Buffer>>> = 
   gzip: body => promisify(gzip)(body),
 }
 
-/** One file of the inspector, in memory. What the build did not compress is compressed once, when first wanted. */
+/** One inspector file, in memory. Encodings that the build lacks are compressed once, on first use. */
 export class PageFile {
   readonly type: string
   readonly body: Buffer
-  /** Weak, since one tag stands for every encoding. */
+  /** A weak ETag, because all encodings share it. */
   readonly entityTag: string
   readonly #encoded = new Map<Encoding, Promise<Buffer>>()
-  readonly #isDense: boolean
+  readonly #isPrecompressed: boolean
 
   constructor(name: string, body: Buffer, encoded: Readonly<Partial<Record<Encoding, Buffer>>> = {}) {
     const extension = name.slice(name.lastIndexOf('.') + 1)
     this.type = TYPES[extension] ?? 'application/octet-stream'
     this.body = body
     this.entityTag = `W/"${createHash('sha256').update(body).digest('base64url').slice(0, 22)}"`
-    this.#isDense = DENSE.has(extension)
+    this.#isPrecompressed = PRECOMPRESSED.has(extension)
     for (const encoding of ENCODINGS) {
       const bytes = encoded[encoding]
       if (bytes !== undefined) this.#encoded.set(encoding, Promise.resolve(bytes))
     }
   }
 
-  /** The best encoding that an `Accept-Encoding` takes; undefined: as it is. */
+  /** Returns the best encoding that `Accept-Encoding` allows, or undefined for no compression. */
   encodingFor(accepted: string | undefined): Encoding | undefined {
-    if (this.#isDense || accepted === undefined) return undefined
+    if (this.#isPrecompressed || accepted === undefined) return undefined
     const names = new Set(
       accepted
         .toLowerCase()

@@ -15,7 +15,7 @@ import { KINDS } from '../../kinds.ts'
 
 const segment = fc.stringMatching(/^[a-z0-9]([a-z0-9._-]{0,10}[a-z0-9])?$/)
 
-test('a path becomes one segment, its key or slash stays', t => {
+test('a path becomes one segment, and its key or trailing slash is preserved', t => {
   const cases: Readonly<Record<string, string>> = {
     '/api/v1/config/teams/a/key?version=3': '/api/v1/config/%2Fteams%2Fa/key?version=3',
     '/api/v1/config/teams/a/': '/api/v1/config/%2Fteams%2Fa/',
@@ -32,7 +32,7 @@ test('a path becomes one segment, its key or slash stays', t => {
   for (const [url, expected] of Object.entries(cases)) t.is(rewriteConfigUrl(url), expected)
 })
 
-test('every path and key come back as they went in, and rewriting twice changes nothing', t => {
+test('every path and key round-trips, and rewriting is idempotent', t => {
   fc.assert(
     fc.property(fc.array(segment, { minLength: 1, maxLength: 12 }), segment, (segments, key) => {
       const once = rewriteConfigUrl(`/api/v1/config/${segments.join('/')}/${key}`)
@@ -44,7 +44,7 @@ test('every path and key come back as they went in, and rewriting twice changes 
   )
 })
 
-test('an address becomes one segment, and doing so twice changes nothing', t => {
+test('an actor address becomes one segment, and rewriting is idempotent', t => {
   const cases: Readonly<Record<string, string>> = {
     '/api/v1/actors': '/api/v1/actors',
     '/api/v1/actors?limit=1': '/api/v1/actors?limit=1',
@@ -63,8 +63,8 @@ test('an address becomes one segment, and doing so twice changes nothing', t => 
   }
 })
 
-// A server compiles a schema when its route is first asked, so a mistake in one would wait for a user.
-test('what each route takes is described by a schema that compiles', async t => {
+// The server compiles schemas lazily, so without this test a user would be the first to hit a broken one.
+test("every route's request schema compiles", async t => {
   const components = componentsOf(KINDS)
   const app = Fastify()
   for (const [name, schema] of Object.entries(components)) app.addSchema({ ...schema, $id: name })

@@ -16,11 +16,11 @@ const CONFIG = '/api/v1/config/'
 const HISTORY = '/api/v1/history/'
 
 /**
- * A ConfigSet path has as many segments as its author likes, a router's parameter has one. So the path is folded into
- * one percent-encoded segment before routing: `/api/v1/config/teams/a/key` becomes `/api/v1/config/%2Fteams%2Fa/key`,
- * a trailing slash (a list) stays, and the routes read as in the contract: `config/:path/:key`, `config/:path/`,
- * `history/:path`. A path that its caller had already encoded, or begun with a slash, is the same path. `others` are
- * further trees whose tail is one path, as that of the history is.
+ * Collapses a ConfigSet path into one percent-encoded segment before routing, because a route parameter matches only
+ * one segment. `/api/v1/config/teams/a/key` becomes `/api/v1/config/%2Fteams%2Fa/key`, and a trailing slash (a list)
+ * is preserved. The routes then match the contract: `config/:path/:key`, `config/:path/` and `history/:path`. An
+ * already encoded path, or one with a leading slash, yields the same result. `others` lists further prefixes whose
+ * whole tail is a path, as for history.
  */
 export function rewriteConfigUrl(url: string, others: readonly string[] = []): string {
   const queryAt = url.indexOf('?')
@@ -35,18 +35,21 @@ export function rewriteConfigUrl(url: string, others: readonly string[] = []): s
   const cut = isWhole ? tail.replace(/\/$/, '').length : tail.lastIndexOf('/')
   const last = isWhole ? '' : tail.slice(cut + 1)
   const path = foldPath(cut < 0 ? '' : tail.slice(0, cut))
-  // Bad percent-encoding is left for the router to refuse.
+  // The router rejects invalid percent-encoding.
   if (path === undefined) return url
   return isWhole ? `${tree}${path}${query}` : `${tree}${path}/${last}${query}`
 }
 
 const DEPLOYMENT = /^(\/api\/v1\/(?:deployments|engine-plans|engine-states|quotas)\/)([^?]+?)\/?(\?.*)?$/s
-const STEERING = /\/(rollout\/[a-z]+|rollback|state\/push)$/
+const CONTROL_SUFFIX = /\/(rollout\/[a-z]+|rollback|state\/push)$/
 
-/** The same for a deployment. Only a `POST` has a verb behind the path, so a deployment may be called `rollback`. */
+/**
+ * Like `rewriteConfigUrl`, for deployments. Only a `POST` has an action after the path, so a deployment may be named
+ * `rollback`.
+ */
 export function rewriteDeploymentUrl(url: string, method = 'GET'): string {
   const [, tree, tail = '', query = ''] = DEPLOYMENT.exec(url) ?? []
-  const verb = method === 'POST' ? (STEERING.exec(tail)?.[0] ?? '') : ''
+  const verb = method === 'POST' ? (CONTROL_SUFFIX.exec(tail)?.[0] ?? '') : ''
   const path = foldPath(tail.slice(0, tail.length - verb.length))
   return tree === undefined || path === undefined ? url : `${tree}${path}${verb}${query}`
 }
@@ -63,9 +66,9 @@ const TREE = '/api/v1/actors/'
 const EVENTS = '/events'
 
 /**
- * An actor's address holds slashes, a router's parameter none. So it is folded into one percent-encoded segment before
- * routing: `/api/v1/actors/sub/web/n1/events` becomes `/api/v1/actors/sub%2Fweb%2Fn1/events`. An address that came
- * encoded gives the same; for an address that itself ends in `/events` that is the way to say so.
+ * Collapses an actor address into one percent-encoded segment before routing, because a route parameter cannot contain
+ * slashes. `/api/v1/actors/sub/web/n1/events` becomes `/api/v1/actors/sub%2Fweb%2Fn1/events`. An already encoded
+ * address yields the same result. An address that ends in `/events` must be sent encoded.
  */
 export function rewriteActorUrl(url: string): string {
   const queryAt = url.indexOf('?')
@@ -79,19 +82,19 @@ export function rewriteActorUrl(url: string): string {
   try {
     return `${TREE}${encodeURIComponent(decodeURIComponent(address))}${isEvents ? EVENTS : ''}${query}`
   } catch {
-    // Bad percent-encoding is left for the router to refuse.
+    // The router rejects invalid percent-encoding.
     return url
   }
 }
 
-/** The ConfigSet path of a URL, or `KONOR_API_INVALID_REQUEST`. */
+/** Returns a valid ConfigSet path, or throws `KONOR_API_INVALID_REQUEST`. */
 export function assertConfigPath(path: string): string {
   if (isPath(path)) return path
   const message = `${JSON.stringify(path)} is not a ConfigSet path: use names of a-z, 0-9, "-", "." and "_", separated by slashes. A key must follow a path. To list keys, end the path with a slash`
   throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
 }
 
-/** Bodies are JSON, decoded strictly; the bytes stay at hand for the digest of idempotent requests. */
+/** Parses bodies as strict JSON, and retains the raw bytes for the idempotency digest. */
 export function acceptJsonBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers()
   app.addContentTypeParser(
@@ -102,10 +105,10 @@ export function acceptJsonBodies(app: FastifyInstance): void {
   )
 }
 
-/** Bodies are manifests: JSON or YAML text, kept as text for the manifest parser, or several named files. */
+/** Accepts manifests as JSON or YAML text, which the manifest parser reads later, or as several named files. */
 export function acceptManifestBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers()
-  // Of the routes, as a central that follows has no parser that bounds what it passes on.
+  // Set the limit per route, because a follower forwards bodies without running a parser.
   app.addHook('onRoute', route => {
     route.bodyLimit = MANIFEST_BODY_BYTES_MAX
   })
@@ -144,7 +147,7 @@ function parseJson(body: string): unknown {
   throw new KonorError('KONOR_API_MALFORMED_BODY', 'the body has a duplicate key in an object')
 }
 
-/** Without a look at each key: all that counts in there is text, of which there may be much. */
+/** Skips the duplicate key check, because the content is mostly text and may be large. */
 function parseSources(body: string): unknown {
   if (isTooDeep(body)) {
     const message = `the body has more than ${SYNTAX_DEPTH_MAX} levels of nesting`
@@ -155,14 +158,14 @@ function parseSources(body: string): unknown {
   try {
     return JSON.parse(body, mayHideProto(body) ? refuseProto : undefined)
   } catch (cause) {
-    // Node quotes the text around the fault, and a body may hold secrets.
+    // Node quotes the text around the error, and a body may contain secrets.
     const why =
       cause instanceof Error ? cause.message.replace(/,? *(\.{3})?".*is not valid JSON$/s, '') : 'not JSON'
     throw new KonorError('KONOR_API_MALFORMED_BODY', `the body is not well-formed JSON: ${why}`, { cause })
   }
 }
 
-/** Looking at every key is slow, so it is done only where the name stands in the text, written out or escaped. */
+/** Checking every key is slow, so it is done only if the text may contain `__proto__`, literally or escaped. */
 function mayHideProto(body: string): boolean {
   return body.includes('__proto__') || body.includes(String.raw`\u00`)
 }
@@ -173,17 +176,17 @@ function refuseProto(key: string, value: unknown): unknown {
 }
 
 /**
- * Validates requests by the route schemas. Text from the URL is coerced to the wanted type; a body never is: a number
- * written as text is an error of its author, not a number.
+ * Validates requests against the route schemas. URL values are coerced to the declared type. Body values never are, so
+ * a number sent as a string is an error.
  */
 export function validateRequests(app: FastifyInstance, components: Readonly<Record<string, Schema>>): void {
-  // Checking the schemas themselves costs more than all else at a start. A test does it.
+  // Validating the schemas themselves would dominate startup time. A test does it instead.
   const ofUrl = createValidator(components, { coerceTypes: true, validateSchema: false })
   const ofBody = createValidator(components, { coerceTypes: false, validateSchema: false })
   app.setValidatorCompiler(({ schema, httpPart }) =>
-    compileWhenAsked(httpPart === 'body' ? ofBody : ofUrl, schema as object),
+    compileLazily(httpPart === 'body' ? ofBody : ofUrl, schema as object),
   )
-  // Response schemas never filter a response, so that no field is dropped on the way out.
+  // Response schemas never filter a response, so that no field is dropped.
   const addAliases = aliasAdder(components)
   app.setSerializerCompiler(
     ({ schema }) =>
@@ -192,8 +195,8 @@ export function validateRequests(app: FastifyInstance, components: Readonly<Reco
   )
 }
 
-/** Compiling what every route takes is most of what a start costs, and few routes are ever asked. */
-function compileWhenAsked(ajv: Ajv2020, schema: object): ValidateFunction {
+/** Compiles lazily, because compiling every schema dominates startup time and most routes are never called. */
+function compileLazily(ajv: Ajv2020, schema: object): ValidateFunction {
   let compiled: ValidateFunction | undefined
   const validate = (data: unknown) => {
     compiled ??= ajv.compile(schema)
@@ -205,7 +208,7 @@ function compileWhenAsked(ajv: Ajv2020, schema: object): ValidateFunction {
   return validate as ValidateFunction
 }
 
-/** A JSON Schema 2020-12 validator that knows the components. */
+/** Creates a JSON Schema 2020-12 validator with the components registered. */
 export function createValidator(
   components: Readonly<Record<string, Schema>>,
   options: { readonly coerceTypes: boolean; readonly validateSchema?: boolean },
@@ -213,7 +216,7 @@ export function createValidator(
   const ajv = new Ajv2020({
     ...options,
     useDefaults: true,
-    // So that a refusal can say what a text should have been.
+    // Lets an error message include an example of a valid value.
     verbose: true,
     allErrors: true,
     strict: true,

@@ -2,7 +2,7 @@ import test from 'ava'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { RequestCounter } from './rate-limits.ts'
 
-test('each caller has a window of its own, which ends by the clock that nobody sets', t => {
+test('each caller has its own window, which expires by the monotonic clock', t => {
   const clock = new VirtualClock()
   const counter = new RequestCounter(clock, 2, 60_000)
   t.deepEqual(

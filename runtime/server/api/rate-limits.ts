@@ -6,12 +6,12 @@ import type { ApiContext } from './api-context.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {
-    /** Refuses a request for its key: always throws. */
+    /** Rejects a request with an invalid credential. Always throws. */
     deny(request: FastifyRequest, reply: FastifyReply, why: string): Promise<never>
   }
 }
 
-/** One bound for each API key: a runaway script harms its own key only. */
+/** Rate-limits each API key separately, so that a runaway script affects only its own key. */
 export function limitRate(app: FastifyInstance, { options, clock }: ApiContext): void {
   const most = options.rateLimitPerSecond ?? RATE_LIMIT_PER_SECOND_DEFAULT
   const requests = new RequestCounter(clock, most, 1_000)
@@ -26,7 +26,7 @@ export function limitRate(app: FastifyInstance, { options, clock }: ApiContext):
   })
 }
 
-/** An address that keeps presenting bad keys, or codes, gets 429 after a while. */
+/** Responds with 429 to an address that repeatedly presents invalid keys or codes. */
 export function countDenied(app: FastifyInstance, { logger, clock }: ApiContext): void {
   const denials = new RequestCounter(clock, DENIED_PER_MINUTE_MAX, 60_000)
   app.decorate('deny', async (request: FastifyRequest, reply: FastifyReply, why: string): Promise<never> => {
@@ -44,17 +44,17 @@ export function countDenied(app: FastifyInstance, { logger, clock }: ApiContext)
   })
 }
 
-/** Callers that are counted at once; of more the ones seen longest ago begin anew. */
+/** Maximum tracked callers. The oldest window is evicted. */
 const CALLERS_MAX = 10_000
 
 interface Window {
-  readonly beganMs: number
+  readonly startedMs: number
   count: number
 }
 
 /**
- * Counts requests of each caller in windows of a fixed length, by a clock that nobody sets: after a jump of the wall
- * clock nobody is locked out, and nobody let through.
+ * A fixed-window rate limiter per caller. It uses the monotonic clock, so wall clock jumps neither lock callers out
+ * nor let them through.
  */
 export class RequestCounter {
   readonly #windows = new Map<string, Window>()
@@ -68,20 +68,20 @@ export class RequestCounter {
     this.#windowMs = windowMs
   }
 
-  /** Counts one more; answers the seconds to wait when it is one too many. */
+  /** Counts a request. Returns the seconds to wait if it exceeds the limit. */
   count(caller: string): number | undefined {
     const nowMs = this.#clock.monotonicMs()
     const known = this.#windows.get(caller)
-    const isOver = known === undefined || nowMs - known.beganMs >= this.#windowMs
-    const window = isOver ? { beganMs: nowMs, count: 0 } : known
+    const isOver = known === undefined || nowMs - known.startedMs >= this.#windowMs
+    const window = isOver ? { startedMs: nowMs, count: 0 } : known
     if (isOver) this.#begin(caller, window)
     window.count++
     if (window.count <= this.#most) return undefined
-    return Math.max(1, Math.ceil((window.beganMs + this.#windowMs - nowMs) / 1_000))
+    return Math.max(1, Math.ceil((window.startedMs + this.#windowMs - nowMs) / 1_000))
   }
 
   #begin(caller: string, window: Window): void {
-    // Set anew, it is the youngest.
+    // Reinsert to move the caller to the end of the map.
     this.#windows.delete(caller)
     this.#windows.set(caller, window)
     const [oldest] = this.#windows.keys()

@@ -1,4 +1,4 @@
-// Views as a caller may see them. Free text (rejection reasons, crash output, check findings, `--message`) can quote
+// Redacts views for a caller. Free text (rejection reasons, crash output, check findings, `--message`) can quote
 // values, so it is visible only to readers of the group, node or path that it belongs to.
 
 import {
@@ -8,7 +8,7 @@ import {
   rolloutAddress,
 } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { CourseView, NodeWay } from '../../core/contract/course-views.ts'
+import type { RolloutTimelineView, NodeTimeline } from '../../core/contract/timeline-views.ts'
 import type { ProcessView } from '../../core/contract/process-view.ts'
 import type { ResetView } from '../../core/contract/reads.ts'
 import type {
@@ -26,7 +26,7 @@ import { seqIn } from './cursor.ts'
 /** Replaces free text that the caller may not read. */
 export const WITHHELD = 'details are visible only to readers of the group'
 
-/** The view with each of these text fields replaced, where it is set. */
+/** Replaces each of the given text fields, if it is set. */
 function withheld<View extends object>(view: View, ...fields: readonly (keyof View)[]): View {
   const present = fields.filter(field => view[field] !== undefined)
   return { ...view, ...Object.fromEntries(present.map(field => [field, WITHHELD])) }
@@ -35,7 +35,7 @@ function withheld<View extends object>(view: View, ...fields: readonly (keyof Vi
 /** The paths that a group layers stay visible. Their versions and digests do not. */
 export function redactGroup(reader: Reader, group: GroupView): GroupView {
   if (reader.seesAll) return group
-  const { name, committed, candidate, previous, held, wentBack, rollout } = group
+  const { name, committed, candidate, previous, held, wentBack: rolledBack, rollout } = group
   const visible = {
     ...group,
     committed: committed && redactRevision(reader, name, committed),
@@ -43,10 +43,10 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(previous && { previous: redactRevision(reader, name, previous) }),
     held: held.filter(({ path }) => reader.may('viewer', path)),
   }
-  const isReader = reader.reads(rolloutAddress(name, wentBack?.revision ?? 0))
+  const isReader = reader.reads(rolloutAddress(name, rolledBack?.revision ?? 0))
   return {
     ...(reader.reads(groupAddress(name)) ? visible : withheld(visible, 'reason')),
-    ...(wentBack && !isReader && { wentBack: withheld(wentBack, 'reason') }),
+    ...(rolledBack && !isReader && { wentBack: withheld(rolledBack, 'reason') }),
     ...(rollout &&
       !reader.reads(groupAddress(name)) && { rollout: withheld(rollout, 'reason', 'waitsFor', 'unproved') }),
   }
@@ -94,7 +94,7 @@ export function redactJob(current: Reader, job: JobView): JobView {
   const isBlockerListed = blockedBy === undefined || reader.sees(groupAddress(blockedBy.group))
   const outcome = redactOutcome(reader, job, isReader && isBlockerListed)
   const steps = plan.steps
-    .filter(({ target }) => !reader.isKept(target))
+    .filter(({ target }) => !reader.mentionsHidden(target))
     .map(({ error, ...step }) => {
       const isOpen = isReader && reader.reads(step.target)
       return error === undefined ? step : { ...step, error: isOpen ? error : withheld(error, 'message') }
@@ -131,18 +131,18 @@ export function redactVersion(current: Reader, version: HistoryView): HistoryVie
   }
 }
 
-export function redactCourse(reader: Reader, course: CourseView): CourseView {
-  if (reader.reads(rolloutAddress(course.group, course.revision))) return course
-  const redactWay = (way: NodeWay): NodeWay => ({
+export function redactTimeline(reader: Reader, timeline: RolloutTimelineView): RolloutTimelineView {
+  if (reader.reads(rolloutAddress(timeline.group, timeline.revision))) return timeline
+  const redactSteps = (way: NodeTimeline): NodeTimeline => ({
     ...way,
     steps: way.steps.map(one => withheld(one, 'reason')),
   })
   return {
-    ...course,
-    waves: course.waves.map(wave => ({ ...wave, ways: wave.ways.map(redactWay) })),
-    checks: course.checks.map(check => ({ ...check, findings: [] })),
-    decisions: course.decisions.map(({ detail: _detail, ...decision }) => decision),
-    ...(course.way && { way: redactWay(course.way) }),
+    ...timeline,
+    waves: timeline.waves.map(wave => ({ ...wave, ways: wave.ways.map(redactSteps) })),
+    checks: timeline.checks.map(check => ({ ...check, findings: [] })),
+    decisions: timeline.decisions.map(({ detail: _detail, ...decision }) => decision),
+    ...(timeline.way && { way: redactSteps(timeline.way) }),
   }
 }
 
@@ -169,7 +169,7 @@ const STRUCTURAL_FIELDS: ReadonlySet<string> = new Set([
   'stateHash',
 ])
 
-/** An event as the reader may see it, or undefined when all of it is hidden. */
+/** Returns an event as the reader may see it, or undefined if it is entirely hidden. */
 export function redactEvent(reader: Reader, event: EventView | ResetView): EventView | ResetView | undefined {
   if ('reset' in event)
     return {
@@ -188,7 +188,7 @@ export function redactEvent(reader: Reader, event: EventView | ResetView): Event
 
 function redactRecorded(reader: Reader, event: EventView): EventView | undefined {
   const { address, data } = event
-  if (!reader.sees(address) || reader.isKept(data)) return undefined
+  if (!reader.sees(address) || reader.mentionsHidden(data)) return undefined
   if (reader.seesAll) return event
   const { group, groups } = data
   const listed = Array.isArray(groups) ? (groups as readonly CborValue[]) : []

@@ -13,7 +13,7 @@ const MINUTE_MS = 60_000
 const testWithOpenssl = await testWith('openssl')
 
 testWithOpenssl(
-  'a renewed certificate is shown to who connects next, once its key is there too',
+  'new connections get a renewed certificate once its key is also present',
   async (t, openssl) => {
     const [old, renewed] = ['old', 'renewed'].map(name => selfSigned(openssl, tempDir(t), name))
     if (old === undefined || renewed === undefined) return t.fail()
@@ -30,20 +30,20 @@ testWithOpenssl(
     }
     let files = { cert: old.cert, key: old.key }
     const clock = new VirtualClock()
-    const said: string[] = []
-    const say = (_: object, message: string) => void said.push(message)
+    const logged: string[] = []
+    const say = (_: object, message: string) => void logged.push(message)
     const logger = { ...silentLogger, info: say, warn: say }
     const stop = renewCertificate(server, { ...files, reread: () => files }, { clock, logger })
 
     clock.advanceBy(MINUTE_MS)
-    t.deepEqual(said, [])
+    t.deepEqual(logged, [])
     files = { cert: renewed.cert, key: old.key }
     clock.advanceBy(2 * MINUTE_MS)
     t.is(await shown(), 'old')
     files = { cert: renewed.cert, key: renewed.key }
     clock.advanceBy(MINUTE_MS)
     t.is(await shown(), 'renewed')
-    t.deepEqual(said, [
+    t.deepEqual(logged, [
       '--tls-cert and --tls-key are not a valid pair; still serving the previous certificate',
       'reloaded the API TLS certificate',
     ])

@@ -3,19 +3,19 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 
-/** A certificate chain and its private key, PEM. */
+/** A certificate chain and its private key, in PEM format. */
 export interface TlsPair {
   readonly cert: string | Buffer
   readonly key: string | Buffer
 }
 
 export interface TlsFiles extends TlsPair {
-  /** What the files hold now; may throw. Left out: the pair is never renewed. */
+  /** Reads the files again. May throw. If omitted, the pair is never renewed. */
   reread?(): TlsPair
-  /** A reload takes it up at once, and not only within a minute. */
+  /** A reload applies new files at once, instead of within a minute. */
   readonly reloads?: Reloads
-  /** Told of each renewed pair that is served from then on. */
-  onTaken?(pair: TlsPair): void
+  /** Called when a renewed pair starts to be served. */
+  onRenewed?(pair: TlsPair): void
 }
 
 interface Ports {
@@ -23,33 +23,33 @@ interface Ports {
   readonly logger: Logger
 }
 
-const LOOK_EVERY_MS = 60_000
+const POLL_INTERVAL_MS = 60_000
 
 /**
- * Certificates live for weeks, and a central for longer: takes up a renewed one for new connections. Files that cannot
- * be read, or do not belong together since one of the two is written first, leave the pair that there was.
+ * Serves a renewed certificate to new connections without a restart. Retains the current pair if the files are
+ * unreadable or mismatched, as happens when only one has been written yet.
  */
 export function renewCertificate(server: Server, files: TlsFiles, { clock, logger }: Ports): () => void {
   const { reread, reloads } = files
   if (reread === undefined) return () => {}
   let used = fingerprint(files)
   let warned = ''
-  const takeUp = (): boolean => {
+  const reloadPair = (): boolean => {
     const { cert, key } = reread()
     const found = fingerprint({ cert, key })
     if (found === used) return false
-    // Throws where the server would take them, and then refuse everybody.
+    // Throws for a mismatched pair, which the server would accept and then fail every handshake with.
     createSecureContext({ cert, key })
     server.setSecureContext({ cert, key })
-    files.onTaken?.({ cert, key })
+    files.onRenewed?.({ cert, key })
     used = found
     warned = ''
     return true
   }
-  const look = (): void => {
-    cancel = clock.startTimer(LOOK_EVERY_MS, look)
+  const poll = (): void => {
+    cancel = clock.startTimer(POLL_INTERVAL_MS, poll)
     try {
-      if (takeUp()) logger.info({}, 'reloaded the API TLS certificate')
+      if (reloadPair()) logger.info({}, 'reloaded the API TLS certificate')
     } catch (err) {
       const why = String(err)
       if (why !== warned)
@@ -60,8 +60,8 @@ export function renewCertificate(server: Server, files: TlsFiles, { clock, logge
       warned = why
     }
   }
-  let cancel = clock.startTimer(LOOK_EVERY_MS, look)
-  const leave = reloads?.add('the API TLS certificate', takeUp)
+  let cancel = clock.startTimer(POLL_INTERVAL_MS, poll)
+  const leave = reloads?.add('the API TLS certificate', reloadPair)
   return () => {
     cancel()
     leave?.()

@@ -3,7 +3,7 @@ import { JSON_TYPE, negotiate, RAW_TYPE, YAML_TYPE } from './representations.ts'
 
 const offered = [JSON_TYPE, YAML_TYPE, RAW_TYPE]
 
-test('takes what the caller likes best, and the first offer when all are the same to it', t => {
+test("selects the caller's preferred type, and the first offered type on a tie", t => {
   t.is(negotiate(undefined, offered), JSON_TYPE)
   t.is(negotiate('*/*', offered), JSON_TYPE)
   t.is(negotiate('text/yaml', offered), YAML_TYPE)
@@ -12,7 +12,7 @@ test('takes what the caller likes best, and the first offer when all are the sam
   t.is(negotiate('application/json;q=0, */*;q=0.1', offered), YAML_TYPE)
 })
 
-test('refuses what it does not have', t => {
+test('rejects a request that accepts no offered type', t => {
   t.throws(() => negotiate('image/png', offered), { code: 'KONOR_API_NOT_ACCEPTABLE' })
   t.throws(() => negotiate('application/json;q=0', [JSON_TYPE]), { code: 'KONOR_API_NOT_ACCEPTABLE' })
 })

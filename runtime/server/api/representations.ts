@@ -8,7 +8,7 @@ export const JSON_TYPE = 'application/json'
 export const YAML_TYPE = 'application/yaml'
 export const RAW_TYPE = 'text/plain'
 
-/** Other names under which the same representations are asked for. */
+/** Alternative media types for the same representations. */
 const ALIASES: Readonly<Record<string, string>> = {
   'application/x-yaml': YAML_TYPE,
   'text/yaml': YAML_TYPE,
@@ -21,8 +21,8 @@ interface Range {
 }
 
 /**
- * The representation to answer with, of those offered (best first), by RFC 9110 `Accept`. A caller that accepts
- * anything gets the first. Throws `KONOR_API_NOT_ACCEPTABLE` when none fits.
+ * Selects a media type from `offered`, which is in order of preference, by RFC 9110 `Accept`. A wildcard selects the
+ * first. Throws `KONOR_API_NOT_ACCEPTABLE` if none matches.
  */
 export function negotiate(accept: string | undefined, offered: readonly string[]): string {
   const ranges = parseAccept(accept ?? '*/*')
@@ -50,7 +50,7 @@ function parseAccept(accept: string): Range[] {
   })
 }
 
-/** The quality of the most specific range that covers the offer. */
+/** Returns the quality of the most specific range that matches the offered type. */
 function qualityOf(offer: string, ranges: readonly Range[]): number {
   const wildcard = `${offer.slice(0, offer.indexOf('/'))}/*`
   for (const type of [offer, wildcard, '*/*']) {
@@ -61,9 +61,9 @@ function qualityOf(offer: string, ranges: readonly Range[]): number {
 }
 
 /**
- * Answers configuration as the caller accepts it: JSON, YAML, or (where there is one value) raw: text as it stands,
- * anything else as JSON, without a line break at the end. Or 304, when the caller has this version of it: not for what
- * is `revealed`, since they may have it sealed.
+ * Sends configuration as JSON, YAML or, for a single value, raw. Raw sends strings verbatim and other values as JSON,
+ * without a trailing newline. Responds with 304 if the caller has this version, unless `revealed` is set, because the
+ * cached copy may be sealed.
  */
 export function sendConfiguration(
   request: FastifyRequest,
@@ -78,7 +78,7 @@ export function sendConfiguration(
   if (view.version !== undefined && !revealed) {
     const tag = entityTag(view.version, type)
     reply.header('ETag', tag)
-    if (readerHas(request.headers, tag)) return reply.status(304).send()
+    if (matchesIfNoneMatch(request.headers, tag)) return reply.status(304).send()
   }
   if (type === YAML_TYPE) return reply.type(YAML_TYPE).send(yamlText(view))
   if (type === RAW_TYPE)
@@ -87,8 +87,8 @@ export function sendConfiguration(
 }
 
 /**
- * The ETag of a key or path: its version, as a strong tag. YAML and plain text have other bytes than the JSON of the
- * same version, so caches get another tag for them.
+ * Returns the strong ETag of a key or path, based on its version. YAML and plain text have different bytes than JSON,
+ * so they get different tags.
  */
 export function entityTag(version: number, type = JSON_TYPE): string {
   if (type === JSON_TYPE) return `"${version}"`
@@ -96,10 +96,11 @@ export function entityTag(version: number, type = JSON_TYPE): string {
 }
 
 /**
- * The version that a write demands: `If-Match: "7"` demands 7, `If-None-Match: *` demands 0 (must not exist yet),
- * neither demands nothing. Lists, weak tags and `If-Match: *` are refused, because a compare-and-set has one version.
+ * Returns the version that a write requires: 7 for `If-Match: "7"`, 0 (must not exist) for `If-None-Match: *`, and
+ * undefined without either. Rejects lists, weak tags and `If-Match: *`, because a compare-and-swap needs exactly one
+ * version.
  */
-export function demandedVersion(headers: IncomingHttpHeaders): number | undefined {
+export function requiredVersion(headers: IncomingHttpHeaders): number | undefined {
   const match = headers['if-match']
   const noneMatch = headers['if-none-match']
   if (noneMatch !== undefined) {
@@ -113,8 +114,8 @@ export function demandedVersion(headers: IncomingHttpHeaders): number | undefine
   return Number(version)
 }
 
-/** Whether a GET may be answered 304, because the reader already has what this tag names. */
-function readerHas(headers: IncomingHttpHeaders, wanted: string): boolean {
+/** Whether `If-None-Match` matches the tag, which allows a 304. */
+function matchesIfNoneMatch(headers: IncomingHttpHeaders, wanted: string): boolean {
   const tags = headers['if-none-match']?.split(',').map(tag => tag.trim().replace(/^W\//, ''))
   return tags !== undefined && (tags.includes('*') || tags.includes(wanted))
 }

@@ -20,7 +20,7 @@ test('a route without an access rule cannot be registered', t => {
   })
 })
 
-test('a handler that skips a step of its access rule answers 500 without its data', async t => {
+test('a handler that skips a step of its access rule returns 500 without its data', async t => {
   const refused = { statusCode: 500, hasData: false }
   const withReader: RouteHandlerMethod = async request => {
     recordAccessStep(request, 'reader')

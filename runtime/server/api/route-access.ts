@@ -4,8 +4,8 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
  * The access rule of a route.
  *
  * - `public`: needs no credentials.
- * - `authenticated`: any valid credential is enough. The answer holds nothing that belongs to a team.
- * - `filtered`: the handler builds the answer with the caller's `Reader` (`readerOf` or `readsAt`).
+ * - `authenticated`: accepts any valid credential. The response contains nothing that belongs to a team.
+ * - `filtered`: the handler builds the response with the caller's `Reader` (`readerOf` or `readsAt`).
  * - `command`: the handler passes the caller on (`callerOf`), and central authorizes the operation.
  * - `filtered-command`: both of the above.
  */
@@ -36,7 +36,7 @@ export function recordAccessStep(request: FastifyRequest, step: AccessStep): voi
 }
 
 /**
- * Refuses to register a route without an access rule. Replaces the answer with a 500 when a handler succeeds without
+ * Refuses to register a route without an access rule. Replaces the response with a 500 when a handler succeeds without
  * the steps that its rule requires. Call it before any route is declared.
  */
 export function enforceAccessRules(app: FastifyInstance): void {

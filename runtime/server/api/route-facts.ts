@@ -1,35 +1,33 @@
 import type { FastifyContextConfig, FastifyInstance } from 'fastify'
 
 declare module 'fastify' {
-  /** What a route says of itself in its `config`. Most routes need none of this. */
+  /** Optional route properties, set in the route's `config`. */
   interface FastifyContextConfig {
     /**
-     * Which of several centrals answers. Left out: each answers reads, and passes writes on to the leader.
-     * `leader`: reads too, since only the leader hears the agents, plays rehearsals and compiles plans.
-     * `each`: writes too, since they are between a browser and one central.
+     * Which central handles the route. By default, any central serves reads and forwards writes to the leader.
+     * - `leader`: reads are forwarded too, because only the leader connects to agents, runs rehearsals and compiles
+     *   plans.
+     * - `each`: writes are local too, because they concern one browser and one central.
      */
     answeredBy?: 'leader' | 'each'
-    /** It is tried also while the journal takes no records, as are the routes that are `answeredBy` the leader. */
+    /** The route is attempted even while the journal is not writable, like routes with `answeredBy: 'leader'`. */
     needsNoJournal?: boolean
-    /** It stops or undoes something, and the cause may be a script that has used up the rate of the same key. */
+    /** The route stops or undoes work, which may come from a script that exhausted the same key's rate limit. */
     hasNoRateLimit?: boolean
-    /**
-     * Its body may hold values that are to be sealed: the journal must not get a digest that they can be guessed
-     * from.
-     */
+    /** The body may contain values to seal, so the journal must not store a digest that allows guessing them. */
     holdsValues?: boolean
-    /** It shows what a change would do, without making the change. The audit log gets a line for each call. */
+    /** The route previews a change without making it. Each call is written to the audit log. */
     isPreview?: boolean
-    /** For the OpenAPI document: its body is manifests, which a parser turns into another shape before validation. */
+    /** For OpenAPI: the body is manifests, which a parser transforms before validation. */
     takesManifests?: boolean
-    /** For the OpenAPI document: it is read and written under a version, with `ETag` and `If-Match`. */
+    /** For OpenAPI: the resource is versioned with `ETag` and `If-Match`. */
     isVersioned?: boolean
-    /** For the OpenAPI document: no `Idempotency-Key` makes two of these writes one, so clients never repeat it. */
+    /** For OpenAPI: the write ignores `Idempotency-Key`, so clients never retry it. */
     happensAgain?: boolean
   }
 }
 
-/** States facts of all routes of one resource. Call it before they are declared. */
+/** Sets default properties for all routes of a resource. Call before declaring them. */
 export function allRoutesHave(resource: FastifyInstance, facts: FastifyContextConfig): void {
   resource.addHook('onRoute', route => {
     route.config = { ...facts, ...route.config }

@@ -9,7 +9,7 @@ import { createMemoryControl, GOOD_KEY } from './memory-control.test.kit.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { KINDS } from '../../kinds.ts'
 
-/** A real server on a free loopback port, over a control in memory; closed when the test ends. */
+/** Starts a real server on a free loopback port with an in-memory `Control`. Closes it when the test ends. */
 export async function startTestApi(
   t: ExecutionContext,
   options: ApiOptions = {},
@@ -44,8 +44,8 @@ export async function startTestApi(
   return { ...memory, api, url, call, send, metrics }
 }
 
-/** A central beside another one that leads at `leaderUrl`; without it, it leads itself. */
-export function centralBeside(leaderUrl?: string): Centrals {
+/** Fakes a follower of the leader at `leaderUrl`, or a leader if it is omitted. */
+export function fakeCentrals(leaderUrl?: string): Centrals {
   return {
     list: () => [],
     urls: () => [],

@@ -4,7 +4,7 @@ import { rootState } from '../../core/contract/rest-terms.ts'
 import { reportedBy, type Tracer } from '../../lib/tracing/tracer.ts'
 import type { ApiContext } from './api-context.ts'
 
-/** Gives each write of a caller who was let in a span. Reads have none: a command that waits sends hundreds. */
+/** Creates a span for each authenticated write. Reads get none, because a waiting command sends hundreds. */
 export function traceRequests(app: FastifyInstance, { clock, metrics }: ApiContext, tracer: Tracer): void {
   const { sink } = tracer
   app.addHook('onRequest', async (request, reply) => {
@@ -14,7 +14,7 @@ export function traceRequests(app: FastifyInstance, { clock, metrics }: ApiConte
     const isSampled = (Number.parseInt(flags, 16) & 1) === 1
     const startMs = clock.wallMs()
     const close = tracer.openRequest(traceId, { spanId, isSampled })
-    // Unlike the hook `onResponse`, this is also called when the client hangs up.
+    // Unlike the `onResponse` hook, this also fires when the client disconnects.
     reply.raw.once('close', () => {
       close()
       if (!isSampled || (request.principal === undefined && !request.isUnmet)) return
@@ -40,15 +40,18 @@ export function traceRequests(app: FastifyInstance, { clock, metrics }: ApiConte
       })
     })
   })
-  let told = { sent: 0, dropped: 0 }
+  let reported = { sent: 0, dropped: 0 }
   metrics.onScrape(() => {
     for (const outcome of ['sent', 'dropped'] as const)
-      metrics.count('konor_trace_spans_total', { outcome }, sink.counts[outcome] - told[outcome])
-    told = { ...sink.counts }
+      metrics.count('konor_trace_spans_total', { outcome }, sink.counts[outcome] - reported[outcome])
+    reported = { ...sink.counts }
   })
 }
 
-/** The span of the caller, unless `konor` made that up: a viewer would wait for it for ever. */
+/**
+ * Returns the caller's span, unless `konor` generated it as a placeholder. A trace viewer would wait for such a span
+ * forever.
+ */
 function parentOf({ headers: { traceparent, tracestate } }: FastifyRequest): string | undefined {
   if (typeof traceparent !== 'string' || traceIdOf(traceparent) === undefined) return undefined
   return String(tracestate).includes(rootState(traceparent)) ? undefined : traceparent.split('-')[2]

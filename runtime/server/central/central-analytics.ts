@@ -13,14 +13,14 @@ import type { CentralAnalyticsOptions } from './open-analytics.ts'
 export interface AnalyticsSettings {
   readonly retention?: Retention
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
-  /** Of what namespaces send. */
+  /** Settings for Namespace webhooks. */
   readonly notices?: NonNullable<CentralAnalyticsOptions['notices']>
   readonly people?: NonNullable<CentralAnalyticsOptions['people']>
   /** Default: `ANOMALIES`. */
   readonly anomalies?: AnomalyConfig
 }
 
-/** The analytics of a central with a disk and metrics: history in `analytics.db` of its data directory. */
+/** Sets up analytics with metrics, and with history in `analytics.db` in the data directory. */
 export async function centralAnalytics(
   options: {
     readonly dataDir: string
@@ -36,7 +36,7 @@ export async function centralAnalytics(
     file: join(dataDir, 'analytics.db'),
     logger,
     ...(retention === undefined ? {} : { retention }),
-    onBegunAnew: () => metrics.count('konor_analytics_damaged_total', {}),
+    onRecreated: () => metrics.count('konor_analytics_damaged_total', {}),
   })
   closers.push(() => store.close())
   const webhooks = settings.webhooks ?? (await withOwnSecret(dataDir, keys))
@@ -50,10 +50,10 @@ export async function centralAnalytics(
       metrics.count('konor_analytics_stretches_lost_total', {})
     },
     onStarted(fleet, analytics) {
-      let seen: FleetCounts = { heard: 0, refused: {}, overflown: 0 }
+      let seen: FleetCounts = { received: 0, refused: {}, overflown: 0 }
       const stop = metrics.onScrape(() => {
         const { counts } = fleet
-        metrics.count('konor_analytics_heartbeats_total', {}, counts.heard - seen.heard)
+        metrics.count('konor_analytics_heartbeats_total', {}, counts.received - seen.received)
         metrics.count('konor_analytics_overflown_total', {}, counts.overflown - seen.overflown)
         for (const [reason, count] of Object.entries(counts.refused))
           metrics.count('konor_analytics_refused_total', { reason }, count - (seen.refused[reason] ?? 0))

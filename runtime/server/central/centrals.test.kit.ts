@@ -11,14 +11,14 @@ import { composeReplica, type ReplicaOptions } from './compose-replica.ts'
 import { REGISTRY } from '../../modules.ts'
 
 export const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
-/** What opens the doors of the test's centrals. */
+/** The API key of the test centrals. */
 export const ADMIN_KEY = 'konor_test'
 export const KEYS = {
   keyPair: createKeyPair(new Uint8Array(32).fill(1)),
   tokenSecret: new Uint8Array(32).fill(2),
 }
 
-/** Centrals on one log and one clock. */
+/** Centrals that share one journal and one clock. */
 export class TestCentrals {
   readonly log = new TestSharedLog()
   readonly clock = new VirtualClock()
@@ -45,10 +45,10 @@ export class TestCentrals {
     return { journal, replica }
   }
 
-  /** Lets leases pass until it is so. */
-  until(what: string, isSo: () => boolean): Promise<boolean> {
+  /** Advances the clock in quarter leases until the condition holds. */
+  until(what: string, condition: () => boolean): Promise<boolean> {
     return pollUntil(what, () => {
-      if (isSo()) return true
+      if (condition()) return true
       this.clock.advanceBy(LEASE_MS / 4)
       return false
     })

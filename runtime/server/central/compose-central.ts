@@ -2,7 +2,7 @@ import { otherVersions } from '../../monitoring/health/other-versions.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { RunningLeader } from '../../core/leader/leader.ts'
 import { type OpenedKernel, openKernel } from '../../core/leader/open-kernel.ts'
-import { AppsBoard, appsControl } from './apps/apps-board.ts'
+import { AppsRegistry, appsControl } from './apps/apps-registry.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { openHistory } from './history/open-history.ts'
 import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
@@ -31,18 +31,17 @@ export interface ComposedCentral {
 }
 
 /**
- * All of a central but its doors for people: folds the journal, claims the next epoch in it, and opens the links. It
- * meets the world through what it is given alone, so that the simulator runs the very same. What it opened is in
- * `closers`, also when it throws.
+ * Builds a central without its REST listener. Folds the journal, claims the next epoch and opens the links. All I/O is
+ * injected, so the simulator runs the same code. Registers everything that it opens in `closers`, even if it throws.
  */
 export async function composeCentral(options: ComposeOptions, closers: Closers): Promise<ComposedCentral> {
   return composeLeader(options, await openKernel(options.registry, options.journal, options.logger), closers)
 }
 
 /**
- * As `composeCentral`, on a journal that is folded already. With `shared` its log has other writers: the claim is
- * worth what the log says of it (`KONOR_JOURNAL_CONFLICT`: another was faster, and the kernel is as it was), and the
- * lease is held until the last of `closers` ran.
+ * Like `composeCentral`, for a journal that is already folded. With `shared`, the journal has other writers. It
+ * rejects the claim with `KONOR_JOURNAL_CONFLICT` if another central was faster, and the kernel is then unchanged. The
+ * lease is held until the last of `closers` has run.
  */
 export async function composeLeader(
   options: ComposeOptions,
@@ -61,13 +60,13 @@ export async function composeLeader(
   const gossip =
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())
-  const board = new AppsBoard({ clock, view: () => leader.view })
-  const term = { leader, options, closers, isRecoveryMode: history.lookingControl !== undefined }
+  const appsRegistry = new AppsRegistry({ clock, view: () => leader.view })
+  const term = { leader, options, closers, isRecoveryMode: history.recoveryControl !== undefined }
   const leading = registry.modules.flatMap(module => module.lead?.(term) ?? [])
   const links = await openLinks(options, leader, clusterId, gossip, options.accusesAfterMs ?? boundMs, {
     sink,
     onMeasured: checks.onMeasured,
-    apps: board,
+    apps: appsRegistry,
     runners: leading.find(({ runners }) => runners !== undefined)?.runners,
     gate: history.gate,
   })
@@ -85,7 +84,7 @@ export async function composeLeader(
     ...(options.healthChecks === undefined ? {} : { healthChecks: options.healthChecks }),
   })
   const context = {
-    leader: options.leaderForPeople?.(leader) ?? leader,
+    leader: options.leaderForUsers?.(leader) ?? leader,
     clock,
     random,
     tokens: tokenMintOf(options, leader, clusterId, linkAddress),
@@ -96,7 +95,7 @@ export async function composeLeader(
   }
   const writes = createWrites(context)
   const parts = { registry, leader, links, linkAddress, gossip }
-  if (history.lookingControl) return { ...parts, control: history.lookingControl(writes, opened.kernel) }
+  if (history.recoveryControl) return { ...parts, control: history.recoveryControl(writes, opened.kernel) }
   const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])
   const own = [otherVersions(version, clock), ...controllers.flatMap(({ conditions = [] }) => conditions)]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
@@ -109,7 +108,7 @@ export async function composeLeader(
     ...history.reads,
     ...mergeParts<SourceControl>(controllers.map(one => one.control)),
     ...gossipControl({ leader, gossip, rotation }),
-    ...appsControl(board, { leader }, (node, message) => links.tell(node, message)),
+    ...appsControl(appsRegistry, { leader }, (node, message) => links.send(node, message)),
   }
   return { ...parts, control }
 }
@@ -135,7 +134,7 @@ function openLinks(
   clusterId: string,
   membership: ClusterGossip | undefined,
   accusesAfterMs: number,
-  heard: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'gate'>,
+  hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'gate'>,
 ): Promise<LinkHost> {
   return createLinkHost({
     leader,
@@ -147,7 +146,7 @@ function openLinks(
     logger,
     faults,
     ...(membership === undefined ? {} : { membership }),
-    ...heard,
+    ...hooks,
     centrals: () => addressesFor?.(advertise ?? link) ?? advertise,
     seals: leader.seals,
     options: { listen: link, accusesAfterMs },

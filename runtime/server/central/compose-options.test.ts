@@ -1,7 +1,7 @@
 import test from 'ava'
 import { closeAll } from './compose-options.ts'
 
-test('all is closed once, the newest first, and the first error is thrown at the end', async t => {
+test('closes everything once in reverse order, and throws the first error at the end', async t => {
   const closed: string[] = []
   const closers = ['journal', 'links', 'api'].map(name => () => {
     closed.push(name)

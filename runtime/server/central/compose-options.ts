@@ -1,8 +1,8 @@
-import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Condition } from '../../monitoring/health/watch-conditions.ts'
-import type { AskProbe } from '../../monitoring/checks/probes/probe.ts'
-import type { AskPrometheus } from '../../monitoring/checks/prometheus/prometheus.ts'
+import type { RunProbe } from '../../monitoring/checks/probes/probe.ts'
+import type { QueryPrometheus } from '../../monitoring/checks/prometheus/prometheus.ts'
 import type { Appended, SealingLeader } from '../../core/leader/leader.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
@@ -23,28 +23,28 @@ import type { CentralAnalyticsOptions } from './open-analytics.ts'
 import type { Evaluator } from '../../core/manifest/evaluation.ts'
 import type { ServerRegistry } from './module.ts'
 
-/** What a central is made of, and how it meets the world. */
+/** A central's settings and injected dependencies. */
 export interface ComposeOptions {
-  /** Open, and this central's alone to write; the caller closes it, after everything in `closers`. */
+  /** An open journal that only this central writes to. The caller closes it after everything in `closers`. */
   readonly journal: Journal
   readonly keys: ClusterKeys
-  /** The keys that seal values; left out: one that follows from `keys`. */
+  /** The keys that seal values. Defaults to a key derived from `keys`. */
   readonly ring?: KeyRing
-  /** The admin's key: only its digest enters the journal. */
+  /** The root key. Only its digest enters the journal. */
   readonly apiKey: string
   readonly transport: LinkTransport
-  /** Where agents are listened for, and what tokens tell them; the second defaults to what was bound. */
+  /** The listen address for agents. `advertise` is the address in tokens, and defaults to the bound address. */
   readonly link: string
   readonly advertise?: string
-  /** What tokens say instead, where other centrals can be reached, too. */
+  /** Overrides the address in tokens if other centrals are reachable too. */
   addressesFor?(linkAddress: string): string
   readonly version: string
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
   readonly faults: Faults
-  /** Makes this central a member of gossip; without it links alone say which nodes are alive. */
-  readonly gossip?: GossipDoor
+  /** Joins this central to gossip. Without it, only links determine liveness. */
+  readonly gossip?: GossipOpener
   readonly registry: ServerRegistry
   /** As in `WritesContext`. */
   readonly readManifests?: ReadManifests
@@ -52,60 +52,60 @@ export interface ComposeOptions {
   readonly evaluator?: Evaluator | undefined
   /** Where modules store files. A simulated central has none. */
   readonly dataDir?: string
-  /** How the health of nodes is kept and told; left out: in memory, to nobody but readers. */
+  /** How node health is stored and reported. Defaults to memory only, with no notifications. */
   readonly analytics?: CentralAnalyticsOptions
-  /** What this central raises alerts for while it leads, beside what analytics finds. */
+  /** Extra alert conditions that this central evaluates while it is the leader. */
   readonly conditions?: readonly Condition[]
-  /** Takes the spans of changes; left out: none are made. */
+  /** Receives the spans of changes. Without it, none are created. */
   readonly tracer?: Tracer | undefined
-  /** Gets each audit entry. */
+  /** Receives each audit entry. */
   readonly auditLog?: AuditLog | undefined
-  /** Where the checks of policies ask; left out: nobody. */
-  readonly askPrometheus?: AskPrometheus
-  readonly askProbe?: AskProbe
-  /** Puts others around the executors of steps, by kind; left out, they are as they are. */
+  /** Backends for policy checks. Without them, those checks cannot run. */
+  readonly askPrometheus?: QueryPrometheus
+  readonly askProbe?: RunProbe
+  /** Wraps the step executors, by kind. */
   executors?(own: Readonly<Record<string, StepExecutor>>): Readonly<Record<string, StepExecutor>>
-  /** Records between two checkpoints; default `CHECKPOINT_RECORDS`. */
+  /** The number of records between checkpoints. Defaults to `CHECKPOINT_RECORDS`. */
   readonly checkpointRecords?: number
-  /** Applies to the cluster while this central leads. */
+  /** Applies to the cluster while this central is the leader. */
   readonly access?: AccessMode | undefined
   /** As `CheckpointerOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
-  /** How long after the start no node is called suspect; default: the time that detection takes. */
+  /** How long after startup no node is marked suspect. Defaults to the failure detection bound. */
   readonly accusesAfterMs?: number
   onAppended?(appended: Appended): void
   /** As `LeaderOptions.onRefused`. */
   onRefused?(cause: KonorError): void
-  /** What else must hold for this central to be ready. */
+  /** Extra readiness checks. */
   readonly healthChecks?: () => readonly HealthCheck[]
-  /** Put between people's writes and the leader; left out: nothing. */
-  leaderForPeople?(leader: SealingLeader): SealingLeader
-  /** What its data directory or its operator says of this start; left out: it goes on as it was. */
-  readonly arrival?: Arrival
-  /** Called when the central cannot lead any more; it should end then. */
+  /** Wraps the leader for user writes. */
+  leaderForUsers?(leader: SealingLeader): SealingLeader
+  /** Set if the data directory is a copy or the operator requested a takeover. Omitted for a normal restart. */
+  readonly arrival?: StartMode
+  /** Called when this central loses leadership. The caller should then stop it. */
   onDeposed?(cause: unknown): void
 }
 
-/** What the next claim has to record. */
-export interface Arrival {
+/** The start mode that the next claim must record. */
+export interface StartMode {
   readonly role: 'copied' | 'take-over' | undefined
-  /** The claim is durable: `role` is undefined from now on, also after a restart. */
+  /** Called once the claim is durable. `role` is undefined afterwards, also across restarts. */
   recorded(): Promise<void>
 }
 
-/** How a central becomes a member of gossip. */
-export interface GossipDoor {
+/** Opens a central's gossip membership. */
+export interface GossipOpener {
   readonly preset: PresetName
   open(boot: MemberBoot): Promise<CentralMember>
 }
 
-/** What a member of gossip has to know of the central that it is. */
+/** What a gossip member needs to know about its central. */
 export type MemberBoot = Omit<CentralMemberOptions, 'addresses' | 'preset' | 'sockets'>
 
-/** What must be undone when the central closes, newest first. */
+/** Cleanup functions, which run in reverse order when the central closes. */
 export type Closers = (() => Promise<void> | void)[]
 
-/** Closes what was opened, the newest first. One that fails leaves no other open: its error is thrown at the end. */
+/** Runs all closers in reverse order, even if some fail. Throws the first error at the end. */
 export async function closeAll(closers: Closers): Promise<void> {
   const errors: unknown[] = []
   for (const closeOne of closers.splice(0).toReversed()) {

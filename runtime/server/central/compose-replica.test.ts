@@ -10,7 +10,7 @@ function leads({ role }: Replica): boolean {
   return role === 'leads'
 }
 
-test('one of two leads; the other reads what it writes, and sends writers to it by name', async t => {
+test('one of two centrals leads, and the follower serves reads and names the leader to writers', async t => {
   const centrals = new TestCentrals()
   const one = centrals.start('central-1').replica
   await centrals.until('the first leads', () => leads(one))
@@ -29,7 +29,7 @@ test('one of two leads; the other reads what it writes, and sends writers to it 
   t.is(centrals.clock.pending, 0)
 })
 
-test('a central that loses the race for the lead wins a later one', async t => {
+test('a central that loses a leader election wins a later one', async t => {
   const centrals = new TestCentrals()
   let left = ['central-1', 'central-2', 'central-3'].map(name => centrals.start(name).replica)
   while (left.length > 0) {
@@ -41,7 +41,7 @@ test('a central that loses the race for the lead wins a later one', async t => {
   t.is(centrals.clock.pending, 0)
 })
 
-test('a leader that hands over is followed by another within a lease, and claims no more', async t => {
+test('after a handover another central leads within a lease, and the old leader stops claiming', async t => {
   const centrals = new TestCentrals()
   const one = centrals.start('central-1').replica
   await centrals.until('the first leads', () => leads(one))
@@ -63,7 +63,7 @@ test('a leader that hands over is followed by another within a lease, and claims
   t.is(centrals.clock.pending, 0)
 })
 
-test('a follower that was cut off from an idle log deposes nobody when it is back', async t => {
+test('a follower that was partitioned from an idle journal does not depose the leader on reconnect', async t => {
   const centrals = new TestCentrals()
   const one = centrals.start('central-1').replica
   await centrals.until('the first leads', () => leads(one))
@@ -83,7 +83,7 @@ test('a follower that was cut off from an idle log deposes nobody when it is bac
   await two.close()
 })
 
-test('a follower that fell behind the history that is kept folds anew, and follows on', async t => {
+test('a follower that fell behind the retained history folds again and keeps following', async t => {
   const centrals = new TestCentrals()
   const one = centrals.start('central-1').replica
   await centrals.until('the first leads', () => leads(one))
@@ -97,7 +97,7 @@ test('a follower that fell behind the history that is kept folds anew, and follo
   await two.close()
 })
 
-test('a leader that is cut off from the log is followed by another, and follows that one when it is back', async t => {
+test('a partitioned leader is replaced, and follows the new leader after it reconnects', async t => {
   const centrals = new TestCentrals()
   const roles: unknown[] = []
   const first = centrals.start('central-1', role => roles.push(role))
@@ -111,7 +111,7 @@ test('a leader that is cut off from the log is followed by another, and follows 
   await centrals.until('the first follows', () => one.role === 'follows')
   t.deepEqual(roles, ['follows', 'leads', undefined, 'follows'], 'it says at once that it leads no more')
   first.journal.isCutOff = false
-  centrals.log.tell()
+  centrals.log.deliver()
   await two.control?.freeze(ADMIN)
   await centrals.until('it is folded', () => one.control?.index() === two.control?.index())
   t.true(one.control?.frozen())
@@ -121,7 +121,7 @@ test('a leader that is cut off from the log is followed by another, and follows 
   await two.close()
 })
 
-test('a central that cannot open its doors lets another one lead at once, and says why', async t => {
+test('a central that cannot open its listeners yields leadership immediately and reports why', async t => {
   const centrals = new TestCentrals()
   const one = centrals.start('central-1').replica
   await centrals.until('the first leads', () => leads(one))
@@ -147,7 +147,7 @@ test('a central that cannot open its doors lets another one lead at once, and sa
   await broken.close()
 })
 
-test('a leader that steps down leads again when no other central does', async t => {
+test('a leader that steps down leads again if no other central claims', async t => {
   const centrals = new TestCentrals()
   const one = centrals.start('central-1').replica
   await centrals.until('it leads', () => leads(one))

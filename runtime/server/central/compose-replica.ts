@@ -10,61 +10,69 @@ import { type ComposedCentral, composeLeader } from './compose-central.ts'
 import { closeAll, type Closers, type ComposeOptions } from './compose-options.ts'
 import { followerControl } from './follower-control.ts'
 
-/** A central that failed to take up the lead claims no more for so many leases: twice what the others need. */
-const STAND_BACK_LEASES = 10
+/** A central that failed to start as leader makes no claim for this many leases, twice what the others need. */
+const BACKOFF_LEASES = 10
 
 export interface ReplicaOptions extends Omit<ComposeOptions, 'journal' | 'onDeposed'> {
-  /** Open; the caller closes it, after `close`. */
+  /** An open journal. The caller closes it after `close`. */
   readonly journal: SharedJournal
-  /** Its name, which followers give out as that of the leader. */
+  /** The name that followers report when this central is the leader. */
   readonly name: string
-  /** The same at every central of a log; default `LEASE_MS`. */
+  /** Must be the same for all centrals of a journal. Defaults to `LEASE_MS`. */
   readonly leaseMs?: number
-  /** Asked when nobody leads after `epoch`. False: this central waits for another silence, and asks again. */
+  /**
+   * Called when no leader follows `epoch`. If it returns false, this central waits for another lease timeout and calls
+   * it again.
+   */
   mayClaim?(epoch: number): boolean
-  /** This central began to follow or to lead; undefined: it does neither for now. */
+  /** Called when the role changes. Undefined means that it is neither leader nor follower for now. */
   onRole?(role: ReplicaRole | undefined): void
-  /** It can do neither any more: the log is damaged, or folds to something else than was recorded. It should end. */
+  /**
+   * Called on a fatal error, when the journal is corrupt or folds to a state other than the recorded one. The caller
+   * should then stop it.
+   */
   onFailed?(cause: unknown): void
 }
 
 export type ReplicaRole = 'follows' | 'leads'
 
-/** A central on a log that it shares with others. */
+/** A central that shares its journal with other centrals. */
 export interface Replica {
-  /** Undefined while it folds the log, and between two roles. */
+  /** Undefined while it folds the journal, and between roles. */
   readonly role: ReplicaRole | undefined
   /**
-   * What it answers: reads always, between two roles from what it had folded before them; writes only while it leads.
-   * Undefined until it has folded the log once.
+   * Serves writes only as leader. Always serves reads, from the last folded state while between roles. Undefined until
+   * the first fold.
    */
   readonly control: Control | undefined
-  /** The parts of the central while it leads. */
+  /** The central's components while it is the leader. */
   readonly composed: ComposedCentral | undefined
-  /** Calls listeners for each record that it folds in its present role. */
+  /** Notifies listeners of each record that it folds in its current role. */
   readonly folds: Pick<Leader, 'onFolded'> | undefined
-  /** How far it has folded, while it has a role. */
+  /** The folded position, while it has a role. */
   readonly position: Position | undefined
-  /** What it has folded, while it has a role. */
+  /** The folded state, while it has a role. */
   readonly view: StateView | undefined
-  /** Why it failed to take up the lead, for as long as it leaves the lead to the others because of that. */
+  /** Why it failed to start as leader. Set while it backs off for that reason. */
   readonly unable: string | undefined
   /**
-   * If it leads, it ends what is under way, and tells the others that one of them may claim at once. It follows then,
-   * and claims again only when none of them has.
+   * If it is the leader, finishes pending work and signals the others to claim immediately. It then follows, and
+   * claims again only if none of them does.
    */
   stepDown(): Promise<void>
-  /** As `stepDown`, and it claims no more: to close it later costs nobody a leader. */
+  /** Like `stepDown`, but never claims again, so that a later `close` causes no failover. */
   handOver(): Promise<void>
-  /** Hands over as well, when that was not done before. */
+  /** Also hands over if it has not done so yet. */
   close(): Promise<void>
 }
 
 /**
- * One of several centrals on one log, for as long as it lives: it follows; when nobody leads, it claims the next epoch
- * by an append at the very sequence that it has folded; the log takes one such claim, and refuses the others, which go
- * on following. A leader that is deposed closes all that it opened, forgets its state, folds the log again and
- * follows. One that hands over goes on from what it has folded: nobody has written after it yet.
+ * Runs one of several centrals on a shared journal. It starts as a follower. If there is no leader, it claims the next
+ * epoch with a compare-and-swap append at its folded sequence number. The journal accepts one claim, and the losers
+ * continue to follow.
+ *
+ * A deposed leader closes everything, discards its state, folds the journal again and follows. A leader that hands
+ * over retains its state, because no other central has written yet.
  */
 export function composeReplica(options: ReplicaOptions): Replica {
   return new RunningReplica(options)
@@ -76,16 +84,16 @@ class RunningReplica implements Replica {
   readonly #ended: Promise<void>
   #role: ReplicaRole | undefined
   #control: Control | undefined
-  /** Reads from the last fold. What is in it was durable, so it may be shown until there is a newer one. */
+  /** Reads from the last fold. That state was durable, so it may be served until a newer one exists. */
   #reads: Control | undefined
   #composed: ComposedCentral | undefined
   #follower: Follower | undefined
   #isClosing = false
   #isHandingOver = false
   #failed: { readonly reason: string; readonly untilMs: number } | undefined
-  /** The claim that was last tried, and all that came of it. */
+  /** The latest claim, including the term that followed it. */
   #contending: Promise<unknown> = Promise.resolve()
-  /** Ends the leadership that there is, or the wait. */
+  /** Interrupts the current term or wait. */
   #interrupt: () => void = () => {}
 
   constructor(options: ReplicaOptions) {
@@ -147,7 +155,7 @@ class RunningReplica implements Replica {
     let kept: OpenedKernel | undefined
     while (!this.#isClosing) {
       try {
-        kept = await this.#live(kept ?? (await openKernel(this.#options.registry, journal, logger)))
+        kept = await this.#followAndLead(kept ?? (await openKernel(this.#options.registry, journal, logger)))
       } catch (cause) {
         kept = undefined
         if (this.#isClosing) return
@@ -169,8 +177,11 @@ class RunningReplica implements Replica {
     }
   }
 
-  /** Follows, and leads at most once. Answers the fold from which it can go on; undefined: the log is folded anew. */
-  async #live(opened: OpenedKernel): Promise<OpenedKernel | undefined> {
+  /**
+   * Follows, and leads at most once. Returns the folded state to continue from, or undefined to fold the journal
+   * again.
+   */
+  async #followAndLead(opened: OpenedKernel): Promise<OpenedKernel | undefined> {
     const { registry, journal, clock, random, logger } = this.#options
     const { kernel } = opened
     const follower = new Follower({
@@ -187,24 +198,25 @@ class RunningReplica implements Replica {
     this.#reads = control
     while (!this.#isClosing) {
       this.#enter('follows', control)
-      const isFit = (): boolean => !this.#isHandingOver && this.unable === undefined
-      // A take-over waits for no silence: the leader that there is only looks, and the claim deposes it.
-      const takesOver = this.#options.arrival?.role === 'take-over' && isFit()
+      const isEligible = (): boolean => !this.#isHandingOver && this.unable === undefined
+      // A takeover does not wait for the lease. The current leader is in recovery mode, and the claim deposes it.
+      const takesOver = this.#options.arrival?.role === 'take-over' && isEligible()
       if (!takesOver) await follower.untilSilent()
       const { epoch, seq } = kernel.position
-      if (!takesOver && (!isFit() || this.#options.mayClaim?.(epoch) === false)) continue
+      if (!takesOver && (!isEligible() || this.#options.mayClaim?.(epoch) === false)) continue
       logger.info({ ...kernel.position }, 'no leader; claiming leadership')
       const contending = this.#contend(opened)
       this.#contending = contending
       const isHandedOver = await contending
-      // The follower rests: if the kernel moved, this central has led, and folds anew what the log made of that.
+      // The follower is paused, so a changed position means that this central was the leader. Unless it handed over,
+      // fold again to see what the journal accepted.
       if (kernel.position.seq !== seq) return isHandedOver ? opened : undefined
       if (takesOver) return this.#wait().then(() => undefined)
     }
     return undefined
   }
 
-  /** Leads until it is deposed or hands over, if the log takes its claim. True when it let go by itself. */
+  /** Claims leadership and leads until deposed or handing over. Returns true if it stepped down voluntarily. */
   async #contend(opened: OpenedKernel): Promise<boolean> {
     const { journal, logger, name } = this.#options
     const closers: Closers = []
@@ -225,13 +237,13 @@ class RunningReplica implements Replica {
       this.#enter('leads', composed.control)
       if (!this.#isClosing && !this.#isHandingOver) await ending
     } catch (cause) {
-      if (!isDeposed && isOwnFault(cause)) this.#standBack(cause)
+      if (!isDeposed && isOwnFault(cause)) this.#backOff(cause)
       else {
         isDeposed = true
         logger.warn({ err: cause }, 'could not become the leader')
       }
     } finally {
-      // A leader that was deposed answers nobody. One that lets go answers what is under way first.
+      // A deposed leader stops responding immediately. One that steps down finishes pending requests first.
       if (isDeposed) this.#leave()
       await closeAll(closers)
       this.#leave()
@@ -239,16 +251,16 @@ class RunningReplica implements Replica {
     const { epoch, seq } = opened.kernel.position
     if (isDeposed || seq === seqBefore) return false
     logger.info({ epoch, seq }, 'stepping down as leader')
-    // A word may be lost: then the others wait for as long as after a crash.
+    // If this message is lost, the others wait as long as after a crash.
     await journal
       .beat(epoch, seq)
       .catch((cause: unknown) => logger.debug({ err: cause }, 'could not announce the step-down'))
     return true
   }
 
-  #standBack(cause: unknown): void {
+  #backOff(cause: unknown): void {
     const { clock, logger } = this.#options
-    const forMs = STAND_BACK_LEASES * this.#leaseMs
+    const forMs = BACKOFF_LEASES * this.#leaseMs
     const reason = cause instanceof Error ? cause.message : String(cause)
     this.#failed = { reason, untilMs: clock.monotonicMs() + forMs }
     logger.error({ err: cause, forMs }, 'cannot start as leader; leaving leadership to the other centrals')
@@ -280,7 +292,7 @@ class RunningReplica implements Replica {
   }
 }
 
-/** A claim that was lost to another central, or to a log that is away, says nothing about this central. */
+/** A claim that lost to another central, or failed on an unreachable journal, is not this central's fault. */
 function isOwnFault(cause: unknown): boolean {
   return !isKonorError(cause) || !/^KONOR_(JOURNAL|ENGINE)_/.test(cause.code)
 }

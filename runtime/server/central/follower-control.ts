@@ -12,13 +12,13 @@ import { createMemoryHealthStore } from '../../monitoring/health/memory-health-s
 import { HealthFleet } from '../../monitoring/health/health-fleet.ts'
 import { principalOfVouched } from './reads/key-reads.ts'
 import type { ControlWrites, ModuleWrites } from '../../core/contract/writes.ts'
-import { isNews } from './writes/person-writes.ts'
+import { hasNewClaims } from './writes/person-writes.ts'
 import { mergeParts } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 
 /**
- * What a central that follows answers: reads from what it has folded, which may lag behind the leader; everything that
- * would write, and plans, which must be made from the newest state, with the follower's refusal.
+ * Returns a follower's `Control`. Reads use the folded state, which may lag behind the leader. Writes throw the
+ * follower's refusal, and so do plans, which need the newest state.
  */
 export function followerControl(
   follower: Leader & { refusal(): KonorError },
@@ -35,7 +35,7 @@ export function followerControl(
     version,
     evaluator,
     ...(healthChecks === undefined ? {} : { healthChecks }),
-    // The cluster may be born while this central follows.
+    // The cluster may be bootstrapped while this central follows.
     get clusterId() {
       return contextAt(follower.view, CLUSTER)?.id ?? ''
     },
@@ -48,11 +48,11 @@ export function followerControl(
   const refuse = async (): Promise<never> => refuseNow()
   const writes: Omit<ControlWrites, keyof ModuleWrites> = {
     ...refusedWrites(refuse),
-    meet: async vouched =>
-      isNews(follower.view, vouched) ? refuse() : principalOfVouched(follower.view, vouched),
+    meet: async user =>
+      hasNewClaims(follower.view, user) ? refuse() : principalOfVouched(follower.view, user),
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
-  const apps = { apps: refuseNow, app: refuseNow, steerApp: refuse }
+  const apps = { apps: refuseNow, app: refuseNow, controlApp: refuse }
   const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse }
   const ofModules = mergeParts<ModuleWrites & SourceControl>(
     registry.modules.map(module => module.follow?.(follower, refuse)),
@@ -86,7 +86,7 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     createApiKey: refuse,
     revokeApiKey: refuse,
     allowPerson: refuse,
-    rotateFirstKey: refuse,
+    rotateRootKey: refuse,
     createRequest: refuse,
     editRequest: refuse,
     stepRequest: refuse,

@@ -12,10 +12,10 @@ import { createNoticeStep, type NoticeStepOptions } from '../../monitoring/notif
 import type { WebhookStep } from '../../monitoring/notifications/posting-step.ts'
 import { createWebhookStep, testWebhooks } from '../../monitoring/notifications/webhook-step.ts'
 import {
-  type BulletinStepOptions,
-  createBulletinStep,
-} from '../../monitoring/notifications/alerts/bulletin-step.ts'
-import { tellPeople } from '../../monitoring/notifications/alerts/tell-people.ts'
+  type NotificationStepOptions,
+  createNotificationStep,
+} from '../../monitoring/notifications/alerts/notification-step.ts'
+import { startNotifier } from '../../monitoring/notifications/alerts/notifier.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
@@ -26,33 +26,35 @@ import type { HeartbeatSink } from '../../monitoring/health/health-fleet.ts'
 import { createAnalyticsReads } from './reads/analytics-reads.ts'
 
 export interface CentralAnalyticsOptions {
-  /** The caller closes it; default: one in memory. */
+  /** The caller closes it. Defaults to an in-memory store. */
   readonly store?: HealthStore
   /** The webhooks for alerts, and the secrets that sign deliveries. */
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
-  /** Of what namespaces send. */
+  /** Settings for Namespace webhooks. */
   readonly notices?: Pick<NoticeStepOptions, 'publicUrl' | 'hosts'>
-  /** Where people hear of alerts. */
-  readonly people?: Pick<BulletinStepOptions, 'receivers' | 'label' | 'publicUrl'>
+  /** The alert receivers. */
+  readonly people?: Pick<NotificationStepOptions, 'receivers' | 'label' | 'publicUrl'>
   readonly post?: PostDelivery
   readonly anomalies?: AnomalyConfig
-  /** Answers what is to be done when this central stops following the nodes. */
+  /** Returns a cleanup function that runs when this central stops monitoring the nodes. */
   onStarted?(fleet: HealthFleet, analytics: Analytics): () => void
   onAttempt?(outcome: 'delivered' | 'failed'): void
   onLost?(): void
 }
 
-/** Follows, and answers. */
 export interface StartedAnalytics {
   readonly reads: AnalyticsReads
   readonly testAlerts: Control['testAlerts']
   stop(): Promise<void>
 }
 
-/** What hears of nodes before there is a leader, and delivers what an earlier one left. */
+/**
+ * The part of analytics that exists before the leader. It receives heartbeats and delivers an earlier leader's pending
+ * notifications.
+ */
 export interface OpenAnalytics {
   readonly sink: HeartbeatSink
-  /** The steps that tell others, by the kind of their effects. They run before `start`. */
+  /** Returns the notification steps by effect kind. They run before `start`. */
   postingFor(
     leader: Pick<SealingLeader, 'view' | 'seals'>,
     clusterId: string,
@@ -82,7 +84,7 @@ export function openAnalytics({
     ...(onAttempt === undefined ? {} : { onAttempt }),
   }
   const signed = { ...posting, webhooks: webhooks?.targets ?? [] }
-  const bulletin = createBulletinStep({ ...posting, receivers: () => [], ...people, logger })
+  const bulletin = createNotificationStep({ ...posting, receivers: () => [], ...people, logger })
   const test = async (summary: string) =>
     (await Promise.all([bulletin.test(summary), testWebhooks(signed, summary)])).flat()
   return {
@@ -107,12 +109,12 @@ export function openAnalytics({
         ...(onLost === undefined ? {} : { onLost }),
       })
       const onStopped = onStarted?.(fleet, started)
-      const stopTelling = people && tellPeople({ leader, receivers: people.receivers, clock, logger })
+      const stopNotifying = people && startNotifier({ leader, receivers: people.receivers, clock, logger })
       return {
         testAlerts: caller => testAlerts(leader, caller, test),
         reads: createAnalyticsReads({ leader, fleet, store, clock }),
         async stop() {
-          stopTelling?.()
+          stopNotifying?.()
           onStopped?.()
           await started.stop()
         },

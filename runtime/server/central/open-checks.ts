@@ -1,43 +1,43 @@
 import type { HealthStore } from '../../monitoring/health/health-store.ts'
 import { createCheckStep } from '../../monitoring/checks/check-step.ts'
 import { MeasuredStore, type OnMeasured } from '../../monitoring/checks/measured-store.ts'
-import { type AllowedProbes, askAllowed } from '../../monitoring/checks/probes/ask-allowed.ts'
-import { type AskProbe, notAllowed } from '../../monitoring/checks/probes/probe.ts'
-import { askOverHttp } from '../../monitoring/checks/prometheus/ask-over-http.ts'
-import { type AskPrometheus, noPrometheus } from '../../monitoring/checks/prometheus/prometheus.ts'
+import { type AllowedProbes, createProbeRunner } from '../../monitoring/checks/probes/probe-runner.ts'
+import { type RunProbe, notAllowed } from '../../monitoring/checks/probes/probe.ts'
+import { queryOverHttp } from '../../monitoring/checks/prometheus/query-over-http.ts'
+import { type QueryPrometheus, noPrometheus } from '../../monitoring/checks/prometheus/prometheus.ts'
 import type { WebAddress } from '../../monitoring/checks/web-address.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 
-/** What candidates are judged by: filled by the links, read by the step that judges. */
+/** The measurements for policy checks. The links write them and the check step reads them. */
 export interface OpenChecks {
   readonly onMeasured: OnMeasured
   stepFor(view: StateView): StepExecutor
   close(): void
 }
 
-/** Where the checks of policies ask; left out: nobody. */
-export interface CheckAskers {
-  readonly askPrometheus?: AskPrometheus
-  readonly askProbe?: AskProbe
+/** Backends for policy checks. Without them, those checks cannot run. */
+export interface CheckBackends {
+  readonly askPrometheus?: QueryPrometheus
+  readonly askProbe?: RunProbe
 }
 
-/** What the operator allows the checks of policies to ask. */
+/** What the operator allows policy checks to query. */
 export interface CheckSettings {
   readonly prometheus?: WebAddress
   readonly probes?: AllowedProbes
 }
 
-export function checkAskers({ prometheus, probes }: CheckSettings, clock: Clock): CheckAskers {
+export function checkBackends({ prometheus, probes }: CheckSettings, clock: Clock): CheckBackends {
   return {
-    ...(prometheus === undefined ? {} : { askPrometheus: askOverHttp(prometheus, clock) }),
-    ...(probes === undefined ? {} : { askProbe: askAllowed(probes, clock) }),
+    ...(prometheus === undefined ? {} : { askPrometheus: queryOverHttp(prometheus, clock) }),
+    ...(probes === undefined ? {} : { askProbe: createProbeRunner(probes, clock) }),
   }
 }
 
 export function openChecks(
-  { clock, askPrometheus = noPrometheus, askProbe = notAllowed }: CheckAskers & { readonly clock: Clock },
+  { clock, askPrometheus = noPrometheus, askProbe = notAllowed }: CheckBackends & { readonly clock: Clock },
   health: HealthStore,
 ): OpenChecks {
   const measured = new MeasuredStore(clock)

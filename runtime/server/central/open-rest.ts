@@ -28,24 +28,24 @@ import type { ServerRegistry } from './module.ts'
 
 const ENDED_FILE = 'ended-sessions'
 
-/** What the operator says of REST. It is the same for every kind of central. */
+/** The operator's REST settings, which are the same for every kind of central. */
 export interface RestOptions {
-  /** `host:port`; port 0 takes a free one. */
+  /** `host:port`. Port 0 picks a free port. */
   readonly http: string
   readonly insecureHttp?: boolean
-  /** Signs people in; left out: API keys alone let in. */
+  /** Signs users in. Without it, only API keys authenticate. */
   readonly identity?: IdentityProvider
-  /** Takes the spans of changes; left out: none are made. */
+  /** Receives the spans of changes. Without it, none are created. */
   readonly tracer?: Tracer
-  /** Gets audit entries, denied requests and previews. */
+  /** Receives audit entries, denied requests and previews. */
   readonly auditLog?: AuditLog | undefined
-  /** How the inspector tells this environment from others. */
+  /** How the inspector labels this environment. */
   readonly environment?: Environment
-  /** The path below which people reach it behind a proxy. */
+  /** The path prefix behind a reverse proxy. */
   readonly publicPath?: string
-  /** Requests of one API key per second. */
+  /** The rate limit per API key. */
   readonly rateLimitPerSecond?: number
-  /** Plays rehearsals; without it this central answers `KONOR_REHEARSAL_UNAVAILABLE`. */
+  /** Runs rehearsals. Without it, central returns `KONOR_REHEARSAL_UNAVAILABLE`. */
   readonly rehearser?: Rehearser
   readonly gossipPreset?: PresetName
   readonly registry: ServerRegistry
@@ -57,27 +57,27 @@ export interface RestOptions {
   readonly logger: Logger
 }
 
-/** What stands behind REST, which differs between the kinds of central. */
+/** The REST backend, which differs between kinds of central. */
 export interface RestParts {
   readonly control: Control
   readonly metrics: Metrics
   readonly sessions: Sessions
   readonly tls: TlsFiles | undefined
-  /** The state that rehearsals begin from; left out: none are played. */
+  /** The state that rehearsals start from. Without it, rehearsals are unavailable. */
   readonly state?: Pick<Leader, 'view'>
-  /** The other centrals of a shared log. */
+  /** The other centrals of a shared journal. */
   readonly centrals?: NonNullable<ApiDependencies['centrals']>
 }
 
 export interface OpenRest {
   readonly url: string
-  /** Closes REST before its turn in `closers` comes. Answers under way finish. */
+  /** Closes REST ahead of its position in `closers`. Pending responses finish. */
   close(): Promise<void>
 }
 
 /**
- * Opens REST and the inspector: for a central alone, for one of several, and for one that only reads since its disk is
- * full. Throws `KONOR_API_INSECURE_BIND`, `KONOR_API_LISTEN_FAILED`.
+ * Opens REST and the inspector for a standalone central, a replica, or a central that is read-only because its disk is
+ * full. Throws `KONOR_API_INSECURE_BIND` and `KONOR_API_LISTEN_FAILED`.
  */
 export async function openRest(options: RestOptions, parts: RestParts, closers: Closers): Promise<OpenRest> {
   const { logger, clock, random, registry } = options
@@ -108,7 +108,10 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
   return { url: await api.listen(options.http, tls), close }
 }
 
-/** Sessions of browsers that outlive this process: sealed with what the cluster keeps, the ended ones in a file. */
+/**
+ * Opens browser sessions that survive restarts. They are encrypted with a cluster secret, and ended sessions are
+ * stored in a file.
+ */
 export function openSessions(
   dataDir: string,
   secret: Uint8Array,
@@ -122,9 +125,7 @@ export function openSessions(
   return new Sessions({ secret, clock, random, ended })
 }
 
-/**
- * The rehearsals of this central: the cluster that they play on is what its journal knows at their beginning.
- */
+/** Opens rehearsals. Each one models the cluster as the journal describes it when the rehearsal starts. */
 function openRehearsals(
   { rehearser, clock, random, logger, version, gossipPreset: gossip, registry }: RestOptions,
   leader: Pick<Leader, 'view'>,

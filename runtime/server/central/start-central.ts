@@ -2,7 +2,7 @@ import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
 import { offlineNodes } from '../../monitoring/health/offline-nodes.ts'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { AccessMode } from '../../../actors/cluster/chart.ts'
+import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
@@ -12,9 +12,9 @@ import type { Leader } from '../../core/leader/leader.ts'
 import { journalPaths } from '../../journal/journal-paths.ts'
 import { sqliteHistory } from '../../journal/sqlite-history.ts'
 import { SqliteJournal } from '../../journal/sqlite-journal.ts'
-import { hasRoom } from '../../journal/sqlite/has-room.ts'
+import { hasFreeSpace } from '../../journal/sqlite/has-free-space.ts'
 import { WAL_PREALLOCATED_BYTES } from '../../journal/sqlite/write-ahead-log.ts'
-import { openStillDoor } from '../../journal/sqlite/still-door.ts'
+import { openSnapshotSocket } from '../../journal/sqlite/snapshot-socket.ts'
 import { formatLinkAddress, parseLinkAddress } from '../../network/links/link.ts'
 import type { DhtOptions } from '../../network/links/swarm/load-hyperswarm.ts'
 import { createTcpTransport } from '../../network/links/tcp-link.ts'
@@ -23,16 +23,16 @@ import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { derivedSecret } from '../../lib/sealing/key-ring.ts'
 import { type ClusterKeys, clusterKeys } from './keys/cluster-keys.ts'
-import { closeAll, type Closers, type GossipDoor } from './compose-options.ts'
+import { closeAll, type Closers, type GossipOpener } from './compose-options.ts'
 import { feedGossipMetrics, feedMetrics } from './operations/feed-metrics.ts'
-import { readArrival } from './history/arrival-file.ts'
-import { startUpkeep } from './operations/journal-upkeep.ts'
-import { leadWithRoom, type RoomOptions } from './lead-with-room.ts'
-import { warnOfLost } from './reads/sealed-in-use.ts'
+import { readStartMode } from './history/start-mode.ts'
+import { startMaintenance } from './operations/journal-maintenance.ts'
+import { leadWhenDiskHasSpace, type FullDiskOptions } from './lead-on-full-disk.ts'
+import { warnOfUndecryptable } from './reads/sealed-in-use.ts'
 import { watchOperations } from './operations/watch-operations.ts'
 import { WriteWatch } from './operations/write-watch.ts'
 import { CentralMember } from './membership/central-member.ts'
-import { checkAskers, type CheckSettings } from './open-checks.ts'
+import { checkBackends, type CheckSettings } from './open-checks.ts'
 import { openRest, openSessions, type RestOptions } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
 import { openRingFile, RING_FILE } from './keys/ring-file.ts'
@@ -44,55 +44,55 @@ import { threadReaderOption } from './writes/read-in-thread.ts'
 
 export interface CentralOptions extends RestOptions, CheckSettings {
   readonly dataDir: string
-  /** `host:port` of the link; port 0 takes a free one. */
+  /** `host:port` of the link. Port 0 picks a free port. */
   readonly link: string
   /** `IP:PORT` of gossip, UDP and TCP. */
   readonly gossip: string
-  /** How long the history of health is kept, and where alerts are sent. */
+  /** Health history retention and alert destinations. */
   readonly analytics?: AnalyticsSettings
-  /** The keys that seal values; default: `values.keys` in the data directory. */
+  /** The keys that seal values. Defaults to `values.keys` in the data directory. */
   readonly valueKeysFile?: string
-  /** Applies to the cluster while this central leads. */
+  /** Applies to the cluster while this central is the leader. */
   readonly access?: AccessMode | undefined
-  /** As `UpkeepOptions.keepHistoryMs`. */
+  /** How long journal history is retained. */
   readonly keepHistoryMs?: number
   /** As `OperationsOptions.backupAgeMsMax`. */
   readonly backupAgeMsMax?: number
-  /** What tokens tell agents to connect to; a wildcard bind needs it. */
+  /** The address that tokens carry. Required with a wildcard bind. */
   readonly advertise?: string
   /** Lets agents find this central through hyperswarm, too. */
   readonly swarm?: DhtOptions
   readonly tls?: TlsFiles
-  /** When the keys that seal values are read anew. */
+  /** Triggers reloading of the keys that seal values. */
   readonly reloads?: Reloads
-  /** Takes the fleet over, whatever history it follows now. */
+  /** Takes over the fleet, regardless of which history it currently follows. */
   readonly takeOver?: boolean
   readonly faults: Faults
-  /** Called when the central cannot lead any more; it should end then. */
+  /** Called when this central loses leadership. The caller should then stop it. */
   onDeposed?(cause: unknown): void
 }
 
 export interface RunningCentral {
   readonly httpUrl: string
   readonly linkAddress: string
-  /** What agents are told to gossip with. */
+  /** The gossip address advertised to agents. */
   readonly gossipAddress: string
   readonly adminKeyFile: string
   /** Everything that REST does, for embedding. */
   readonly control: Control
-  /** Takes nothing new, lets what is under way become durable, takes a checkpoint. */
+  /** Stops accepting work, waits for pending writes to become durable, and takes a checkpoint. */
   close(): Promise<void>
 }
 
 /**
- * Starts a central: folds its journal, claims the next epoch in it, and only then opens its doors. Throws the
- * journal's errors (`KONOR_JOURNAL_LOCKED`, `…_CORRUPT`, …), `KONOR_API_INSECURE_BIND`, `KONOR_LINK_LISTEN`.
+ * Starts a central. Folds its journal and claims the next epoch before it opens its listeners. Throws journal errors
+ * (`KONOR_JOURNAL_LOCKED`, `…_CORRUPT`, …), `KONOR_API_INSECURE_BIND` and `KONOR_LINK_LISTEN`.
  */
 export async function startCentral(options: CentralOptions): Promise<RunningCentral> {
   refuseUnreachable(options)
   const onDeposed = (cause: unknown): void => {
     if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING')) return options.onDeposed?.(cause)
-    // The fleet follows another central. This one has recorded that, and opens again as one that only looks.
+    // The fleet follows another central. This one has recorded that, and reopens in recovery mode.
     opening = opening.then(async before => {
       await before.close()
       return (running = await startOnce({ ...options, takeOver: false }))
@@ -131,12 +131,12 @@ async function open(
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
   const reading = readsOnFullDisk(options, sessions, closers)
   const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
-  const { control, leader, links, linkAddress, gossip } = await leadWithRoom(
+  const { control, leader, links, linkAddress, gossip } = await leadWhenDiskHasSpace(
     {
       journal,
       keys,
       ...(await ownSecrets(options, keys, isNew)),
-      arrival: readArrival(options),
+      arrival: readStartMode(options),
       transport: createTcpTransport(),
       link: options.link,
       ...(advertise === undefined ? {} : { advertise }),
@@ -149,8 +149,8 @@ async function open(
       random,
       logger,
       faults,
-      ...checkAskers(options, clock),
-      gossip: gossipDoor(options, addresses),
+      ...checkBackends(options, clock),
+      gossip: gossipOpener(options, addresses),
       conditions: [...conditions, offlineNodes(clock), expiringTokens(clock)],
       tracer: options.tracer,
       auditLog: options.auditLog,
@@ -166,7 +166,7 @@ async function open(
     reading,
   )
   writes.follow(leader)
-  closers.push(keepUp(journal, options))
+  closers.push(startJournalMaintenance(journal, options))
   feedMetrics(metrics, registry, leader, links)
   if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
   const rest = { control, metrics, sessions, tls, state: leader }
@@ -177,7 +177,7 @@ async function open(
   )
   closers.push(await openSwarm(options, keys.keyPair.publicKey, links.address))
   closers.push(await followAdminKey(options, { control, leader, secret: keys.tokenSecret }))
-  void warnOfLost(leader, leader.seals, logger)
+  void warnOfUndecryptable(leader, leader.seals, logger)
   const gossipAddress = gossip?.member.host.address ?? ''
   return { httpUrl, linkAddress, gossipAddress, adminKeyFile: join(dataDir, 'admin.key'), control, close }
 }
@@ -186,21 +186,22 @@ async function openJournal({ dataDir, faults, logger }: CentralOptions, closers:
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const journal = await SqliteJournal.open(dataDir, { faults })
   closers.push(() => journal.close())
-  closers.push(await letOthersLook(journal, dataDir, logger))
+  closers.push(await openBackupSocket(journal, dataDir, logger))
   return { journal, isNew: (await journal.head()).seq === 0 }
 }
 
-/** What is made at the first start, beside the keys of the cluster. */
+/** Loads the root key and the value key ring, and creates them at first start. */
 async function ownSecrets(
   { dataDir, valueKeysFile, clock, random, reloads }: CentralOptions,
   { tokenSecret }: ClusterKeys,
-  isBorn: boolean,
+  isFirstStart: boolean,
 ) {
   const file = valueKeysFile ?? join(dataDir, RING_FILE)
-  // A journal from elsewhere may be of several centrals that had no file: they sealed with the key of their cluster.
-  const older = isBorn ? [] : [derivedSecret(tokenSecret)]
+  // An imported journal may come from replicas without a key file, which sealed with the key derived from the cluster
+  // secret.
+  const older = isFirstStart ? [] : [derivedSecret(tokenSecret)]
   const ring = await openRingFile({ file, clock, random, reloads, first: fresh => [...older, fresh] })
-  return { apiKey: await adminKey(dataDir, { random, isFirst: isBorn }), ring }
+  return { apiKey: await adminKey(dataDir, { random, isFirst: isFirstStart }), ring }
 }
 
 async function followAdminKey(
@@ -215,31 +216,31 @@ async function followAdminKey(
   return whenKeyRotated(leader, keep, logger)
 }
 
-function gossipDoor(
+function gossipOpener(
   { gossipPreset: preset = 'lan' }: CentralOptions,
   addresses: GossipAddresses,
-): GossipDoor {
+): GossipOpener {
   return { preset, open: boot => CentralMember.start({ ...boot, addresses, preset }) }
 }
 
-function keepUp(
+function startJournalMaintenance(
   journal: SqliteJournal,
   { clock, logger, keepHistoryMs }: CentralOptions,
 ): () => Promise<void> {
   const kept = keepHistoryMs === undefined ? {} : { keepHistoryMs }
-  const upkeep = startUpkeep({ history: sqliteHistory(journal), clock, logger, ...kept })
-  return () => upkeep.stop()
+  const maintenance = startMaintenance({ history: sqliteHistory(journal), clock, logger, ...kept })
+  return () => maintenance.stop()
 }
 
-/** REST without writes, until there is room for a first record; `address` is where it was then. */
+/** Serves read-only REST until there is space for a first record. `address` is where it listened. */
 function readsOnFullDisk(
   options: CentralOptions,
   sessions: Sessions,
   closers: Closers,
-): RoomOptions & { address?: string } {
+): FullDiskOptions & { address?: string } {
   const { dataDir, version } = options
-  const reading: RoomOptions & { address?: string } = {
-    hasRoom: () => hasRoom(journalPaths(dataDir).directory, WAL_PREALLOCATED_BYTES),
+  const reading: FullDiskOptions & { address?: string } = {
+    hasRoom: () => hasFreeSpace(journalPaths(dataDir).directory, WAL_PREALLOCATED_BYTES),
     async serveReads(control) {
       const metrics = createMetrics(version)
       const { tls } = watchOperations({ ...options, logger: silentLogger }, metrics, 'in-data-directory')
@@ -251,21 +252,24 @@ function readsOnFullDisk(
   return reading
 }
 
-/** Backups and verifications beside this central. It runs without them too: a path may be too long for a socket. */
-async function letOthersLook(
+/**
+ * Opens the socket for online backups and verification. Central also runs without it, because the path may be too long
+ * for a socket.
+ */
+async function openBackupSocket(
   journal: SqliteJournal,
   dataDir: string,
   logger: Logger,
 ): Promise<() => Promise<void>> {
   try {
-    return await openStillDoor(journal.store, journalPaths(dataDir).door)
+    return await openSnapshotSocket(journal.store, journalPaths(dataDir).snapshotSocket)
   } catch (err) {
     logger.warn({ err }, 'cannot open the backup socket; stop this central before you create a backup')
     return async () => undefined
   }
 }
 
-/** Agents cannot connect to a wildcard: what tokens say must be an address. */
+/** Agents cannot connect to a wildcard, so tokens must carry a real address. */
 export function refuseUnreachable({ link, advertise }: CentralOptions): void {
   const { host } = parseLinkAddress(link)
   if (advertise === undefined && (host === '0.0.0.0' || host === '::')) {

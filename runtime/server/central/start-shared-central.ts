@@ -19,57 +19,57 @@ import { Seals } from '../../lib/sealing/seals.ts'
 import { centralAnalytics } from './central-analytics.ts'
 import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers } from './compose-options.ts'
-import { checkAskers } from './open-checks.ts'
+import { checkBackends } from './open-checks.ts'
 import { composeReplica, type Replica, type ReplicaRole } from './compose-replica.ts'
-import { readArrival } from './history/arrival-file.ts'
-import { startUpkeep } from './operations/journal-upkeep.ts'
+import { readStartMode } from './history/start-mode.ts'
+import { startMaintenance } from './operations/journal-maintenance.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { openSharedRing } from './keys/ring-file.ts'
 import { type OpenRest, openRest, openSessions, type RestParts } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
-import { answerWhenLost } from './high-availability/answer-when-lost.ts'
+import { failFastOnLostLog } from './high-availability/fail-fast-on-lost-log.ts'
 import {
-  CentralsBoard,
+  CentralsRegistry,
   centralViews,
   leaderCheck,
   type CentralStatus,
-} from './high-availability/centrals-board.ts'
+} from './high-availability/centrals-registry.ts'
 import { HandOver } from './high-availability/hand-over.ts'
 import { holdGossipPort } from './high-availability/held-gossip-port.ts'
 import { LinkRelay } from './high-availability/link-relay.ts'
-import { demandPermissions, LogHealth } from './high-availability/log-health.ts'
+import { requirePermissions, LogHealth } from './high-availability/log-health.ts'
 import { openSharedJournal } from './high-availability/open-shared-journal.ts'
 import { reachableLink, reachableUrl } from './high-availability/reachable-addresses.ts'
-import { feedRole } from './high-availability/feed-role.ts'
+import { feedRoleMetrics } from './high-availability/role-metrics.ts'
 import { SharedAdminKey } from './high-availability/shared-admin-key.ts'
 import { SharedSignOuts } from './high-availability/shared-sign-outs.ts'
 import { SwitchingControl } from './high-availability/switching-control.ts'
 import { type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
-import { warnOfLost } from './reads/sealed-in-use.ts'
+import { warnOfUndecryptable } from './reads/sealed-in-use.ts'
 import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
 import { WriteWatch } from './operations/write-watch.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
 import { threadReaderOption } from './writes/read-in-thread.ts'
 
-/** A new cluster is born by the first claim, after a silence: until then no key opens the doors. */
-const BIRTH_POLL_MS = 50
+/** The first claim, after a lease timeout, bootstraps a new cluster. No API key works until then. */
+const BOOTSTRAP_POLL_MS = 50
 
 export interface SharedCentralOptions extends CentralOptions {
   readonly log: NatsAddress
-  /** What each server of the log may store. */
+  /** The storage limit of each journal server. */
   readonly serverBytesMax?: number
   readonly clusterKeyFile: string
-  /** Nobody chose the port of gossip: where it is taken, any free one will do. */
+  /** The gossip port is the default, so any free port will do if it is in use. */
   readonly isGossipByDefault?: boolean
-  /** Where other centrals reach REST; default: what was bound. */
+  /** The REST address for other centrals. Defaults to the bound address. */
   readonly advertiseHttp?: string
 }
 
 /**
- * Starts one of several centrals on one log. Its doors are open whatever its role is: reads and events come from what
- * it has folded, writes and agents are passed on to the leader. Resolves when the cluster is there and this central has
- * a role in it. Throws as `startCentral`, and `KONOR_JOURNAL_UNREACHABLE`, `…_DENIED`, `…_UNSAFE`.
+ * Starts one of several centrals on a shared journal. Its listeners are open in every role. It serves reads and events
+ * from its folded state, and forwards writes and agents to the leader. Resolves once the cluster exists and this
+ * central has a role. Throws like `startCentral`, plus `KONOR_JOURNAL_UNREACHABLE`, `…_DENIED` and `…_UNSAFE`.
  */
 export async function startSharedCentral(options: SharedCentralOptions): Promise<RunningCentral> {
   refuseUnreachable(options)
@@ -82,14 +82,14 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
     const service = await awaitJetStream(options.log, `konor ${options.http}`, { clock, random, logger })
     closers.push(() => service.close())
     service.watchLoss(cause => options.onDeposed?.(cause))
-    await demandPermissions(service, clock)
+    await requirePermissions(service, clock)
     const journal = await openSharedJournal(service, options, closers)
-    const isBorn = async (): Promise<boolean> => (await journal.head()).seq > 0
+    const isBootstrapped = async (): Promise<boolean> => (await journal.head()).seq > 0
     const ring = await openSharedRing(options.dataDir, options.valueKeysFile, keys.tokenSecret, {
       clock,
       random,
       reloads: options.reloads,
-      isBorn,
+      isBootstrapped,
     })
     return await new SharedCentral(options, { keys, ring, service, journal, closers }).start(close)
   } catch (thrown) {
@@ -119,7 +119,7 @@ class SharedCentral {
   readonly #writes: WriteWatch
   readonly #log: LogHealth
   readonly #switching: SwitchingControl
-  readonly #board: CentralsBoard
+  readonly #registry: CentralsRegistry
   readonly #adminKey: SharedAdminKey
   #relay: LinkRelay | undefined
   #replica: Replica | undefined
@@ -141,11 +141,11 @@ class SharedCentral {
       clock,
       logger,
       metrics: this.#metrics,
-      onDenied: () => this.#letGoIfDenied(),
+      onDenied: () => this.#stepDownIfDenied(),
     })
     this.#writes = new WriteWatch(clock, this.#metrics, () => this.#log.refusal() !== undefined)
     this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
-    this.#board = new CentralsBoard({
+    this.#registry = new CentralsRegistry({
       service,
       secret: keys.tokenSecret,
       clock,
@@ -162,7 +162,7 @@ class SharedCentral {
     closers.push(() => {
       this.#writes.stop()
       this.#log.stop()
-      this.#board.stop()
+      this.#registry.stop()
     })
   }
 
@@ -183,29 +183,29 @@ class SharedCentral {
     const name = new URL(this.#url).host
     const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
     this.#replica = replica
-    const forPeople = (leader: SealingLeader): SealingLeader => this.#forPeople(leader)
-    const handOver = new HandOver({ name, replica, board: this.#board, clock, forPeople })
+    const forUsers = (leader: SealingLeader): SealingLeader => this.#forUsers(leader)
+    const handOver = new HandOver({ name, replica, board: this.#registry, clock, forPeople: forUsers })
     this.#handOver = handOver
-    // What is under way is answered before the role ends.
+    // Finish pending requests before the role ends.
     closers.push(async () => {
-      await handOver.beforeEnding()
+      await handOver.beforeShutdown()
       await rest.close()
       await replica.close()
     })
     while (replica.view?.get(CLUSTER) === undefined) {
       if (this.#failure !== undefined) throw this.#failure
-      await new Promise<void>(resolve => void clock.startTimer(BIRTH_POLL_MS, resolve))
+      await new Promise<void>(resolve => void clock.startTimer(BOOTSTRAP_POLL_MS, resolve))
     }
     const { ring, journal } = this.#parts
     const { view } = replica
-    const upkeep = startUpkeep({
+    const maintenance = startMaintenance({
       ...this.#options,
       history: journal.history,
       leads: () => replica.role === 'leads',
     })
-    closers.push(() => upkeep.stop())
-    await this.#adminKey.keep()
-    void warnOfLost(
+    closers.push(() => maintenance.stop())
+    await this.#adminKey.update()
+    void warnOfUndecryptable(
       { view, getBlob: digest => journal.getBlob(digest) },
       new Seals(ring),
       this.#options.logger,
@@ -228,19 +228,19 @@ class SharedCentral {
       tls: this.#operations.tls,
       state: this.#view(),
       centrals: {
-        list: () => centralViews(this.#board.list(), this.#board.leader()),
-        urls: () => this.#board.urls(),
+        list: () => centralViews(this.#registry.list(), this.#registry.leader()),
+        urls: () => this.#registry.urls(),
         leads: () => this.#leads(),
-        leaderUrl: () => this.#board.leader()?.url,
+        leaderUrl: () => this.#registry.leader()?.url,
         seal: text => sealOf(this.#parts.keys, text),
         refusal: () => this.#log.refusal(),
-        handOver: (caller, to) => this.#handOver?.asked(caller, to) ?? Promise.reject(noRole()),
+        handOver: (caller, to) => this.#handOver?.request(caller, to) ?? Promise.reject(noRole()),
       },
     }
     return openRest(this.#options, parts, this.#parts.closers)
   }
 
-  /** Good at every central: the key that seals them follows from the cluster's. */
+  /** Sessions are valid at every central, because their encryption key derives from the cluster key. */
   #openSessions(): Sessions {
     const { dataDir, clock, random } = this.#options
     const { keys, service, closers } = this.#parts
@@ -259,7 +259,7 @@ class SharedCentral {
       ...this.#options,
       journal,
       name,
-      arrival: readArrival(this.#options, journal),
+      arrival: readStartMode(this.#options, journal),
       keys,
       ring,
       apiKey: await this.#adminKey.read(),
@@ -268,8 +268,8 @@ class SharedCentral {
       transport: relay.lending(createTcpTransport()),
       link: relay.address,
       ...(advertise === undefined ? {} : { advertise }),
-      addressesFor: own => this.#board.linkAddresses(own),
-      ...checkAskers(this.#options, clock),
+      addressesFor: own => this.#registry.linkAddresses(own),
+      ...checkBackends(this.#options, clock),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
       analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
       conditions: [
@@ -280,10 +280,10 @@ class SharedCentral {
       ],
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
-      leaderForPeople: leader => this.#forPeople(leader),
+      leaderForUsers: leader => this.#forUsers(leader),
       mayClaim: epoch => this.#mayClaim(name, epoch),
       healthChecks: () => this.#healthChecks(),
-      onRole: role => this.#began(role),
+      onRole: role => this.#onRoleChanged(role),
       onFailed: cause => {
         this.#failure = cause
         this.#options.onDeposed?.(cause)
@@ -291,34 +291,34 @@ class SharedCentral {
     })
   }
 
-  #forPeople(leader: SealingLeader): SealingLeader {
-    return answerWhenLost(leader, {
+  #forUsers(leader: SealingLeader): SealingLeader {
+    return failFastOnLostLog(leader, {
       isLost: () => this.#log.refusal() !== undefined,
       clock: this.#options.clock,
     })
   }
 
-  /** A central that an admin did not name leaves the lead to the one that was named. */
+  /** If an admin named a successor, the other centrals do not claim. */
   #mayClaim(name: string, epoch: number): boolean {
-    return this.#log.unable === undefined && (this.#board.successorAfter(epoch) ?? name) === name
+    return this.#log.unable === undefined && (this.#registry.successorAfter(epoch) ?? name) === name
   }
 
-  #began(role: ReplicaRole | undefined): void {
+  #onRoleChanged(role: ReplicaRole | undefined): void {
     const composed = role === 'leads' ? this.#replica?.composed : undefined
     this.#stopMetrics()
-    this.#stopMetrics = feedRole(this.#metrics, composed, () => this.#replica?.position)
+    this.#stopMetrics = feedRoleMetrics(this.#metrics, composed, () => this.#replica?.position)
     this.#adminKey.watch(role && this.#replica?.folds)
     if (role === undefined) return
     this.#roleSinceMs = this.#options.clock.wallMs()
     this.#writes.forget()
     if (composed !== undefined) this.#writes.follow(composed.leader)
     this.#switching.switched()
-    this.#board.tell()
-    // A permission may have gone while the claim was under way.
-    this.#letGoIfDenied()
+    this.#registry.broadcast()
+    // A permission may have been revoked during the claim.
+    this.#stepDownIfDenied()
   }
 
-  #letGoIfDenied(): void {
+  #stepDownIfDenied(): void {
     if (this.#log.unable === undefined) return
     this.#handOver
       ?.stepDown()
@@ -327,10 +327,13 @@ class SharedCentral {
 
   #leaderLink(): string | undefined {
     if (this.#url === undefined || this.#relay === undefined) return undefined
-    return this.#board.leaderLinkFor({ name: new URL(this.#url).host, link: this.#agentsLink(this.#relay) })
+    return this.#registry.leaderLinkFor({
+      name: new URL(this.#url).host,
+      link: this.#agentsLink(this.#relay),
+    })
   }
 
-  /** Where agents reach it. */
+  /** The address that agents connect to. */
   #agentsLink({ address }: LinkRelay): string {
     return this.#options.advertise ?? address
   }
@@ -360,10 +363,10 @@ class SharedCentral {
 
   #healthChecks() {
     const writes = this.#writes.check()
-    return [leaderCheck(this.#board), ...this.#log.checks(writes.ok), writes]
+    return [leaderCheck(this.#registry), ...this.#log.checks(writes.ok), writes]
   }
 
-  /** What rehearsals begin from: only the leader is asked for one. */
+  /** The state that rehearsals start from. Only the leader receives rehearsal requests. */
   #view() {
     const state = (): NonNullable<Replica['view']> => {
       const view = this.#replica?.view
@@ -382,7 +385,7 @@ function noRole(): KonorError {
   return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is changing its role')
 }
 
-/** For what centrals say to one another over HTTP. */
+/** Computes the HMAC for HTTP requests between centrals. */
 function sealOf({ tokenSecret }: ClusterKeys, text: string): string {
   return createHmac('sha256', tokenSecret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url')
 }

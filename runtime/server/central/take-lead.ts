@@ -1,6 +1,6 @@
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { WhyLooking } from '../../../actors/vocabulary/history.ts'
+import type { RecoveryReason } from '../../../actors/vocabulary/history.ts'
 import { pureSteps } from '../../core/leader/pure-steps.ts'
 import { createLeader } from '../../core/leader/create-leader.ts'
 import { holdLease } from '../../core/leader/lease.ts'
@@ -17,12 +17,12 @@ import type { SharedJournal } from '../../journal/shared-journal.ts'
 import { contextOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { WebhookStep } from '../../monitoring/notifications/posting-step.ts'
-import { FIRST_KEY } from './keys/admin-key.ts'
-import { startCheckpointer } from './operations/journal-upkeep.ts'
+import { ROOT_KEY_NAME } from './keys/admin-key.ts'
+import { startCheckpointer } from './operations/journal-maintenance.ts'
 import type { Closers, ComposeOptions } from './compose-options.ts'
 import { logChanges } from './operations/log-changes.ts'
 import { traceChanges } from './traces/trace-changes.ts'
-import { whyLooking } from '../../core/leader/own-history.ts'
+import { recoveryModeMessage } from '../../core/leader/own-history.ts'
 import type { CentralMember } from './membership/central-member.ts'
 import { generationsOf, groupKeys, keyStageOf } from './membership/gossip-keys.ts'
 import { detectionBoundMs } from './membership/detection-bound.ts'
@@ -31,11 +31,11 @@ import { newId } from './writes/writes-context.ts'
 import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import { exportAudit } from './operations/export-audit.ts'
 
-/** What a leader on a shared log has to hold. */
+/** The lease that a leader must hold on a shared journal. */
 export interface SharedLease {
   readonly journal: SharedJournal
   readonly leaseMs: number
-  /** Its name, which followers give out as that of the leader. */
+  /** The name that followers report for the leader. */
   readonly name: string
 }
 
@@ -51,49 +51,48 @@ export interface TakeLeadOptions {
   readonly shared: SharedLease | undefined
 }
 
-/** A leadership that is claimed, and resumes what an earlier leader owed. */
+/** A claimed leadership term, which resumes an earlier leader's pending effects. */
 export interface Leadership {
   readonly leader: RunningLeader
   readonly clusterId: string
   readonly member: CentralMember | undefined
-  /** How long it accuses nobody. */
+  /** How long the leader marks no node as suspect. */
   readonly boundMs: number
   readonly hasTakenOver: boolean
 }
 
-type Role = WhyLooking | 'take-over'
+type Role = RecoveryReason | 'take-over'
 
 /**
- * Claims the next epoch above what was folded, and resumes what an earlier leader owed. A central that only looks
- * claims as well, since it audits who reveals a value; but it joins no gossip, runs no step, and its deadlines stand
- * still.
+ * Claims the next epoch and resumes an earlier leader's pending effects. A central in recovery mode also claims,
+ * because it audits reveals of sealed values. It does not join gossip, run steps or advance deadlines.
  */
 export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   const { options, opened, postingFor, checks, closers, shared } = parts
   const { kernel, replayed } = opened
   const { journal, clock, random, logger, faults, onAppended, onRefused } = options
-  const { timeline, role, isLooking } = await beginningOf(options, kernel)
-  // The epoch follows from what is folded, and only from that.
+  const { timeline, role, isRecoveryMode } = await startModeOf(options, kernel)
+  // The epoch derives only from the folded state.
   const epoch = kernel.position.epoch + 1
-  const bornId = kernel.state.get(CLUSTER)
-  const clusterId = bornId === undefined ? newId(clock, random) : contextOf(bornId).id
+  const clusterRecord = kernel.state.get(CLUSTER)
+  const clusterId = clusterRecord === undefined ? newId(clock, random) : contextOf(clusterRecord).id
   const boot = { view: kernel.state, clusterId, timeline, epoch }
-  // Its port is bound before anything is claimed: a central that cannot open its doors deposes nobody. On a shared log
-  // it must wait: two contenders would be two members of one name and one epoch.
-  const early = shared === undefined && !isLooking ? await openMember(options, boot, closers) : undefined
+  // Bind the gossip port before claiming, so that a central that cannot listen deposes no leader. On a shared journal
+  // this must wait, or two contenders would be two members with the same name and epoch.
+  const early = shared === undefined && !isRecoveryMode ? await openMember(options, boot, closers) : undefined
   const preset = options.gossip?.preset
   const boundMs = detectionBoundMs(kernel.state, preset && { config: PRESETS[preset] })
   const stops: (() => void)[] = []
   let isDeposed = false
   const hasLost = (): boolean => isDeposed
   const seals = new Seals(options.ring ?? derivedRing(options.keys.tokenSecret))
-  // The leader before may have added a key, and what it replaced must seal nothing new.
+  // The previous leader may have added a key, and the replaced key must not seal new values.
   seals.ring.refresh()
   const leader = createLeader({
     registry: options.registry,
     kernel,
     journal,
-    clock: isLooking ? standingStill(clock) : clock,
+    clock: isRecoveryMode ? frozenClock(clock) : clock,
     random,
     logger,
     faults,
@@ -106,7 +105,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
     ...(onRefused === undefined ? {} : { onRefused }),
     onDeposed(cause) {
       isDeposed = true
-      // At once, and not when its turn comes among `closers`: no effect begins any more.
+      // Stop immediately instead of through `closers`, so that no further effect starts.
       for (const stop of stops) stop()
       if (!isKonorError(cause, 'KONOR_ENGINE_LOOKING')) logger.error({ err: cause }, 'lost leadership')
       options.onDeposed?.(cause)
@@ -122,7 +121,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
     closers.push(release)
   }
   const leadership = { leader, clusterId, boundMs, hasTakenOver: role === 'take-over' }
-  if (isLooking) return { ...leadership, member: undefined }
+  if (isRecoveryMode) return { ...leadership, member: undefined }
   logger.info(
     { cluster: clusterId, ...leader.position, replayed },
     role ? 'took over as leader' : 'became the leader',
@@ -138,27 +137,27 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
   return { ...leadership, member }
 }
 
-/** The timeline of the claim, and the role that it records, if any. */
-async function beginningOf(
+/** Returns the journal timeline for the claim, and the role that the claim records, if any. */
+async function startModeOf(
   options: ComposeOptions,
   { state, position }: OpenedKernel['kernel'],
-): Promise<{ readonly timeline: number; readonly role: Role | undefined; readonly isLooking: boolean }> {
+): Promise<{ readonly timeline: number; readonly role: Role | undefined; readonly isRecoveryMode: boolean }> {
   const timeline = Math.max(position.timeline, (await options.journal.head()).timeline)
   const role = options.arrival?.role
-  if (state.get(CLUSTER) === undefined) return { timeline, role: undefined, isLooking: false }
-  // Agents are taken over from the timelines before this one, and from no later one.
-  if (role === 'take-over') return { timeline: newTimeline(timeline, options), role, isLooking: false }
-  // A restore has begun a timeline that no record is of yet.
+  if (state.get(CLUSTER) === undefined) return { timeline, role: undefined, isRecoveryMode: false }
+  // A takeover accepts agents from earlier timelines, but not from later ones.
+  if (role === 'take-over') return { timeline: newTimeline(timeline, options), role, isRecoveryMode: false }
+  // A restore has started a timeline that has no record yet.
   const why = timeline > position.timeline ? 'restored' : role
-  return { timeline, role: why, isLooking: (why ?? whyLooking(state)) !== undefined }
+  return { timeline, role: why, isRecoveryMode: (why ?? recoveryModeMessage(state)) !== undefined }
 }
 
-/** For a journal in which no time passes: a bake time must not run out while nobody watches the nodes. */
-function standingStill(clock: Clock): Clock {
+/** A clock that stops journal time, so that a bake cannot expire while the nodes are unmonitored. */
+function frozenClock(clock: Clock): Clock {
   return { wallMs: () => clock.wallMs(), monotonicMs: () => 0, startTimer: () => () => {} }
 }
 
-/** Resumes what the state owes the world. Answers how to stop at once. */
+/** Resumes the state's pending effects. Returns a function that stops them immediately. */
 function runSteps(
   { clock, random, logger, faults, executors: around = own => own }: ComposeOptions,
   leader: RunningLeader,
@@ -177,7 +176,7 @@ function takeCheckpoints(
   { journal, logger, checkpointRecords: everyRecords, keepHistoryMs }: ComposeOptions,
   leader: RunningLeader,
   { kernel, fromSeq: lastSeq }: OpenedKernel,
-  isAlone: boolean,
+  isStandalone: boolean,
 ): () => Promise<void> {
   const checkpointer = startCheckpointer({
     leader,
@@ -190,8 +189,8 @@ function takeCheckpoints(
   })
   return async () => {
     checkpointer.stop()
-    // Another central has folded everything already, and writes wait for it.
-    if (!isAlone) return
+    // Skip the final checkpoint. Another central has already folded everything, and writes are waiting for it.
+    if (!isStandalone) return
     await checkpointer
       .take()
       .catch((cause: unknown) => logger.warn({ err: cause }, 'could not create a checkpoint at shutdown'))
@@ -220,7 +219,7 @@ async function openMember(
   return member
 }
 
-/** The first records of a leadership. Nothing is told to anybody before the first of them is durable. */
+/** Appends the first records of a term. The leader sends nothing until the first one is durable. */
 async function claim(
   leader: RunningLeader,
   clusterId: string,
@@ -233,7 +232,7 @@ async function claim(
   const mode = access === undefined ? {} : { access: { ...access } }
   await leader.submit(() => ({ input: { route: 'claim', ...system, body: { ...body, ...mode } } }))
   await arrival?.recorded()
-  const key = { id: FIRST_KEY, digest: apiKeyDigest(apiKey), scopes: ['admin'] }
+  const key = { id: ROOT_KEY_NAME, digest: apiKeyDigest(apiKey), scopes: ['admin'] }
   await leader.submit(() => ({
     input: { route: 'bootstrap', ...system, body: { id: clusterId, keys: [key], ...mode } },
   }))

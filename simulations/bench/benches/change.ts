@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import { Arrivals, connectProcesses, startWatchers, valueOf, type Watchers } from '../arrivals.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import { type Beside, type Figure, type Measured, spreadOf } from '../figure.ts'
+import { type Baseline, type Figure, type Measured, spreadOf } from '../figure.ts'
 import { type AgentProgram, startAgentProgram } from '../programs/agent.ts'
 import {
   applyManifests,
@@ -25,7 +25,7 @@ const PATH = '/bench/change'
 interface Size {
   readonly agents: number
   readonly processes: number
-  /** Changes that are not counted: it takes some until Node has compiled the code that they run. */
+  /** Changes that are not counted, because the JIT needs them to warm up. */
   readonly warmUp: number
   /** The goal, as a multiple of etcd's time. */
   readonly atMost: number
@@ -46,7 +46,6 @@ interface Fleet {
   readonly size: Size
   readonly central: CentralProgram
   readonly agents: readonly AgentProgram[]
-  /** Tells when a job has ended, by its id. */
   readonly ended: Arrivals
 }
 
@@ -68,7 +67,7 @@ export const changeBench: Bench = {
         figures.push(...(await sizeFigures(fleet)))
       }
       await Promise.all([...fleet.agents, fleet.central].map(({ program }) => program.stop()))
-      context.say(`measured: ${size.processes} processes`)
+      context.log(`measured: ${size.processes} processes`)
     }
     return figures
   },
@@ -77,7 +76,7 @@ export const changeBench: Bench = {
 interface Changes {
   readonly ours: readonly ChangeTimes[]
   readonly etcd: Measured | undefined
-  /** Processor time of one change, in central and in one agent. */
+  /** CPU time per change, in central and in one agent. */
   readonly centralMs: number
   readonly agentMs: number
 }
@@ -116,7 +115,7 @@ async function measureChanges(
   }
 }
 
-/** Writes a new value and waits until every connection has swapped and the job has ended. */
+/** Writes a new value and waits until every client has swapped and the job has ended. */
 async function changeOnce({ central, ended }: Fleet, swapped: Arrivals, value: string): Promise<ChangeTimes> {
   const allSwapped = swapped.all(value)
   const startMs = performance.now()
@@ -129,7 +128,7 @@ async function changeOnce({ central, ended }: Fleet, swapped: Arrivals, value: s
 
 function changeFigures(size: Size, how: string, { ours, etcd, centralMs, agentMs }: Changes): Figure[] {
   const named = (name: string): string => `${size.agents} × ${size.processes / size.agents}: ${name}${how}`
-  const beside: { beside?: Beside } =
+  const beside: { beside?: Baseline } =
     etcd === undefined ? {} : { beside: { name: 'etcd put → last watcher', ...etcd } }
   const figure = (name: string, pick: (times: ChangeTimes) => number): Figure => ({
     name: named(name),

@@ -4,17 +4,17 @@ import { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { applyManifests, createToken, groupManifests, untilServed } from '../programs/central.ts'
-import { saidAfter, startCentralScript } from '../programs/central-script.ts'
+import { queryScript, startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
 
-/** The first agents also pay for code and pools that are there once: they are not counted. */
+/** The first agents are not counted, because they also pay one-time costs for code and pools. */
 const WARMUP_AGENTS = 100
 const AGENTS = 1_000
 const GROUP = 'crowd'
 const PATH = '/bench/crowd'
-const PATIENCE_MS = 180_000
+const JOIN_TIMEOUT_MS = 180_000
 
-interface Weight {
+interface MemoryUsage {
   readonly rss: number
   readonly heapUsed: number
   readonly external: number
@@ -29,15 +29,15 @@ export const crowdBench: Bench = {
     const token = await createToken(http, GROUP, WARMUP_AGENTS + AGENTS)
     await joinCrowd(context, 'early', WARMUP_AGENTS, token)
     await changeAll(http, WARMUP_AGENTS, 'first change')
-    const before = await saidAfter<Weight>(program, 'weigh')
+    const before = await queryScript<MemoryUsage>(program, 'weigh')
     const startMs = performance.now()
     await joinCrowd(context, 'late', AGENTS, token)
     const joinSeconds = (performance.now() - startMs) / 1_000
-    context.say(`${AGENTS} agents joined in ${joinSeconds.toFixed(1)} s`)
-    const after = await saidAfter<Weight>(program, 'weigh')
+    context.log(`${AGENTS} agents joined in ${joinSeconds.toFixed(1)} s`)
+    const after = await queryScript<MemoryUsage>(program, 'weigh')
     const changeMs = await changeAll(http, WARMUP_AGENTS + AGENTS, 'second change')
     return [
-      ...weightFigures(before, after, await saidAfter<Weight>(program, 'weigh')),
+      ...memoryFigures(before, after, await queryScript<MemoryUsage>(program, 'weigh')),
       { name: 'agent joins', unit: '/s', ours: { value: AGENTS / joinSeconds } },
       {
         name: `one change, until applied by ${WARMUP_AGENTS + AGENTS} agents`,
@@ -49,8 +49,8 @@ export const crowdBench: Bench = {
   },
 }
 
-function weightFigures(before: Weight, joined: Weight, changed: Weight): Figure[] {
-  const figure = (name: string, what: keyof Weight, last: Weight): Figure => ({
+function memoryFigures(before: MemoryUsage, joined: MemoryUsage, changed: MemoryUsage): Figure[] {
+  const figure = (name: string, what: keyof MemoryUsage, last: MemoryUsage): Figure => ({
     name,
     unit: 'kB',
     ours: { value: (last[what] - before[what]) / AGENTS / 1_000 },
@@ -71,10 +71,10 @@ function weightFigures(before: Weight, joined: Weight, changed: Weight): Figure[
 async function joinCrowd(context: BenchContext, prefix: string, count: number, token: string): Promise<void> {
   const script = fileURLToPath(new URL('../programs/crowd.js', import.meta.url))
   const crowd = new ChildProgram(context, process.execPath, [script, prefix, String(count), token])
-  await crowd.waitForOutput(/^up$/m, { timeoutMs: PATIENCE_MS })
+  await crowd.waitForOutput(/^up$/m, { timeoutMs: JOIN_TIMEOUT_MS })
 }
 
-/** One change, until every node has applied it. */
+/** Returns the time until every node has applied one change. */
 async function changeAll(http: HttpClient, nodes: number, value: string): Promise<number> {
   const startMs = performance.now()
   expectStatus(await http.send('PUT', `/api/v1/config${PATH}/key`, { value }, { prefer: 'wait=60' }), 200)

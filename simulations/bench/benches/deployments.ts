@@ -3,7 +3,7 @@ import { chromium } from 'playwright-core'
 import type { DeploymentsView } from '../../../runtime/core/contract/deployment-views.ts'
 import type { DependenciesView } from '../../../runtime/core/contract/platform-views.ts'
 import { pictureOf } from '../../../runtime/core/drawing/dependency-picture.ts'
-import { placeHere } from '../../../runtime/core/drawing/lay-out-here.ts'
+import { layOutGraph } from '../../../runtime/core/drawing/lay-out-in-process.ts'
 import { svgFile } from '../../../runtime/core/drawing/shapes.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
@@ -17,7 +17,7 @@ import { signedIn } from './inspector.ts'
 
 const DEPLOYMENTS = 10_000
 const ROUNDS = 9
-const QUESTIONS = {
+const QUERIES = {
   'the first 50, unhealthy first, with counts': 'deployments?sort=trouble&limit=50',
   'by state, offer and path': 'deployments?state=failed&uses=route&below=/shop&limit=50',
   'by text search': 'deployments?search=billing+service-29&limit=50',
@@ -33,19 +33,20 @@ export const deploymentsBench: Bench = {
   isOnlyByName: true,
   async run(context) {
     const dataDir = tempDir(context)
-    // It makes the cluster and its key.
+    // The first start creates the cluster and its key.
     await (await startCentralProgram(context, { dataDir })).program.stop()
     await makeDeployments(context, dataDir, DEPLOYMENTS)
     const central = await startCentralProgram(context, { dataDir })
-    const ask = async (route: string) => expectStatus(await central.http.send('GET', `/api/v1/${route}`), 200)
-    const { counts } = (await ask('deployments?limit=1')) as DeploymentsView
-    const graph = (await ask('dependencies')) as DependenciesView
-    context.say(`${JSON.stringify(counts)}, ${graph.edges.length} references`)
+    const query = async (route: string) =>
+      expectStatus(await central.http.send('GET', `/api/v1/${route}`), 200)
+    const { counts } = (await query('deployments?limit=1')) as DeploymentsView
+    const graph = (await query('dependencies')) as DependenciesView
+    context.log(`${JSON.stringify(counts)}, ${graph.edges.length} references`)
     const figures: Figure[] = []
-    for (const [name, route] of Object.entries(QUESTIONS)) figures.push(await timed(name, () => ask(route)))
+    for (const [name, route] of Object.entries(QUERIES)) figures.push(await timed(name, () => query(route)))
     const drawn = await timed('the whole graph, collapsed, laid out and rendered as SVG', () => {
       const picture = pictureOf(graph)
-      return svgFile(picture.shapes(placeHere(picture.graph)))
+      return svgFile(picture.shapes(layOutGraph(picture.graph)))
     })
     return [...figures, drawn, ...(await inBrowser(context, central))]
   },
@@ -59,7 +60,7 @@ async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram)
   const page = await signedIn(browser, url, apiKey)
   const opened = (address: string, selector: string) => async () => {
     await page.goto(`${url}${address}`)
-    // The page looks in each frame: a locator would look ever more seldom, and add its own wait.
+    // Poll in every frame. A locator would back off and add its own delay.
     await page.evaluate(`new Promise(resolve => {
       const look = () => (document.querySelector('${selector}') ? resolve() : requestAnimationFrame(look))
       look()

@@ -9,7 +9,7 @@ import { type Figure, type Measured, spreadOf } from '../figure.ts'
 const FLOOR_WRITES = 1_000
 const FLOOR_BYTES = 1_024
 
-/** The floor of everything that must be durable: 1 KiB written to a file that is there, and synced. */
+/** Measures the lower bound of any durable write: 1 KiB written to an existing file and synced. */
 export async function measureSyncFloor(context: BenchContext): Promise<Measured> {
   const handle = await open(join(tempDir(context), 'floor'), 'w')
   const bytes = Buffer.alloc(FLOOR_BYTES, 7)

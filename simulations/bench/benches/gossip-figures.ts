@@ -1,12 +1,12 @@
 import { DETECTION_GOALS, type DetectionRow, SPREAD_GOALS } from '../../gossip/detection-table.ts'
 import type { LifeguardRow } from '../../gossip/lifeguard-table.ts'
-import type { Beside, Figure, Goal } from '../figure.ts'
+import type { Baseline, Figure, Goal } from '../figure.ts'
 
 const PEER = 'memberlist, model'
-/** What serf's page plots its curves to. */
+/** The fraction up to which serf's convergence simulator plots its curves. */
 const SERF_FRACTION = 0.9999
 
-/** The rows of one size: ours beside the model of memberlist. */
+/** Returns the rows for one cluster size, with the memberlist model as the baseline. */
 export function detectionFigures(
   ours: Readonly<Record<'lan' | 'safe' | 'fast', DetectionRow>>,
   peer: DetectionRow,
@@ -14,7 +14,7 @@ export function detectionFigures(
   const { lan, safe, fast } = ours
   const { members } = peer
   const of = `N = ${members.toLocaleString('en')}:`
-  const dead: Beside = { name: PEER, value: peer.firstDeadMeanMs, p99: peer.firstDeadP99Ms }
+  const dead: Baseline = { name: PEER, value: peer.firstDeadMeanMs, p99: peer.firstDeadP99Ms }
   const death = (row: DetectionRow, goals: readonly Goal[]): Figure => ({
     name: `${of} first death, ${row.protocol}`,
     unit: 'ms',
@@ -91,10 +91,10 @@ function detectionGoals(preset: 'lan' | 'fast', members: number): Goal[] {
   ]
 }
 
-/** Members that stand still, by the paper's grid: no Lifeguard, Lifeguard, ours. */
+/** Returns the rows for stalled members on the Lifeguard paper's grid: plain SWIM, Lifeguard and ours. */
 export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: LifeguardRow): Figure[] {
-  const besideSwim: Beside = { name: 'SWIM, model', value: swim.falseDeaths }
-  const besideLifeguard = (value: number, p99?: number): Beside => ({
+  const swimBaseline: Baseline = { name: 'SWIM, model', value: swim.falseDeaths }
+  const lifeguardBaseline = (value: number, p99?: number): Baseline => ({
     name: 'Lifeguard, model',
     value,
     ...(p99 === undefined ? {} : { p99 }),
@@ -104,7 +104,7 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
       name: 'stalls: false deaths, Lifeguard, model',
       unit: 'deaths',
       ours: { value: lifeguard.falseDeaths },
-      beside: besideSwim,
+      beside: swimBaseline,
       goals: [{ of: 'ratio', atMost: 0.02 }],
       note: `members that never stalled but were declared dead by any member, ${lan.runs} runs each`,
     },
@@ -112,7 +112,7 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
       name: 'stalls: false deaths, lan',
       unit: 'deaths',
       ours: { value: lan.falseDeaths },
-      beside: besideSwim,
+      beside: swimBaseline,
       goals: [{ of: 'ratio', atMost: 0.01 }],
     },
     {
@@ -126,7 +126,7 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
       name: 'stalls: first death of a stalled member, lan',
       unit: 'ms',
       ours: { value: lan.firstDeadMedianMs, p99: lan.firstDeadP99Ms },
-      beside: besideLifeguard(lifeguard.firstDeadMedianMs, lifeguard.firstDeadP99Ms),
+      beside: lifeguardBaseline(lifeguard.firstDeadMedianMs, lifeguard.firstDeadP99Ms),
       goals: [{ of: 'ratio', atMost: 1 }],
       note: `in ${lan.detected} runs (Lifeguard, which waits longer: ${lifeguard.detected})`,
     },
@@ -134,7 +134,7 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
       name: 'stalls: total traffic, lan',
       unit: 'MB',
       ours: { value: lan.megabytes },
-      beside: besideLifeguard(lifeguard.megabytes),
+      beside: lifeguardBaseline(lifeguard.megabytes),
       note: 'Konorkestra signs refutations: the signature takes 96 of their 119 bytes',
     },
   ]
@@ -142,12 +142,13 @@ export function gridFigures(swim: LifeguardRow, lifeguard: LifeguardRow, lan: Li
 
 const GOSSIP_INTERVAL_MS = 200
 const FANOUT = 3
-/** Of the messages of a round so many count: the others tell what is known. */
+/** The share of a round's messages that are effective. The rest are redundant. */
 const EFFECT = 0.5
 
 /**
- * Time until `fraction` of `members` know, by the formula of serf's convergence simulator at memberlist's LAN
- * settings: each round reaches 1 / (1 + (N + 1) · e^(-β x)) of them after x rounds, β = fanout · (1 - loss) · 0.5.
+ * Returns the time until `fraction` of `members` have an update, by the formula of serf's convergence simulator with
+ * memberlist's LAN settings. After x rounds the share is 1 / (1 + (N + 1) · e^(-β x)), where β = fanout · (1 - loss) ·
+ * 0.5.
  */
 function serfSpreadMs(members: number, fraction: number, loss = 0): number {
   const perRound = FANOUT * (1 - loss) * EFFECT

@@ -2,7 +2,7 @@ import { type Duel, duel, type DuelSide } from '../../gossip-lab/duel.ts'
 import type { KillRound } from '../../gossip-lab/kill-rounds.ts'
 import type { Rate } from '../../gossip-lab/usage.ts'
 import type { Bench } from '../bench.ts'
-import { type Beside, type Figure, type Goal, meanOf } from '../figure.ts'
+import { type Baseline, type Figure, type Goal, meanOf } from '../figure.ts'
 
 const KILLS = 20
 const IDLE_MS = 60_000
@@ -26,7 +26,7 @@ export const gossipUdpBench: Bench = {
     const figures: Figure[] = []
     for (const size of SIZES) {
       const options = { members: size.members, kills: KILLS, idleMs: IDLE_MS, preset: 'lan' } as const
-      figures.push(...figuresOf(size, await duel(context, options, context.say)))
+      figures.push(...figuresOf(size, await duel(context, options, context.log)))
     }
     return figures
   },
@@ -37,7 +37,7 @@ function figuresOf(size: Size, { ours, serf }: Duel): Figure[] {
     name: `${size.members}: ${what}, mean`,
     unit: 'ms',
     ours: meanOf(ours.rounds.map(pick)),
-    ...besideOf(peer, side => meanOf(side.rounds.map(pick))),
+    ...baselineOf(peer, side => meanOf(side.rounds.map(pick))),
     goals: peer === undefined ? goals.filter(({ of }) => of !== 'ratio') : goals,
   })
   const [meanMs, p99Ms] = size.firstMs
@@ -69,7 +69,7 @@ function idleFigures({ members }: Size, ours: DuelSide, serf: DuelSide | undefin
     name: `${members}: ${what}, per member, idle`,
     unit,
     ours: { value: pick(idle) },
-    ...besideOf(serf, side => ({ value: side.idle === undefined ? Number.NaN : pick(side.idle) })),
+    ...baselineOf(serf, side => ({ value: side.idle === undefined ? Number.NaN : pick(side.idle) })),
     goals: serf === undefined ? goals.filter(({ of }) => of !== 'ratio') : goals,
   })
   return [
@@ -79,9 +79,9 @@ function idleFigures({ members }: Size, ours: DuelSide, serf: DuelSide | undefin
   ]
 }
 
-function besideOf(
+function baselineOf(
   side: DuelSide | undefined,
-  measure: (side: DuelSide) => Omit<Beside, 'name'>,
-): { readonly beside?: Beside } {
+  measure: (side: DuelSide) => Omit<Baseline, 'name'>,
+): { readonly beside?: Baseline } {
   return side === undefined ? {} : { beside: { name: side.name, ...measure(side) } }
 }

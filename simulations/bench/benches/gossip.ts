@@ -6,7 +6,7 @@ import type { Figure } from '../figure.ts'
 import { runExperiments } from '../programs/run-experiments.ts'
 import { detectionFigures, gridFigures } from './gossip-figures.ts'
 
-/** Seeds for each size: fewer where one run takes long, which makes its 99th percentile no more than its worst. */
+/** Seeds per size. Slow sizes get fewer, so their 99th percentile is just the worst run. */
 const SIZES: readonly (readonly [members: number, seeds: number])[] = [
   [10, 1_000],
   [100, 1_000],
@@ -49,7 +49,7 @@ export const gossipLargeBench: Bench = {
   run: async context => [...(await measureSize(context, ...LARGE)), await measureLoss(context, 0.25, 1)],
 }
 
-/** Seeds that no parameter was chosen by: their series is the benchmark's own. */
+/** Uses its own series of seeds, which no parameter was tuned on. */
 async function measureSize(context: BenchContext, members: number, seeds: number): Promise<Figure[]> {
   const measure = async (protocol: string): Promise<DetectionRow> => {
     const experiments = Array.from({ length: seeds }, (_, run): Experiment => {

@@ -1,6 +1,6 @@
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
-import { saidAfter, startCentralScript } from '../programs/central-script.ts'
+import { queryScript, startCentralScript } from '../programs/central-script.ts'
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
 
@@ -12,16 +12,16 @@ const ROUNDS = 3
 const WRITES_PER_ROUND = 300
 const WAIT = { prefer: 'wait=60' }
 
-/** Processor time of central: all of it, and the most in one turn of its event loop, in which it answers nobody. */
-interface Spent {
+/** Central's CPU time: the total, and the longest event loop turn, during which it serves no requests. */
+interface CpuTime {
   readonly totalMs: number
   readonly longestMs: number
 }
 
 interface Fleet {
   readonly http: HttpClient
-  /** What central spends while `work` is done. */
-  spentOn(work: () => Promise<void>): Promise<Spent>
+  /** Measures central's CPU time during `work`. */
+  spentOn(work: () => Promise<void>): Promise<CpuTime>
 }
 
 export const growthBench: Bench = {
@@ -46,8 +46,8 @@ export const growthBench: Bench = {
   },
 }
 
-function wideFigures(wide: Spent, widest: Spent): Figure[] {
-  const figure = (name: string, what: keyof Spent): Figure => ({
+function wideFigures(wide: CpuTime, widest: CpuTime): Figure[] {
+  const figure = (name: string, what: keyof CpuTime): Figure => ({
     name,
     unit: 'ms',
     ours: { value: widest[what] },
@@ -60,12 +60,12 @@ function wideFigures(wide: Spent, widest: Spent): Figure[] {
   ]
 }
 
-/** The centrals take turns, so that each meets the same load of the machine. The first round warms them up. */
+/** Alternates between the centrals so that each sees the same machine load. The first round is a warm-up. */
 async function mediansOf(
   fleets: readonly Fleet[],
   work: (http: HttpClient, round: number) => Promise<void>,
-): Promise<Spent[]> {
-  const rounds = fleets.map((): Spent[] => [])
+): Promise<CpuTime[]> {
+  const rounds = fleets.map((): CpuTime[] => [])
   for (let round = 0; round <= ROUNDS; round++) {
     for (const [index, fleet] of fleets.entries()) {
       const spent = await fleet.spentOn(() => work(fleet.http, round))
@@ -73,7 +73,7 @@ async function mediansOf(
     }
   }
   return rounds.map(all => {
-    const median = (what: keyof Spent): number =>
+    const median = (what: keyof CpuTime): number =>
       quantile(
         all.map(one => one[what]),
         0.5,
@@ -94,7 +94,7 @@ async function changeSharedSet(http: HttpClient, round: number): Promise<void> {
   expectStatus(await http.send('PUT', '/api/v1/config/shared/level', { value: round }, WAIT), 200)
 }
 
-/** A central with groups that each layer the shared set and one of their own: no two have the same bundle. */
+/** Starts a central whose groups each layer the shared ConfigSet and their own, so that all bundles differ. */
 async function startFleet(context: BenchContext, groups: number): Promise<Fleet> {
   const { program, http } = await startCentralScript(context, 'timed-central.js')
   await apply(http, [setOf('/shared', { level: 'first' })])
@@ -115,13 +115,13 @@ async function startFleet(context: BenchContext, groups: number): Promise<Fleet>
       ]),
     )
   }
-  context.say(`${groups} groups are declared`)
+  context.log(`${groups} groups are declared`)
   return {
     http,
     async spentOn(work) {
-      await saidAfter<Spent>(program, 'spent')
+      await queryScript<CpuTime>(program, 'spent')
       await work()
-      return saidAfter<Spent>(program, 'spent')
+      return queryScript<CpuTime>(program, 'spent')
     },
   }
 }

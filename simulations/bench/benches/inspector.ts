@@ -1,6 +1,6 @@
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { startCheckpointer } from '../../../runtime/server/central/operations/journal-upkeep.ts'
-import { TestEngine, declare } from '../../../runtime/core/leader/engine.test.kit.ts'
+import { startCheckpointer } from '../../../runtime/server/central/operations/journal-maintenance.ts'
+import { TestCore, declare } from '../../../runtime/core/leader/core.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
 import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
@@ -13,9 +13,9 @@ import { startCentralProgram } from '../programs/central.ts'
 const NODES = 10_000
 const GROUPS = 10
 const EVENTS = 50_000
-/** Parts of a group that join side by side. */
-const CREWS = 50
-/** What somebody clicks on, one after the other, and again. */
+/** The number of batches in which a group's nodes join concurrently. */
+const JOIN_BATCHES = 50
+/** The sections that the benchmark clicks through in each round. */
 const PATHS = ['Nodes', 'Groups', 'Jobs', 'Overview', 'Actors', 'Policies', 'Config', 'Audit'] as const
 const ROUNDS = 25
 
@@ -25,7 +25,7 @@ export const inspectorBench: Bench = {
   isOnlyByName: true,
   async run(context) {
     const dataDir = tempDir(context)
-    // It makes the cluster and its key.
+    // The first start creates the cluster and its key.
     await (await startCentralProgram(context, { dataDir })).program.stop()
     const events = await fillJournal(context, dataDir)
     const { path } = await needSystemProgram('chromium')
@@ -50,7 +50,7 @@ export const inspectorBench: Bench = {
       }
       heaps.push(await heldBytes())
       const heldMb = ((heaps.at(-1) ?? 0) / 1e6).toFixed(1)
-      context.say(`round ${round + 1}: ${took.join(', ')} ms, page memory ${heldMb} MB`)
+      context.log(`round ${round + 1}: ${took.join(', ')} ms, page memory ${heldMb} MB`)
     }
     const note = `${NODES} nodes, ${events} events in the journal`
     return [
@@ -75,39 +75,39 @@ export const inspectorBench: Bench = {
   },
 }
 
-/** Nodes join, take a revision, go away and come back: what a fleet leaves in a journal. */
+/** Fills the journal as a fleet would: nodes join, apply a revision, go offline and return. */
 async function fillJournal(context: BenchContext, dataDir: string): Promise<number> {
   const journal = await SqliteJournal.open(dataDir)
-  const engine = await TestEngine.start(journal)
+  const core = await TestCore.start(journal)
   let events = 0
-  engine.leader.onFolded(({ outputs }) => void (events += outputs.length))
+  core.leader.onFolded(({ outputs }) => void (events += outputs.length))
   for (let group = 0; group < GROUPS; group++) {
     const name = `g${group}`
-    await engine.apply(declare('one', 'eventual', `/${name}`, name))
+    await core.apply(declare('one', 'eventual', `/${name}`, name))
     const nodes = nodesOf(group)
-    const crews = Array.from({ length: CREWS }, (_, crew) =>
-      nodes.filter((_, index) => index % CREWS === crew),
+    const batches = Array.from({ length: JOIN_BATCHES }, (_, batch) =>
+      nodes.filter((_, index) => index % JOIN_BATCHES === batch),
     )
-    // At once, so that they share the writes of the disk.
+    // Run concurrently so that they share disk writes.
     await Promise.all(
-      crews.map(async crew => {
-        await engine.join(name, ...crew)
-        await engine.applied(name, 1, ...crew)
+      batches.map(async batch => {
+        await core.join(name, ...batch)
+        await core.applied(name, 1, ...batch)
       }),
     )
-    context.say(`${(group + 1) * nodes.length} nodes have joined`)
+    context.log(`${(group + 1) * nodes.length} nodes have joined`)
   }
   for (let turn = 0; events < EVENTS; turn++) {
     const nodes = nodesOf(turn % GROUPS)
-    await engine.liveness('offline', ...nodes)
-    await engine.liveness('alive', ...nodes)
-    context.say(`${events} events`)
+    await core.liveness('offline', ...nodes)
+    await core.liveness('alive', ...nodes)
+    context.log(`${events} events`)
   }
-  await engine.quiet()
-  const { leader, kernel } = engine
-  // As a central leaves one when it ends: the next one need not fold all of this first.
+  await core.quiet()
+  const { leader, kernel } = core
+  // Take a checkpoint as a stopping central does, so that the next one need not replay the whole journal.
   await startCheckpointer({ leader, state: kernel.state, journal, logger: silentLogger, lastSeq: 0 }).take()
-  await engine.stop()
+  await core.stop()
   await journal.close()
   return events
 }
@@ -125,7 +125,7 @@ export async function signedIn(browser: Browser, url: string, apiKey: string): P
   return page
 }
 
-/** From the click to the first frame in which the page is another one, as the browser itself tells it. */
+/** Measures the time from a click to the first frame of the new page, as reported by the browser. */
 async function click(page: Page, name: string): Promise<number> {
   const ms = await page.evaluate<number>(`new Promise(resolve => {
     const link = [...document.querySelectorAll('nav li a')].find(one => one.textContent === ${JSON.stringify(name)})

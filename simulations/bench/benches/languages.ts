@@ -18,7 +18,7 @@ const PATH = '/bench/languages'
 interface Subject {
   readonly name: string
   readonly program: ClientProgram
-  readonly heardMs: number[]
+  readonly latenciesMs: number[]
 }
 
 export const languagesBench: Bench = {
@@ -29,18 +29,18 @@ export const languagesBench: Bench = {
     const { subjects, http } = await startSubjects(context)
     const figures: Figure[] = []
     for (const { name, program } of subjects) {
-      const nanoseconds = Number(await program.ask(`time ${GETS}`))
+      const nanoseconds = Number(await program.request(`time ${GETS}`))
       figures.push({ name: `${name}: get`, unit: 'µs', ours: { value: nanoseconds / 1_000 } })
     }
     for (let turn = -WARMUP_CHANGES; turn < CHANGES; turn++) await changeOnce(http, subjects, turn)
-    for (const { name, heardMs } of subjects)
+    for (const { name, latenciesMs: heardMs } of subjects)
       figures.push({ name: `${name}: PUT → its listener`, unit: 'ms', ours: spreadOf(heardMs) })
-    for (const subject of subjects) figures.push(...(await leftovers(context, subject)))
+    for (const subject of subjects) figures.push(...(await leakFigures(context, subject)))
     return figures
   },
 }
 
-/** A process of each language at one agent. */
+/** Starts one process per language on one agent. */
 async function startSubjects(
   context: BenchContext,
 ): Promise<{ subjects: readonly Subject[]; http: HttpClient }> {
@@ -53,37 +53,37 @@ async function startSubjects(
   await untilServed(http, GROUP, 1)
   const subjects: Subject[] = []
   for (const language of LANGUAGES) {
-    // Tests tell the JVM not to make the program fast; here it should be.
+    // Tests disable JVM optimizations, but the benchmark needs them.
     const command = language.command.filter(part => !part.startsWith('-XX:'))
     const name = language.name.toLowerCase().replaceAll(' ', '-')
     const program = await ClientProgram.start(context, { ...language, command }, agent.socketPath, name)
-    await program.hear()
-    subjects.push({ name: language.name, program, heardMs: [] })
+    await program.readLine()
+    subjects.push({ name: language.name, program, latenciesMs: [] })
   }
   return { subjects, http }
 }
 
 async function changeOnce(http: HttpClient, subjects: readonly Subject[], turn: number): Promise<void> {
   const value = `turn-${turn}`
-  const heard = subjects.map(async ({ program, heardMs }) => {
-    const { text, atMs } = await program.askTimed('hear')
+  const received = subjects.map(async ({ program, latenciesMs: heardMs }) => {
+    const { text, atMs } = await program.requestTimed('hear')
     if (text !== value) throw new Error(`expected ${value}, received ${text}`)
     if (turn >= 0) heardMs.push(atMs - startMs)
   })
   const startMs = performance.now()
   expectStatus(await http.send('PUT', `/api/v1/config${PATH}/turn`, { value }, { prefer: 'wait=30' }), 200)
-  await Promise.all(heard)
+  await Promise.all(received)
 }
 
-/** Threads and open files after many connects, more than before them. */
-async function leftovers(context: BenchContext, { name, program }: Subject): Promise<Figure[]> {
-  await program.ask('connect 100')
+/** Measures the threads and open files that many connects leak. */
+async function leakFigures(context: BenchContext, { name, program }: Subject): Promise<Figure[]> {
+  await program.request('connect 100')
   const before = countsOf(program.pid)
   const startMs = performance.now()
-  await program.askTimed(`connect ${CONNECTS}`, { timeoutMs: CONNECTS_TIMEOUT_MS })
+  await program.requestTimed(`connect ${CONNECTS}`, { timeoutMs: CONNECTS_TIMEOUT_MS })
   const eachMs = (performance.now() - startMs) / CONNECTS
   const after = countsOf(program.pid)
-  context.say(
+  context.log(
     `${name}: threads ${before.threads} → ${after.threads}, open files ${before.files} → ${after.files}`,
   )
   return [

@@ -12,7 +12,7 @@ export const logBench: Bench = {
   async run(context) {
     const { path, missing } = await needSystemProgram('nats-server')
     if (path === undefined) {
-      context.say(missing)
+      context.log(missing)
       return []
     }
     const { url } = await startNats(context, path, REPLICAS)

@@ -1,5 +1,5 @@
 import { chromium, type Page } from 'playwright-core'
-import type { CourseView } from '../../../runtime/core/contract/course-views.ts'
+import type { RolloutTimelineView } from '../../../runtime/core/contract/timeline-views.ts'
 import { startFleet } from '../../browser/fleet.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
@@ -21,10 +21,10 @@ export const mapBench: Bench = {
     await fleet.promote()
     await fleet.promote()
     const startMs = performance.now()
-    let course: CourseView
-    do course = await fleet.ask<CourseView>('GET', 'groups/checkout/revisions/2/course')
-    while (course.isPartial)
-    const courseMs = performance.now() - startMs
+    let timeline: RolloutTimelineView
+    do timeline = await fleet.request<RolloutTimelineView>('GET', 'groups/checkout/revisions/2/course')
+    while (timeline.isPartial)
+    const timelineMs = performance.now() - startMs
     const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
     context.teardown(() => browser.close())
     const page = await signedIn(browser, fleet.control.url, fleet.control.apiKey())
@@ -34,7 +34,7 @@ export const mapBench: Bench = {
       await page.getByRole('navigation').getByRole('link', { name: 'Policies' }).click()
       await page.getByRole('heading', { name: 'Policies', level: 1 }).waitFor()
     }
-    context.say(`the map after ${maps.map(ms => ms.toFixed(0)).join(', ')} ms`)
+    context.log(`the map after ${maps.map(ms => ms.toFixed(0)).join(', ')} ms`)
     const note = `${NODES} nodes, with the rollout at 50%`
     return [
       {
@@ -46,14 +46,14 @@ export const mapBench: Bench = {
       {
         name: 'rollout timeline, first request',
         unit: 'ms',
-        ours: { value: courseMs },
+        ours: { value: timelineMs },
         note,
       },
     ]
   },
 }
 
-/** From the click to the frame after the first one that has cells. */
+/** Measures the time from the click to the frame after the first one with cells. */
 function untilMap(page: Page): Promise<number> {
   return page.evaluate<number>(`new Promise(resolve => {
     const began = performance.now()

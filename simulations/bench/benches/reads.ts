@@ -2,7 +2,7 @@ import type { Etcd3 } from 'etcd3'
 import { performance } from 'node:perf_hooks'
 import { benchSocket } from '../../../agent/sdk/socket.bench.ts'
 import type { Bench } from '../bench.ts'
-import { type Beside, spreadOf } from '../figure.ts'
+import { type Baseline, spreadOf } from '../figure.ts'
 import { startEtcd } from '../programs/etcd.ts'
 
 const ETCD_WARMUP = 500
@@ -15,9 +15,9 @@ export const readsBench: Bench = {
     const etcd = await startEtcd(context)
     const before = etcd === undefined ? [] : await etcdGetsUs(etcd)
     const { socketGetMicroseconds, sdkGetsPerSecond, sdkGetMicroseconds } = await benchSocket()
-    // Half before and half after: a machine that is slower for a while is so for both.
+    // Sample etcd before and after, so that a temporary slowdown of the machine affects both sides.
     const etcdUs = etcd === undefined ? [] : [...before, ...(await etcdGetsUs(etcd))]
-    const beside: { beside?: Beside } =
+    const beside: { beside?: Baseline } =
       etcd === undefined ? {} : { beside: { name: 'etcd get', ...spreadOf(etcdUs) } }
     return [
       {

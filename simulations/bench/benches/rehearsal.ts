@@ -3,50 +3,50 @@ import { loadavg } from 'node:os'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
-import { contains, isTypical, runsAlike, SLACK_MS } from '../rehearsal/contains.ts'
-import { type Played, playTrial, SEEDS } from '../rehearsal/play-trial.ts'
+import { contains, isTypical, matchingRuns, SLACK_MS } from '../rehearsal/contains.ts'
+import { type TrialResult, runTrial, SEEDS } from '../rehearsal/play-trial.ts'
 import { startRealCluster } from '../rehearsal/real-cluster.ts'
 import { drawTrials } from '../rehearsal/trials.ts'
 
 const TRIALS = 20
 const CONTAINED_MIN = 19
 
-/** Whether `konor rehearse` is right: each change is rehearsed, and then rolled out with the same faults. */
+/** Validates `konor rehearse`: each change is rehearsed and then rolled out with the same faults. */
 export const rehearsalBench: Bench = {
   name: 'rehearsal',
   about: 'twenty real rollouts with faults drawn from a seed, compared with what konor rehearse predicted',
   isOnlyByName: true,
   async run(context) {
     const seed = process.env['KONOR_BENCH_SEED'] ?? String(randomInt(1_000_000))
-    context.say(`KONOR_BENCH_SEED=${seed}`)
+    context.log(`KONOR_BENCH_SEED=${seed}`)
     const cluster = await startRealCluster(context)
-    const all: Played[] = []
+    const all: TrialResult[] = []
     const loads: number[] = []
     for (const [round, trial] of drawTrials(seed, TRIALS).entries()) {
-      const played = await playTrial(context, cluster, trial, round)
+      const played = await runTrial(context, cluster, trial, round)
       all.push(played)
       loads.push(loadavg()[0] ?? 0)
-      context.say(lineOf(played))
+      context.log(lineOf(played))
     }
     return figuresOf(all, loads)
   },
 }
 
-function lineOf({ trial, report, outcome }: Played): string {
+function lineOf({ trial, report, outcome }: TrialResult): string {
   const seconds = (ms: number): string => (ms / 1_000).toFixed(1)
   const { end, reason, endMs } = outcome
   const real = `${end}${reason === null ? '' : ` (${reason})`} after ${seconds(endMs)} s`
-  const alike = runsAlike(report, outcome)
-  const said =
+  const alike = matchingRuns(report, outcome)
+  const predicted =
     alike === undefined
       ? `in no run: ${JSON.stringify(report.ends)}`
       : `in ${Math.round(alike.share * 100)} % of the runs, after ${seconds(alike.times.min)} to ${seconds(alike.times.max)} s`
-  return `${contains(report, outcome) ? 'in ' : 'OUT'} ${trial.policy.uses}, ${trial.name}: ${real}, predicted ${said}`
+  return `${contains(report, outcome) ? 'in ' : 'OUT'} ${trial.policy.uses}, ${trial.name}: ${real}, predicted ${predicted}`
 }
 
-function figuresOf(all: readonly Played[], loads: readonly number[]): readonly Figure[] {
+function figuresOf(all: readonly TrialResult[], loads: readonly number[]): readonly Figure[] {
   const count = (holds: typeof contains): number => all.filter(one => holds(one.report, one.outcome)).length
-  const alike = all.flatMap(({ report, outcome }) => runsAlike(report, outcome) ?? [])
+  const alike = all.flatMap(({ report, outcome }) => matchingRuns(report, outcome) ?? [])
   const widthsMs = alike.map(({ times }) => times.max - times.min + 2 * SLACK_MS)
   const crossed = all.flatMap(({ trial, outcome }) =>
     all

@@ -5,7 +5,7 @@ import { optionsOfSeed, type SimulationOptions } from '../../run/simulation-opti
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 
-/** One central, 50 agents, 100 processes, an hour; a change every three minutes, ten faults. */
+/** One central, 50 agents and 100 processes for an hour, with a change every three minutes and ten faults. */
 const LARGE: Partial<SimulationOptions> = {
   centrals: 1,
   nodes: 50,
@@ -33,12 +33,12 @@ export const simulatorBench: Bench = {
   async run(context) {
     const figures: Figure[] = []
     for (const gossip of ['off', 'lan'] as const) {
-      context.say(`an hour of 50 agents, gossip ${gossip}`)
+      context.log(`an hour of 50 agents, gossip ${gossip}`)
       figures.push(...(await measureLarge(gossip)))
     }
-    context.say(`seeds 1 to ${STANDARD_SEEDS}`)
+    context.log(`seeds 1 to ${STANDARD_SEEDS}`)
     figures.push(await measureSeeds())
-    context.say(`${MANY_NODES} nodes`)
+    context.log(`${MANY_NODES} nodes`)
     return [...figures, await measureRehearsal()]
   },
 }
@@ -74,7 +74,7 @@ async function measureSeeds(): Promise<Figure> {
     name: 'a seed of the standard mix',
     unit: 'ms',
     ours: { value: cpuMs / STANDARD_SEEDS },
-    // Two cores and five minutes for 1,000 of them.
+    // 1,000 seeds must take five minutes on two cores.
     goals: [{ of: 'value', atMost: 600 }],
     note: `the mean of seeds 1 to ${STANDARD_SEEDS}`,
   }
@@ -102,13 +102,13 @@ async function measureRehearsal(): Promise<Figure> {
   }
 }
 
-/** A run that broke a promise, or showed nothing, says nothing about speed. */
+/** A run that violated an invariant or committed nothing is not a valid speed measurement. */
 function mustBeGood({ violations: [violation], commits }: SimulationResult): void {
   if (violation !== undefined) throw new Error(`invariant ${violation.promise}: ${violation.what}`)
   if (commits === 0) throw new Error('nothing was committed')
 }
 
-/** Processor time of this thread and its collector: other programs on the machine cost nothing of it. */
+/** Measures the CPU time of this thread and its garbage collector, which excludes other processes on the machine. */
 async function timed<T>(work: () => Promise<T>): Promise<{ value: T; cpuMs: number }> {
   const before = process.cpuUsage()
   const value = await work()

@@ -18,9 +18,11 @@ import { spreadOf } from '../figure.ts'
 
 const STARTS = 15
 const GROUP = 'start'
-/** How often the agent is asked: it shares the processors with this benchmark. */
-const ASK_INTERVAL_MS = 2
-/** Node works on these before any program: the same time would be added to both sides, and flatter the ratio. */
+/** Poll interval for the agent, which shares the CPUs with this benchmark. */
+const POLL_INTERVAL_MS = 2
+/**
+ * Node processes these variables before any script. They would add the same time to both sides and flatter the ratio.
+ */
 const PLAIN_NODE = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined }
 
 export const startBench: Bench = {
@@ -58,7 +60,7 @@ async function startOnce(context: BenchContext, dataDir: string): Promise<number
   const { program, socketPath } = restartAgentProgram(context, 'start', dataDir, [], PLAIN_NODE)
   while (!(await isServed(socketPath))) {
     if (!program.running) throw new Error(program.describe())
-    await setTimeout(ASK_INTERVAL_MS)
+    await setTimeout(POLL_INTERVAL_MS)
   }
   const tookMs = performance.now() - startMs
   await program.stop()

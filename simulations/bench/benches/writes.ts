@@ -19,7 +19,7 @@ const ROUND_MS = 1_500
 const WARMUP_WRITES = 5_000
 const CLIENTS_MAX = 64
 
-/** One write of one client, acknowledged when it is durable. */
+/** One write by one client. Resolves when it is durable. */
 type Write = (client: number) => Promise<unknown>
 
 interface Rate {
@@ -48,7 +48,7 @@ const CASES: readonly Case[] = [
   { name: '64 clients, 1 path', clients: CLIENTS_MAX, pathOf: () => '/bench/shared', goals: [] },
 ]
 
-/** What takes writes: central, and those that it is compared with. */
+/** A write target: central or a baseline. */
 interface Server {
   readonly name: string
   put(path: string, value: string): Promise<unknown>
@@ -68,7 +68,7 @@ export const writesBench: Bench = {
     const figures: Figure[] = [{ name: 'write + fdatasync of 1 KiB', unit: 'ms', ours: floor }]
     for (const one of CASES) {
       figures.push(...(await measureCase(central, servers, one)))
-      context.say(`measured: ${one.name}`)
+      context.log(`measured: ${one.name}`)
     }
     return figures
   },
@@ -90,7 +90,10 @@ async function startBareServer(context: BenchContext): Promise<HttpClient> {
   return http
 }
 
-/** By count and not by time: on a slow machine Node would still be compiling, in central and in etcd's client. */
+/**
+ * Warms up by count instead of time, because on a slow machine the JIT would still be compiling central and etcd's
+ * client.
+ */
 async function warmUp(server: Server): Promise<void> {
   let turn = 0
   const runClient = async (client: number): Promise<void> => {
@@ -117,21 +120,21 @@ async function measureCase(
   const usedMs = (await processorMs(central.program.pid)) - beforeMs
   const [ours, bare, etcd] = [...rounds.values()].map(summary)
   if (ours === undefined || bare === undefined) return []
-  const beside = (of: 'perSecond' | 'latencyMs') => etcd && { beside: { name: 'etcd put', ...etcd[of] } }
+  const baseline = (of: 'perSecond' | 'latencyMs') => etcd && { beside: { name: 'etcd put', ...etcd[of] } }
   return [
-    { name: `accepted jobs, ${name}`, unit: '/s', ours: ours.perSecond, ...beside('perSecond'), goals },
-    { name: `until accepted, ${name}`, unit: 'ms', ours: ours.latencyMs, ...beside('latencyMs') },
+    { name: `accepted jobs, ${name}`, unit: '/s', ours: ours.perSecond, ...baseline('perSecond'), goals },
+    { name: `until accepted, ${name}`, unit: 'ms', ours: ours.latencyMs, ...baseline('latencyMs') },
     { name: `central's CPU time per job, ${name}`, unit: 'ms', ours: { value: usedMs / ours.writes } },
     {
       name: `Node.js server that only syncs, ${name}`,
       unit: '/s',
       ours: bare.perSecond,
-      ...beside('perSecond'),
+      ...baseline('perSecond'),
     },
   ]
 }
 
-/** Every client writes again as soon as its last write was acknowledged. */
+/** Closed-loop load: each client writes again as soon as its last write is acknowledged. */
 async function writeFor(durationMs: number, clients: number, write: Write): Promise<Rate> {
   const timesMs: number[] = []
   const startMs = performance.now()
@@ -152,7 +155,7 @@ async function writeFor(durationMs: number, clients: number, write: Write): Prom
   }
 }
 
-/** The median round for the rate and for the time of one write. */
+/** Returns the median rate and latency across rounds. */
 function summary(rounds: readonly Rate[]): Rate {
   const middle = (pick: (rate: Rate) => number): number => quantile(rounds.map(pick), 0.5)
   return {
@@ -162,15 +165,15 @@ function summary(rounds: readonly Rate[]): Rate {
   }
 }
 
-/** What was accepted has ended: the peer's round is not disturbed by our work. */
+/** Waits for accepted jobs to finish, so that they do not disturb the baseline's round. */
 async function untilIdle({ http }: CentralProgram): Promise<void> {
   await pollUntil('the accepted jobs ended', async () => {
-    const answer = await http.send(
+    const response = await http.send(
       'PUT',
       '/api/v1/config/bench/idle/key',
       { value: 1 },
       { prefer: 'wait=30' },
     )
-    return expectStatus(answer, 200) !== undefined
+    return expectStatus(response, 200) !== undefined
   })
 }

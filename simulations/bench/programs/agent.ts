@@ -10,13 +10,13 @@ export interface AgentProgram {
   readonly dataDir: string
 }
 
-/** `konor agent` as users run it, in a process and a data directory of its own. */
+/** Starts a real `konor agent` process with its own data directory. */
 export function startAgentProgram(context: BenchContext, name: string, token: string): AgentProgram {
   const dataDir = tempDir(context)
   return { dataDir, ...restartAgentProgram(context, name, dataDir, ['--token', token]) }
 }
 
-/** The agent of a data directory that is there already. */
+/** Starts an agent on an existing data directory. */
 export function restartAgentProgram(
   context: BenchContext,
   name: string,

@@ -1,7 +1,7 @@
-// The least that Node can do for a durable write: it appends the body of a request to a file and answers when that is
-// synced, with one sync for all that came meanwhile. It prints its port.
+// A minimal Node server for durable writes. It appends each request body to a file and responds after the sync, using
+// group commit. It prints its port.
 //
-//   node bare-server.js FILE
+//     node bare-server.js FILE
 import { fdatasync, openSync, writeSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -7,7 +7,7 @@ import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 import { createHttpClient, type HttpClient } from './http-client.ts'
 
-/** A script of this folder that composes a central as `konor up` does, with something to look into it. */
+/** Starts a script of this folder that runs central as `konor up` does, with instrumentation. */
 export async function startCentralScript(
   context: BenchContext,
   script: 'weighed-central.js' | 'timed-central.js',
@@ -33,15 +33,15 @@ export async function startCentralScript(
   return { program, http }
 }
 
-/** Sends a program of ours one word and waits for the line that answers it: `word JSON`. */
-export async function saidAfter<T>(program: ChildProgram, word: string): Promise<T> {
-  const prefix = `${word} `
+/** Sends a one-word command to a benchmark script and parses its response line, `command JSON`. */
+export async function queryScript<T>(program: ChildProgram, command: string): Promise<T> {
+  const prefix = `${command} `
   const before = program.stdout.length
-  program.write(`${word}\n`)
-  const line = await program.waitUntil(`it prints ${word}`, () => {
-    const said = program.stdout.slice(before)
-    const end = said.indexOf('\n')
-    return said.startsWith(prefix) && end > 0 && said.slice(prefix.length, end)
+  program.write(`${command}\n`)
+  const line = await program.waitUntil(`it prints ${command}`, () => {
+    const output = program.stdout.slice(before)
+    const end = output.indexOf('\n')
+    return output.startsWith(prefix) && end > 0 && output.slice(prefix.length, end)
   })
   return JSON.parse(line) as T
 }

@@ -16,16 +16,16 @@ export interface CentralProgram {
 }
 
 export interface CentralProgramOptions {
-  /** Requests under way at once over `http`. Default 8. */
+  /** Maximum number of concurrent requests over `http`. Default: 8. */
   readonly connections?: number
   readonly env?: Readonly<Record<string, string>>
-  /** With a journal that is there already; left out: a new one. */
+  /** An existing data directory. Defaults to a new one. */
   readonly dataDir?: string
-  /** A script that stands in for `konor`. */
+  /** A script to run instead of `konor`. */
   readonly main?: string
 }
 
-/** `konor up` as users run it, in a process and a data directory of its own, and a client that knows its key. */
+/** Starts a real `konor up` process with its own data directory, and a client with its root key. */
 export async function startCentralProgram(
   context: BenchContext,
   { connections = 8, env = {}, dataDir, main = KONOR_MAIN }: CentralProgramOptions = {},
@@ -47,14 +47,14 @@ export async function startCentralProgram(
   return { program, url, apiKey, http }
 }
 
-/** Declares manifests and waits until they are effective. */
+/** Applies manifests and waits until they are effective. */
 export async function applyManifests(http: HttpClient, documents: readonly object[]): Promise<void> {
   const body = documents.map(document => ({ apiVersion: 'konorkestra/v1', ...document }))
   for (const document of body)
     expectStatus(await http.send('POST', '/api/v1/apply', document, { prefer: 'wait=30' }), 200)
 }
 
-/** A group of one path and a policy, with one value in it. */
+/** Returns manifests for a group with a policy and one ConfigSet that has one entry. */
 export function groupManifests(group: string, path: string, policy: object): readonly object[] {
   return [
     { kind: 'ConfigSet', metadata: { path }, spec: { entries: { key: 'first' } } },
@@ -68,7 +68,7 @@ export async function createToken(http: HttpClient, group: string, uses: number)
   return (expectStatus(answer, 201) as { readonly token: string }).token
 }
 
-/** Waits until the agents of so many nodes serve what the group committed. */
+/** Waits until `nodes` agents serve the group's committed revision. */
 export async function untilServed(http: HttpClient, group: string, nodes: number): Promise<void> {
   await pollUntil(
     `${nodes} nodes of ${group} serve it`,

@@ -2,8 +2,10 @@ import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { createInterface } from 'node:readline'
 
-// covered process GROUP SOCKET | covered ARGUMENTS OF KONOR: runs from the modules, not the bundle. A line with the
-// name of a file on its standard input has it write there which functions have run since the line before.
+// covered process GROUP SOCKET | covered KONOR_ARGUMENTS
+//
+// Runs from the modules instead of the bundle, with coverage enabled. For each file name on standard input, it writes
+// to that file the functions that ran since the previous line.
 
 const BUILD = new URL('../../../', import.meta.url).href
 

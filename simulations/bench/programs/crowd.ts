@@ -1,4 +1,4 @@
-import type { Desire } from '../../../actors/vocabulary/desire.ts'
+import type { DesiredState } from '../../../actors/vocabulary/desired-state.ts'
 import { decodeToken, type Token } from '../../../actors/vocabulary/token.ts'
 import { createHeartbeat, type Heartbeat } from '../../../runtime/network/links/heartbeat.ts'
 import type { Link, LinkHandler } from '../../../runtime/network/links/link.ts'
@@ -9,10 +9,12 @@ import { createTcpTransport } from '../../../runtime/network/links/tcp-link.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts'
 
-// crowd PREFIX COUNT TOKEN: so many agents, as central sees them, in one process: each with its own key and link, it
-// redeems, says hello, answers heartbeats and reports that it has applied whatever is wanted. Says `up` when all have.
+// crowd PREFIX COUNT TOKEN
+//
+// Simulates COUNT agents in one process, each with its own key and link. Each redeems the token, sends `hello`,
+// responds to heartbeats and reports every desired revision as applied. Prints `up` when all have reported.
 
-/** How many join at the same time. */
+/** Maximum number of concurrent joins. */
 const JOINING_MAX = 16
 const DIAL_TIMEOUT_MS = 30_000
 
@@ -34,7 +36,7 @@ class CrowdAgent implements LinkHandler {
   }
 
   onMessage(bytes: Uint8Array): void {
-    this.#heartbeat?.heard()
+    this.#heartbeat?.markAlive()
     const message = decodeCentralMessage(bytes)
     switch (message?.t) {
       case 'redeemed':
@@ -79,7 +81,7 @@ class CrowdAgent implements LinkHandler {
     })
   }
 
-  #report({ group, committed, candidate }: Desire): void {
+  #report({ group, committed, candidate }: DesiredState): void {
     const wanted = candidate ?? committed
     if (wanted === null) return
     const { revision, digest } = wanted

@@ -7,13 +7,14 @@ import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 
 /**
- * A single etcd as it comes, which syncs its log before it acknowledges, on the file system of our own data, and its
- * Node client. Undefined where etcd cannot be had: what is missing is said, and the figures stand without their peer.
+ * Starts a single etcd with default settings, which syncs its log before it acknowledges, on the same file system as
+ * our data. Returns its Node client. If etcd is unavailable, it logs why and returns undefined, and the results have
+ * no baseline.
  */
 export async function startEtcd(context: BenchContext): Promise<Etcd3 | undefined> {
   const program = await needSystemProgram('etcd')
   if (program.path === undefined) {
-    context.say(program.missing)
+    context.log(program.missing)
     return undefined
   }
   const directory = tempDir(context)

@@ -1,6 +1,6 @@
 import { type Experiment, runExperiment } from '../../gossip/experiment.ts'
 
-// Runs experiments of the gossip simulation, one after the other, as they are handed to it.
+// Runs gossip simulation experiments serially as it receives them.
 process.on('message', (experiment: Experiment) => {
   process.send?.(runExperiment(experiment))
 })

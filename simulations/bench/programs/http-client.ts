@@ -1,23 +1,23 @@
 import { Agent, get, request } from 'node:http'
 import type { BenchContext } from '../bench.ts'
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly text: string
 }
 
-/** Asks one server over connections that stay open, as a program that writes a lot would. */
+/** Sends requests to one server over keep-alive connections, as a write-heavy client would. */
 export interface HttpClient {
   send(
     method: string,
     path: string,
     body?: unknown,
     headers?: Readonly<Record<string, string>>,
-  ): Promise<Answer>
+  ): Promise<HttpResponse>
   close(): void
 }
 
-/** `connections` at most are open at once; requests past them wait for one. */
+/** Opens at most `connections` connections. Further requests wait for a free one. */
 export function createHttpClient(url: string, apiKey: string, connections: number): HttpClient {
   const { hostname, port } = new URL(url)
   const agent = new Agent({ keepAlive: true, maxSockets: connections })
@@ -37,28 +37,30 @@ export function createHttpClient(url: string, apiKey: string, connections: numbe
           agent,
           headers: { 'x-api-key': apiKey, ...content, ...headers },
         }
-        const asked = request(options, answer => {
+        const outgoing = request(options, response => {
           let received = ''
-          answer
+          response
             .setEncoding('utf8')
             .on('data', (part: string) => (received += part))
-            .once('end', () => resolve({ status: answer.statusCode ?? 0, text: received }))
+            .once('end', () => resolve({ status: response.statusCode ?? 0, text: received }))
             .once('error', reject)
         })
-        asked.once('error', reject)
-        asked.end(text)
+        outgoing.once('error', reject)
+        outgoing.end(text)
       }),
     close: () => agent.destroy(),
   }
 }
 
-/** The body of an answer that must have the status; anything else is an error that shows what came. */
-export function expectStatus({ status, text }: Answer, expected: number): unknown {
+/**
+ * Returns the parsed body if the response has the expected status. Otherwise throws an error that quotes the response.
+ */
+export function expectStatus({ status, text }: HttpResponse, expected: number): unknown {
   if (status !== expected) throw new Error(`expected ${expected}, got ${status}: ${text.slice(0, 500)}`)
   return text === '' ? undefined : JSON.parse(text)
 }
 
-/** Follows the public events of a central; `onEvent` is called once for each with its type and data. */
+/** Streams a central's public events, and calls `onEvent` with the type and data of each. */
 export function followEvents(
   context: BenchContext,
   url: string,
@@ -67,11 +69,11 @@ export function followEvents(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const headers = { 'x-api-key': apiKey, accept: 'text/event-stream' }
-    const asked = get(`${url}/api/v1/events`, { headers }, answer => {
-      if (answer.statusCode !== 200)
-        return reject(new Error(`the event stream returned ${answer.statusCode}`))
+    const outgoing = get(`${url}/api/v1/events`, { headers }, response => {
+      if (response.statusCode !== 200)
+        return reject(new Error(`the event stream returned ${response.statusCode}`))
       let rest = ''
-      answer.setEncoding('utf8').on('data', (text: string) => {
+      response.setEncoding('utf8').on('data', (text: string) => {
         const frames = (rest + text).split('\n\n')
         rest = frames.pop() ?? ''
         for (const frame of frames) {
@@ -83,7 +85,7 @@ export function followEvents(
       })
       resolve()
     })
-    asked.once('error', reject)
-    context.teardown(() => void asked.destroy())
+    outgoing.once('error', reject)
+    context.teardown(() => void outgoing.destroy())
   })
 }

@@ -7,8 +7,8 @@ import {
   recordProgress,
   recordResolution,
 } from '../../../runtime/platform/deployments/controllers/record-progress.ts'
-import { startCheckpointer } from '../../../runtime/server/central/operations/journal-upkeep.ts'
-import { TestEngine } from '../../../runtime/core/leader/engine.test.kit.ts'
+import { startCheckpointer } from '../../../runtime/server/central/operations/journal-maintenance.ts'
+import { TestCore } from '../../../runtime/core/leader/core.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
 import { contextAt } from '../../../runtime/core/kernel/actor-record.ts'
 import type { TaskResult } from '../../../runtime/network/links/runner-protocol.ts'
@@ -18,10 +18,10 @@ import type { BenchContext } from '../bench.ts'
 
 export const NETWORK = '/platform/network'
 const TEAMS = ['shop', 'billing', 'search', 'media'] as const
-/** Each refers to the one before it, and the first to the network. */
+/** Each deployment references the previous one, and the first references the network. */
 const CHAIN = ['postgres', 'service', 'route'] as const
 const ORDERS_PER_JOB = 100
-/** Of the last offer in a chain, one in so many fails. */
+/** One in this many deployments of a chain's last offer fails. */
 const FAILING = 97
 
 interface Ordered {
@@ -31,7 +31,10 @@ interface Ordered {
   readonly fails?: boolean
 }
 
-/** Step by step: a network, chains of three, and a tenth of `count` as buckets that refer to nothing. */
+/**
+ * Returns the deployments in dependency order: a network, chains of three, and a tenth of `count` as independent
+ * buckets.
+ */
 function stepsOf(count: number): readonly (readonly Ordered[])[] {
   const chains = Math.floor(count * 0.3)
   const pathOf = (uses: string, at: number): string => `/${TEAMS[at % TEAMS.length]}/${uses}-${at}`
@@ -50,15 +53,15 @@ function stepsOf(count: number): readonly (readonly Ordered[])[] {
   return [[{ path: NETWORK, uses: 'network' }, ...buckets], ...links]
 }
 
-/** Makes so many deployments in the journal of a central that is stopped. No engine runs: its reports are given. */
+/** Creates `count` deployments in the journal of a stopped central. No engine runs, and its reports are faked. */
 export async function makeDeployments(context: BenchContext, dataDir: string, count: number): Promise<void> {
   const journal = await SqliteJournal.open(dataDir)
-  const engine = await TestEngine.start(journal)
+  const core = await TestCore.start(journal)
   const manifest = (kind: string, metadata: object, spec: object): string =>
     JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })
   const offer = { form: { properties: { on: { type: 'string' } } }, engines: [{ script: '/module' }] }
-  for (const name of ['network', 'bucket', ...CHAIN]) await engine.apply(manifest('Offer', { name }, offer))
-  const make = runnerOf(engine)
+  for (const name of ['network', 'bucket', ...CHAIN]) await core.apply(manifest('Offer', { name }, offer))
+  const make = runnerOf(core)
   for (const step of stepsOf(count)) {
     for (let from = 0; from < step.length; from += ORDERS_PER_JOB) {
       const some = step.slice(from, from + ORDERS_PER_JOB)
@@ -69,19 +72,19 @@ export async function makeDeployments(context: BenchContext, dataDir: string, co
           { uses, ...(needs && { with: { on: { $output: `${needs}#id` } } }) },
         ),
       )
-      await engine.apply(documents.join('\n---\n'))
+      await core.apply(documents.join('\n---\n'))
       await Promise.all(some.map(make))
-      await engine.quiet()
+      await core.quiet()
     }
-    context.say(`${engine.leader.view.count('stack')} deployments`)
+    context.log(`${core.leader.view.count('stack')} deployments`)
   }
-  const { leader, kernel } = engine
+  const { leader, kernel } = core
   await startCheckpointer({ leader, state: kernel.state, journal, logger: silentLogger, lastSeq: 0 }).take()
-  await engine.stop()
+  await core.stop()
   await journal.close()
 }
 
-function runnerOf({ leader, clock }: TestEngine): (ordered: Ordered) => Promise<void> {
+function runnerOf({ leader, clock }: TestCore): (ordered: Ordered) => Promise<void> {
   const random = new SeededRandom('runner')
   const changes = [{ address: 'thing', action: 'add' }] as const
   const assign: StackEvent = { type: 'ASSIGN', node: 'runner', groups: ['runners'] }

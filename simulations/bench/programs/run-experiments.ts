@@ -4,11 +4,11 @@ import { fileURLToPath } from 'node:url'
 import type { Experiment, ExperimentResult } from '../../gossip/experiment.ts'
 import type { BenchContext } from '../bench.ts'
 
-/** More processes than this would only wait for memory. */
+/** More workers would only contend for memory. */
 const WORKERS_MAX = 8
-const SAID_EVERY = 0.25
+const PROGRESS_STEP = 0.25
 
-/** Runs experiments on all processors; the results come in the order of the experiments. */
+/** Runs experiments on all CPUs, and returns the results in input order. */
 export async function runExperiments(
   context: BenchContext,
   what: string,
@@ -19,15 +19,15 @@ export async function runExperiments(
   let done = 0
   const work = async (): Promise<void> => {
     const script = fileURLToPath(new URL('experiment-worker.js', import.meta.url))
-    // Times may be infinite, which JSON cannot say.
+    // Times may be infinite, which JSON cannot represent.
     const worker = fork(script, { serialization: 'advanced' })
     context.teardown(() => void worker.kill())
     for (let at = next++; at < experiments.length; at = next++) {
       const experiment = experiments[at]
-      if (experiment !== undefined) results[at] = await askWorker(worker, experiment)
+      if (experiment !== undefined) results[at] = await runInWorker(worker, experiment)
       done++
-      if (done % Math.ceil(experiments.length * SAID_EVERY) === 0)
-        context.say(`${what}: ${done} of ${experiments.length}`)
+      if (done % Math.ceil(experiments.length * PROGRESS_STEP) === 0)
+        context.log(`${what}: ${done} of ${experiments.length}`)
     }
     worker.disconnect()
   }
@@ -36,7 +36,7 @@ export async function runExperiments(
   return results
 }
 
-function askWorker(worker: ChildProcess, experiment: Experiment): Promise<ExperimentResult> {
+function runInWorker(worker: ChildProcess, experiment: Experiment): Promise<ExperimentResult> {
   return new Promise((resolve, reject) => {
     const failed = (): void => reject(new Error(`An experiment failed: ${JSON.stringify(experiment)}`))
     worker.once('exit', failed)

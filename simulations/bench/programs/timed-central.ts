@@ -1,32 +1,34 @@
 import { createInterface } from 'node:readline'
 
-// timed-central DIR HTTP LINK: what `konor up` runs. A line `spent` on its standard input has it write, as one line of
-// JSON, the processor time that it has used since the last such line, and the most of it in one turn of its event loop.
+// timed-central DIR HTTP LINK
+//
+// Runs central as `konor up` does. On the input line `spent`, it prints one JSON line with the CPU time since the
+// previous request and the longest event loop turn.
 
-/** A timer that comes so often sees every long turn, and costs next to nothing. */
-const LOOK_EVERY_MS = 10
+/** Frequent enough to catch every long turn, at negligible cost. */
+const SAMPLE_INTERVAL_MS = 10
 
 function usedMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1_000
 }
 
-let toldMs = usedMs()
-let lookedMs = toldMs
+let reportedMs = usedMs()
+let sampledMs = reportedMs
 let longestMs = 0
 
-function look(): void {
+function sample(): void {
   const nowMs = usedMs()
-  longestMs = Math.max(longestMs, nowMs - lookedMs)
-  lookedMs = nowMs
+  longestMs = Math.max(longestMs, nowMs - sampledMs)
+  sampledMs = nowMs
 }
 
-setInterval(look, LOOK_EVERY_MS)
+setInterval(sample, SAMPLE_INTERVAL_MS)
 createInterface({ input: process.stdin }).on('line', line => {
   if (line !== 'spent') return
-  look()
-  process.stdout.write(`spent ${JSON.stringify({ totalMs: lookedMs - toldMs, longestMs })}\n`)
-  toldMs = lookedMs
+  sample()
+  process.stdout.write(`spent ${JSON.stringify({ totalMs: sampledMs - reportedMs, longestMs })}\n`)
+  reportedMs = sampledMs
   longestMs = 0
 })
 

@@ -6,10 +6,12 @@ import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { REGISTRY } from '../../../runtime/modules.ts'
 
-// weighed-central DIR HTTP LINK: what `konor up` runs. A line `weigh` on its standard input has it collect its garbage
-// (under --expose-gc) and write what memory it then has as one line of JSON.
+// weighed-central DIR HTTP LINK
+//
+// Runs central as `konor up` does. On the input line `weigh`, it collects garbage (requires --expose-gc) and prints
+// its memory usage as one JSON line.
 
-/** Passes of the collector until what only finalizers hold is gone too. */
+/** Enough garbage collection passes to also free objects that only finalizers hold. */
 const PASSES = 4
 
 createInterface({ input: process.stdin }).on('line', line => {

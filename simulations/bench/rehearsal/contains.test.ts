@@ -22,7 +22,7 @@ const PREDICTION: Prediction = {
 const COMMIT: RealOutcome = { end: 'committed', reason: null, endMs: 3_000, rejectedShare: 0 }
 const ROLLBACK: RealOutcome = { ...COMMIT, end: 'rolled-back', reason: 'stage-timeout', endMs: 8_000 }
 
-test('a prediction contains an outcome only when end, reason, time and refusals all fit', t => {
+test('a prediction contains an outcome only if end, reason, duration and rejections all match', t => {
   t.true(contains(PREDICTION, COMMIT))
   t.true(contains(PREDICTION, ROLLBACK))
   const others: readonly RealOutcome[] = [

@@ -4,8 +4,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { GossipView } from '../../../runtime/core/contract/fleet-views.ts'
 import type { EventView, GroupNodeView, GroupView } from '../../../runtime/core/contract/views.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
-import { isLoop, SLOW_P99_MS_DEFAULT, type Strike } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
-import { strikeText } from '../../../runtime/core/rehearsals/strike.ts'
+import {
+  isLoop,
+  SLOW_P99_MS_DEFAULT,
+  type InjectedFault,
+} from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
+import { injectedFaultText } from '../../../runtime/core/rehearsals/injected-faults.ts'
 import { pollUntil } from '../../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
@@ -14,46 +18,46 @@ import { applyManifests } from '../programs/central.ts'
 import { expectStatus } from '../programs/http-client.ts'
 import { readEventStream } from '../../../runtime/client/event-stream.ts'
 import type { RealOutcome } from './contains.ts'
-import { GROUP, type Mortal, PATH, type RealCluster } from './real-cluster.ts'
+import { GROUP, type RestartableProcess, PATH, type RealCluster } from './real-cluster.ts'
 import { NODES, type Trial } from './trials.ts'
 
-/** As many as `konor rehearse` plays by default. One more run falls outside their span twice in a hundred times. */
+/** The default of `konor rehearse`. One more run falls outside their range 2% of the time. */
 export const SEEDS = 100
 const WAIT_MS_MAX = 180_000
-/** Central is asked seldom: asking must not be the load. */
-const LOOK_MS = 200
+/** Poll central rarely, so that polling adds no significant load. */
+const POLL_MS = 200
 
-export interface Played {
+export interface TrialResult {
   readonly trial: Trial
   readonly report: RehearsalReport
   readonly outcome: RealOutcome
 }
 
-/** Brings the cluster to rest, rehearses the change, and only then applies it, once. */
-export async function playTrial(
+/** Resets the cluster to a steady state, rehearses the change, and then applies it once. */
+export async function runTrial(
   context: BenchContext,
   cluster: RealCluster,
   trial: Trial,
   round: number,
-): Promise<Played> {
+): Promise<TrialResult> {
   const { slowP99Ms = SLOW_P99_MS_DEFAULT, rejectPercent = 0, deadProgram } = trial
   const calm = { round, slowP99Ms, rejectPercent: 0 }
-  await calmDown(cluster, calm)
+  await resetCluster(cluster, calm)
   await applyManifests(cluster.http, [policyOf(trial.policy)])
   if (deadProgram !== undefined) {
     await cluster.programs.get(deadProgram)?.kill()
     await untilNodes(cluster, 'a program is missed', nodes => nodes.some(one => one.programs === 'missing'))
   }
-  const strikes = trial.strikes ?? []
-  const entries = { ...calm, rejectPercent, loop: strikes.find(isLoop), isChanged: true }
+  const faults = trial.strikes ?? []
+  const entries = { ...calm, rejectPercent, loop: faults.find(isLoop), isChanged: true }
   const change = { apiVersion: 'konorkestra/v1', ...setOf(entries) }
   const flags = ['--slow', `p99=${slowP99Ms}ms`, '--reject', `${rejectPercent}%`, '--faults', 'none']
-  const struck = strikes.flatMap(strike => ['--inject', strikeText(strike)])
-  const report = await rehearse(context, cluster, change, [...flags, ...struck])
-  // A rehearsal begins with a central that has led for long. One that has just started lets no deadline pass.
+  const injectFlags = faults.flatMap(fault => ['--inject', injectedFaultText(fault)])
+  const report = await rehearse(context, cluster, change, [...flags, ...injectFlags])
+  // A rehearsal assumes a long-running leader. A central that has just started lets no deadline expire.
   const gossip = expectStatus(await cluster.http.send('GET', '/api/v1/gossip'), 200) as GossipView
   await pause(Math.max(0, gossip.detectionBoundMs - cluster.central.upMs))
-  return { trial, report, outcome: await rollOut(cluster, change, strikes) }
+  return { trial, report, outcome: await rollOut(cluster, change, faults) }
 }
 
 async function rehearse(
@@ -73,37 +77,41 @@ async function rehearse(
 async function rollOut(
   cluster: RealCluster,
   change: object,
-  strikes: readonly Strike[],
+  faults: readonly InjectedFault[],
 ): Promise<RealOutcome> {
   const over = new AbortController()
   const events: EventView[] = []
   await followJournal(cluster, events, over.signal)
-  // In a rehearsal a strike at 0 s comes before any node hears of the change, so here it comes before the apply.
-  for (const strike of strikes) if (strike.atMs === 0) await victimOf(cluster, strike).kill()
+  // In a rehearsal, a fault at 0 s occurs before any node receives the change, so inject it before the apply.
+  for (const fault of faults) if (fault.atMs === 0) await victimOf(cluster, fault).kill()
   const accepted = expectStatus(await cluster.http.send('POST', '/api/v1/apply', change), 202)
-  const injected = strikes
+  const injected = faults
     .filter(one => !isLoop(one))
     .map(one => inject(victimOf(cluster, one), one, over.signal))
-  const loop = strikes.find(isLoop)
+  const loop = faults.find(isLoop)
   if (loop !== undefined)
     for (const program of cluster.programs.values()) void supervise(program, loop.forMs, over.signal)
   try {
     return await until('the rollout has ended', async () => {
       const isRolling = (await groupOf(cluster)).state === 'rolling'
       const outcome = outcomeOf(events, (accepted as { readonly id: string }).id)
-      // A commit can be taken back for as long as the group rolls.
+      // A commit can still be rolled back while the group is rolling out.
       return outcome?.end === 'committed' && isRolling ? undefined : outcome
     })
   } finally {
     over.abort()
     await Promise.all(injected)
-    // A looping process may be down, or about to end. The next trial must not inherit that.
+    // A looping process may be down or about to exit. The next trial must not inherit that.
     if (loop !== undefined) await endLoop(cluster)
   }
 }
 
-/** A strike says when its victim serves again, so the new process is started earlier by the time that a start takes. */
-async function inject(victim: Mortal, { atMs, forMs }: Strike, over: AbortSignal): Promise<void> {
+/** A fault specifies when its victim serves again, so the replacement starts early by the expected startup time. */
+async function inject(
+  victim: RestartableProcess,
+  { atMs, forMs }: InjectedFault,
+  over: AbortSignal,
+): Promise<void> {
   const waited = (ms: number): Promise<boolean> =>
     pause(Math.max(0, ms), true, { signal: over }).catch(() => false)
   const isBack = waited(atMs + forMs - victim.startMs)
@@ -111,8 +119,8 @@ async function inject(victim: Mortal, { atMs, forMs }: Strike, over: AbortSignal
   if (await isBack) await victim.start()
 }
 
-/** Restarts a process `forMs` after each of its ends. */
-async function supervise(program: Mortal, forMs: number, over: AbortSignal): Promise<void> {
+/** Restarts a process `forMs` after each exit. */
+async function supervise(program: RestartableProcess, forMs: number, over: AbortSignal): Promise<void> {
   while (!over.aborted) {
     await program.exited()
     if (await pause(forMs, true, { signal: over }).catch(() => false)) await program.start()
@@ -134,21 +142,21 @@ async function isLooping({ http }: RealCluster): Promise<boolean> {
   ).includes('-loop')
 }
 
-function victimOf({ central, agents, programs }: RealCluster, strike: Strike): Mortal {
-  const { kind, node = '' } = strike
-  const victims: Partial<Record<Strike['kind'], Mortal | undefined>> = {
+function victimOf({ central, agents, programs }: RealCluster, fault: InjectedFault): RestartableProcess {
+  const { kind, node = '' } = fault
+  const victims: Partial<Record<InjectedFault['kind'], RestartableProcess | undefined>> = {
     'central-crash': central,
     'agent-restart': agents.get(node),
     'process-crash': programs.get(node),
   }
   const victim = victims[kind]
   if (victim === undefined)
-    throw new Error(`cannot inject ${strikeText(strike)} into processes on one machine`)
+    throw new Error(`cannot inject ${injectedFaultText(fault)} into processes on one machine`)
   return victim
 }
 
-/** Everything runs again, nothing rolls, and every program has applied values that it does not refuse. */
-async function calmDown(cluster: RealCluster, values: object): Promise<void> {
+/** Restarts everything, ends any rollout, and waits until every process has applied values that it accepts. */
+async function resetCluster(cluster: RealCluster, values: object): Promise<void> {
   const { central, agents, programs, http } = cluster
   await Promise.all([central, ...agents.values(), ...programs.values()].map(mortal => mortal.start()))
   if ((await groupOf(cluster)).state === 'paused')
@@ -189,12 +197,12 @@ async function untilNodes(
 }
 
 function until<T>(what: string, check: () => Promise<T>) {
-  return pollUntil(what, () => pause(LOOK_MS).then(check), { timeoutMs: WAIT_MS_MAX })
+  return pollUntil(what, () => pause(POLL_MS).then(check), { timeoutMs: WAIT_MS_MAX })
 }
 
 const AGAIN_MS = 200
 
-/** Adds central's events to `events` from now on, without a gap also when central is killed. */
+/** Appends central's events to `events` from now on, without gaps even if central is killed. */
 async function followJournal(
   { url, apiKey }: RealCluster,
   events: EventView[],
@@ -210,7 +218,7 @@ async function followJournal(
       if (!ok || body === null) return
       for await (const { data } of readEventStream(body, () => {})) events.push(JSON.parse(data) as EventView)
     } catch {
-      // Central was killed: the next attempt goes on after the last event.
+      // Central was killed. The next attempt resumes after the last event.
     }
   }
   const first = open({})
@@ -223,8 +231,8 @@ async function followJournal(
 }
 
 /**
- * How the job ended, timed by central's own clock; undefined while it has not. It shares no code with the rehearsal's
- * watch, so that a mistake there shows as a difference.
+ * Returns the job's outcome, timed by central's clock, or undefined while it runs. It shares no code with the
+ * rehearsal's observer, so that a bug there shows as a mismatch.
  */
 export function outcomeOf(events: readonly EventView[], job: string): RealOutcome | undefined {
   const started = events.find(({ type }) => type === 'rollout.started')

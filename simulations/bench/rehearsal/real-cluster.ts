@@ -16,47 +16,47 @@ export const PATH = '/web'
 const MOODY_PROGRAM = fileURLToPath(new URL('moody-program.js', import.meta.url))
 const WAITING = { main: fileURLToPath(new URL('load-and-wait.js', import.meta.url)) }
 const START_MS_MAX = 120_000
-/** The time that a start takes is the median of so many last ones: the load of a machine changes. */
+/** The startup time is the median of this many recent starts, because machine load varies. */
 const STARTS_KEPT = 3
 
-/** How a process comes to life, in two steps. */
-interface Birth {
-  /** Spawns it. It says `loaded`, and waits for a line. */
+/** Starts a process in two steps. */
+interface Launcher {
+  /** Spawns the process, which prints `loaded` and waits for an input line. */
   load(): ChildProgram
   isServing(program: ChildProgram): boolean | Promise<boolean>
 }
 
-/** A process that is killed and started again. Its next life is loaded beforehand, so that a start is quick. */
-export class Mortal {
-  readonly #birth: Birth
+/** A process that can be killed and restarted. Its replacement is preloaded so that a restart is fast. */
+export class RestartableProcess {
+  readonly #launcher: Launcher
   readonly #startsMs: number[]
   #servesSinceMs = 0
   #running: Promise<ChildProgram> | undefined
   #next: ChildProgram
 
-  /** Processes of one kind may share `startsMs`, the times that their starts took. */
-  constructor(birth: Birth, startsMs: number[] = []) {
-    this.#birth = birth
+  /** Processes of one kind may share `startsMs`, their recorded startup times. */
+  constructor(launcher: Launcher, startsMs: number[] = []) {
+    this.#launcher = launcher
     this.#startsMs = startsMs
-    this.#next = birth.load()
+    this.#next = launcher.load()
   }
 
   get upMs(): number {
     return performance.now() - this.#servesSinceMs
   }
 
-  /** How long it has lately taken from `start` until it served. */
+  /** The recent time from `start` until it serves. */
   get startMs(): number {
     return quantile(this.#startsMs.slice(-STARTS_KEPT), 0.49)
   }
 
-  /** Does nothing more when it runs already. */
+  /** Does nothing if it is already running. */
   async start(): Promise<void> {
     this.#running ??= this.#release(this.#next)
     await this.#running
   }
 
-  /** Resolves when the running process has ended. The next `start` begins a new one. */
+  /** Resolves when the running process exits. The next `start` launches a new one. */
   async exited(): Promise<void> {
     const running = this.#running
     await (
@@ -75,22 +75,22 @@ export class Mortal {
     await program.waitForOutput(/loaded/, { timeoutMs: START_MS_MAX })
     const beganMs = performance.now()
     program.write('go\n')
-    await program.waitUntil('it serves', () => this.#birth.isServing(program), { timeoutMs: START_MS_MAX })
+    await program.waitUntil('it serves', () => this.#launcher.isServing(program), { timeoutMs: START_MS_MAX })
     this.#servesSinceMs = performance.now()
     this.#startsMs.push(this.#servesSinceMs - beganMs)
-    this.#next = this.#birth.load()
+    this.#next = this.#launcher.load()
     return program
   }
 }
 
-/** `konor up`, and on each node `konor agent` and one program: every one a process of its own. */
+/** `konor up`, and on each node `konor agent` and one application, each in its own process. */
 export interface RealCluster {
   readonly url: string
   readonly apiKey: string
   readonly http: HttpClient
-  readonly central: Mortal
-  readonly agents: ReadonlyMap<string, Mortal>
-  readonly programs: ReadonlyMap<string, Mortal>
+  readonly central: RestartableProcess
+  readonly agents: ReadonlyMap<string, RestartableProcess>
+  readonly programs: ReadonlyMap<string, RestartableProcess>
 }
 
 export async function startRealCluster(context: BenchContext): Promise<RealCluster> {
@@ -98,37 +98,37 @@ export async function startRealCluster(context: BenchContext): Promise<RealClust
   const address = `127.0.0.1:${await freePort()}`
   const url = `http://${address}`
   const ports = ['--link', `127.0.0.1:${await freePort()}`, '--gossip', `127.0.0.1:${await freePort('udp')}`]
-  const central = new Mortal({
+  const central = new RestartableProcess({
     load: () => spawnKonor(context, ['up', '--data', dataDir, '--http', address, ...ports], WAITING),
     isServing: async () => (await fetch(`${url}/health/ready`)).ok,
   })
   await central.start()
-  await startAgain(central)
+  await restart(central)
   const apiKey = (await readFile(join(dataDir, 'admin.key'), 'utf8')).trim()
   const http = createHttpClient(url, apiKey, 2)
   context.teardown(() => http.close())
   await applyManifests(http, groupManifests(GROUP, PATH, { uses: 'eventual' }))
   const token = await createToken(http, GROUP, NODES.length)
-  const agents = new Map<string, Mortal>()
-  const programs = new Map<string, Mortal>()
+  const agents = new Map<string, RestartableProcess>()
+  const programs = new Map<string, RestartableProcess>()
   const startsMs: number[] = []
   for (const node of NODES) {
     const socket = join(tempDir(context), 'agent.sock')
-    agents.set(node, new Mortal(agentBirth(context, node, socket, token), startsMs))
-    programs.set(node, new Mortal(programBirth(context, socket)))
+    agents.set(node, new RestartableProcess(agentLauncher(context, node, socket, token), startsMs))
+    programs.set(node, new RestartableProcess(processLauncher(context, socket)))
     await agents.get(node)?.start()
   }
-  for (const agent of agents.values()) await startAgain(agent)
+  for (const agent of agents.values()) await restart(agent)
   return { url, apiKey, http, central, agents, programs }
 }
 
-/** A first start also makes keys and files, so its time says little about the later ones. */
-async function startAgain(mortal: Mortal): Promise<void> {
-  await mortal.kill()
-  await mortal.start()
+/** The first start also creates keys and files, so its duration does not predict later ones. */
+async function restart(target: RestartableProcess): Promise<void> {
+  await target.kill()
+  await target.start()
 }
 
-function agentBirth(context: BenchContext, node: string, socket: string, token: string): Birth {
+function agentLauncher(context: BenchContext, node: string, socket: string, token: string): Launcher {
   const args = ['agent', '--data', dirname(socket), '--socket', socket, '--name', node, '--token', token]
   return {
     load: () => spawnKonor(context, args, WAITING),
@@ -136,7 +136,7 @@ function agentBirth(context: BenchContext, node: string, socket: string, token: 
   }
 }
 
-function programBirth(context: BenchContext, socket: string): Birth {
+function processLauncher(context: BenchContext, socket: string): Launcher {
   const args = [MOODY_PROGRAM, GROUP, socket]
   return { load: () => new ChildProgram(context, process.execPath, args), isServing: () => true }
 }

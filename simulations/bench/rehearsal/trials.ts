@@ -1,6 +1,6 @@
 import { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
-import type { Strike } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
-import { strikeText } from '../../../runtime/core/rehearsals/strike.ts'
+import type { InjectedFault } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
+import { injectedFaultText } from '../../../runtime/core/rehearsals/injected-faults.ts'
 
 export const NODES = ['n1', 'n2', 'n3', 'n4'] as const
 
@@ -10,18 +10,18 @@ export interface Trial {
   readonly policy: { readonly uses: string; readonly with: object }
   readonly slowP99Ms?: number
   readonly rejectPercent?: number
-  readonly strikes?: readonly Strike[]
-  /** The process of this node is dead before the rehearsal begins. Central has to find that out. */
+  readonly strikes?: readonly InjectedFault[]
+  /** The process on this node is killed before the rehearsal starts. Central must detect that. */
   readonly deadProgram?: string
 }
 
-type Trouble = Omit<Trial, 'policy'>
+type TrialFault = Omit<Trial, 'policy'>
 type Draw<T> = (random: SeededRandom) => T
 
 /** Longer than any trial. */
-const FOR_GOOD_MS = 120_000
+const PERMANENT_MS = 120_000
 
-/** Times are whole seconds, so that they outweigh the delays of the machine. */
+/** Times are whole seconds, so that they dominate the machine's jitter. */
 const ms = (random: SeededRandom, leastS: number, mostS: number): number =>
   1_000 * (leastS + random.integer(mostS - leastS + 1))
 const seconds = (random: SeededRandom, leastS: number, mostS: number): string =>
@@ -62,20 +62,20 @@ function bake(random: SeededRandom): object {
   }
 }
 
-function outage(kind: Strike['kind']): Draw<Trouble> {
+function outage(kind: InjectedFault['kind']): Draw<TrialFault> {
   return random => {
     const isCentral = kind === 'central-crash'
-    const forMs = !isCentral && random.integer(3) === 0 ? FOR_GOOD_MS : ms(random, 4, 8)
-    return struck({ kind, ...(!isCentral && { node: pick(random, NODES) }), atMs: ms(random, 0, 2), forMs })
+    const forMs = !isCentral && random.integer(3) === 0 ? PERMANENT_MS : ms(random, 4, 8)
+    return injected({ kind, ...(!isCentral && { node: pick(random, NODES) }), atMs: ms(random, 0, 2), forMs })
   }
 }
 
-/** The process lives for half a second more than a whole number, so that no trial is a tie with the bake. */
-function loop(kind: Strike['kind']): Draw<Trouble> {
-  return random => struck({ kind, atMs: ms(random, 1, 3) + 500, forMs: ms(random, 2, 8) })
+/** The extra half second prevents a tie between the process's uptime and the bake. */
+function loop(kind: InjectedFault['kind']): Draw<TrialFault> {
+  return random => injected({ kind, atMs: ms(random, 1, 3) + 500, forMs: ms(random, 2, 8) })
 }
 
-const TROUBLES: readonly Draw<Trouble>[] = [
+const FAULTS: readonly Draw<TrialFault>[] = [
   outage('agent-restart'),
   outage('process-crash'),
   outage('central-crash'),
@@ -95,17 +95,17 @@ const TROUBLES: readonly Draw<Trouble>[] = [
   },
 ]
 
-/** The policies take turns. Each trial draws its options and one trouble from the seed. */
+/** Cycles through the policies. Each trial draws its options and one fault from the seed. */
 export function drawTrials(seed: string, count: number): readonly Trial[] {
   return Array.from({ length: count }, (_, index) => {
     const random = new SeededRandom(seed).fork(`trial ${index}`)
     const policy = (POLICIES[index % POLICIES.length] ?? pick(random, POLICIES))(random)
-    return { ...pick(random, TROUBLES)(random), policy }
+    return { ...pick(random, FAULTS)(random), policy }
   })
 }
 
-function struck(strike: Strike): Trouble {
-  return { name: `--inject ${strikeText(strike)}`, strikes: [strike] }
+function injected(fault: InjectedFault): TrialFault {
+  return { name: `--inject ${injectedFaultText(fault)}`, strikes: [fault] }
 }
 
 function pick<T>(random: SeededRandom, list: readonly T[]): T {

@@ -2,14 +2,14 @@ import process from 'node:process'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Tells a long rehearsal that a person, or a supervisor, wants it to end. */
+/** Signals that a user or supervisor wants a long rehearsal to stop. */
 export interface Interruption {
   readonly signal: AbortSignal
-  /** From here on signals end the program as always. */
+  /** Restores the default signal handling. */
   release(): void
 }
 
-/** The first SIGINT or SIGTERM aborts `signal`; a second one ends the program as always. */
+/** The first SIGINT or SIGTERM aborts `signal`. A second one terminates the process. */
 export function awaitInterruption(): Interruption {
   const interruption = new AbortController()
   const release = (): void => {

@@ -5,20 +5,20 @@ import { rehearse } from '../../rehearsal/rehearse.ts'
 import type { RehearsalSpec } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { SeedMessage, WorkerMessage } from './worker-rehearser.ts'
 
-/** One thread of a rehearsal: builds the cluster once, and plays every seed that it is sent on a copy. */
+/** A rehearsal worker thread. It builds the cluster once and runs each seed that it receives on a copy. */
 const NICENESS = 10
-// On Linux this is the thread's own: beside a central its work comes first.
+// On Linux the priority is per thread, so a central in the same process takes precedence.
 setPriority(NICENESS)
 const spec = workerData as RehearsalSpec
 const base = await buildBaseCluster(spec.topology)
-// A thread has no origin.
+// Worker messages have no target origin.
 // eslint-disable-next-line unicorn/require-post-message-target-origin
-const say = (message: WorkerMessage): void => parentPort?.postMessage(message)
+const post = (message: WorkerMessage): void => parentPort?.postMessage(message)
 
 parentPort?.on('message', ({ seed }: SeedMessage) => {
-  // A throw must end the thread: its parent then says which seed it was.
+  // An error must terminate the thread, so that its parent reports the seed.
   void rehearse(base, spec, seed).then(
-    outcome => say({ outcome }),
+    outcome => post({ outcome }),
     (error: unknown) => {
       process.nextTick(() => {
         throw error
@@ -26,4 +26,4 @@ parentPort?.on('message', ({ seed }: SeedMessage) => {
     },
   )
 })
-say({ ready: true })
+post({ ready: true })

@@ -20,8 +20,8 @@ metadata: { name: payments }
 spec: { sets: [/teams/payments], policy: strong }
 `
 
-/** A central with one agent, and a change of what it serves. */
-async function begun(t: Parameters<typeof startCluster>[0]) {
+/** Starts a central with one agent, and writes a manifest that changes its configuration. */
+async function startPayments(t: Parameters<typeof startCluster>[0]) {
   const cluster = await startCluster(t)
   const { home, up, agent, konor } = cluster
   await up()
@@ -36,8 +36,8 @@ async function begun(t: Parameters<typeof startCluster>[0]) {
 
 const REHEARSE = ['rehearse', '-f', 'change.yaml', '--seeds', '3', '--faults', 'none']
 
-test('a rehearsal plays the cluster as the journal knows it, and changes nothing', async t => {
-  const { konor, call, node } = await begun(t)
+test('a rehearsal uses the cluster in the journal and changes nothing', async t => {
+  const { konor, call, node } = await startPayments(t)
   const well = await konor([...REHEARSE, '-o', 'json'])
   t.is(well.code, 0, well.err)
   t.like(JSON.parse(well.out), { schema: 1, runs: 3, shares: { committed: 1 }, identity: { nodes: 1 } })
@@ -45,7 +45,7 @@ test('a rehearsal plays the cluster as the journal knows it, and changes nothing
   t.like(JSON.parse(well.out), { scene: { away: { count: 0 } } })
   t.regex(well.out, /no process reports in payments: --reject and --slow have no effect there/)
 
-  // A node that says farewell is not counted any more; one that vanished is missed.
+  // A node that left gracefully is excluded. A node that vanished counts as offline.
   await node.kill()
   const isGone = async (): Promise<boolean> => {
     const { liveness } = (await (await call('/api/v1/nodes/n7')).json()) as { liveness: string }
@@ -66,13 +66,13 @@ test('a rehearsal plays the cluster as the journal knows it, and changes nothing
   t.deepEqual(await declared(), before)
   const { out } = await konor(REHEARSE)
   t.regex(out, /^changes: payments, at \/teams\/payments\noffline: n7$/m)
-  const struck = await konor([...REHEARSE, '--reject', '60%', '--max-rollback', '5%'])
-  t.is(struck.code, 2)
-  t.regex(struck.err, /KONOR_REHEARSAL_NO_PROCESS/)
+  const rejecting = await konor([...REHEARSE, '--reject', '60%', '--max-rollback', '5%'])
+  t.is(rejecting.code, 2)
+  t.regex(rejecting.err, /KONOR_REHEARSAL_NO_PROCESS/)
 })
 
-testInFull('a central plays one at a time, tells its progress, and ends it on demand', async t => {
-  const { call } = await begun(t)
+testInFull('central runs one rehearsal at a time, reports progress and cancels on request', async t => {
+  const { call } = await startPayments(t)
   const body = JSON.stringify({ manifests: [{ file: 'change.yaml', text: manifest(3) }], seeds: 1_000 })
   const start = (): Promise<Response> =>
     call('/api/v1/rehearsals', { method: 'POST', body, headers: { 'content-type': 'application/json' } })
@@ -100,23 +100,20 @@ testInFull('a central plays one at a time, tells its progress, and ends it on de
   t.is((await call('/api/v1/rehearsals/nobody')).status, 404)
 })
 
-testInFull(
-  'a person who does not wait any longer ends the rehearsal, and has the report of what was played',
-  async t => {
-    const { call, home, url, key } = await begun(t)
-    const env = { KONOR_URL: url, KONOR_API_KEY: key() }
-    const konor = spawnKonor(t, [...REHEARSE, '--seeds', '1000'], { cwd: home, env })
-    const newest = async (): Promise<RehearsalView | undefined> => {
-      const { items } = (await (await call('/api/v1/rehearsals')).json()) as {
-        items: readonly RehearsalView[]
-      }
-      return items[0]
+testInFull('an interrupt cancels the rehearsal and prints a report of the completed runs', async t => {
+  const { call, home, url, key } = await startPayments(t)
+  const env = { KONOR_URL: url, KONOR_API_KEY: key() }
+  const konor = spawnKonor(t, [...REHEARSE, '--seeds', '1000'], { cwd: home, env })
+  const newest = async (): Promise<RehearsalView | undefined> => {
+    const { items } = (await (await call('/api/v1/rehearsals')).json()) as {
+      items: readonly RehearsalView[]
     }
-    await pollUntil('it plays', async () => ((await newest())?.runs ?? 0) > 0)
-    konor.signal('SIGINT')
-    t.is((await konor.exited).code, 130)
-    const { state, runs } = (await newest()) ?? {}
-    t.is(state, 'cancelled')
-    t.regex(konor.stdout, new RegExp(`^stopped after ${runs} of 1000 runs$[^]*^OF ${runs} RUNS`, 'm'))
-  },
-)
+    return items[0]
+  }
+  await pollUntil('it plays', async () => ((await newest())?.runs ?? 0) > 0)
+  konor.signal('SIGINT')
+  t.is((await konor.exited).code, 130)
+  const { state, runs } = (await newest()) ?? {}
+  t.is(state, 'cancelled')
+  t.regex(konor.stdout, new RegExp(`^stopped after ${runs} of 1000 runs$[^]*^OF ${runs} RUNS`, 'm'))
+})

@@ -4,38 +4,38 @@ import type { RehearsalView } from '../../../runtime/core/rehearsals/rehearsal-v
 import { type Client, jsonBody } from '../../../runtime/cli/client/client.ts'
 import { readEventStream } from '../../../runtime/client/event-stream.ts'
 import { readManifests } from '../../../runtime/cli/manifest-files.ts'
-import type { RehearseWish } from './rehearse-flags.ts'
+import type { RehearseOptions } from './rehearse-flags.ts'
 
 export interface CentralOptions {
   readonly timeoutMs: number
-  /** Ends it early: the report is then of the seeds that were played so far. */
+  /** Stops the rehearsal early. The report then covers the completed seeds. */
   readonly signal: AbortSignal
   onProgress(view: RehearsalView): void
 }
 
 /**
- * Plays the manifests on the shape of the central's own cluster, there, and follows. One that can be
- * followed no longer is cancelled.
+ * Runs a rehearsal on central, against its own cluster's topology, and follows its progress. Cancels the rehearsal if
+ * following fails.
  */
 export async function rehearseAtCentral(
   client: Client,
   files: readonly string[],
-  wish: RehearseWish,
+  options: RehearseOptions,
   { timeoutMs, signal, onProgress }: CentralOptions,
 ): Promise<RehearsalReport> {
-  const { seeds, faults, strikes, rejectShare, slowP99Ms, limits } = wish
+  const { seeds, faults, strikes, rejectShare, slowP99Ms, limits } = options
   const [seed = 1] = seeds
   const manifests = await readManifests(files)
-  // An older central refuses the field, also when it is empty.
-  const struck = strikes.length === 0 ? {} : { strikes }
-  const wanted = { manifests, seeds: seeds.length, seed, faults, ...struck, rejectShare, slowP99Ms, limits }
+  // An older central rejects this field even if it is empty.
+  const injected = strikes.length === 0 ? {} : { strikes }
+  const wanted = { manifests, seeds: seeds.length, seed, faults, ...injected, rejectShare, slowP99Ms, limits }
   const started = await client.write<RehearsalView>('POST', '/api/v1/rehearsals', { body: jsonBody(wanted) })
   const path = `/api/v1/rehearsals/${started.id}`
   const timeout = AbortSignal.timeout(timeoutMs)
   try {
     return reportOf(await follow(client, path, AbortSignal.any([timeout, signal]), onProgress))
   } catch (error) {
-    // One that nobody waits for would keep the next one out.
+    // Cancel it, because an abandoned rehearsal would block the next one.
     const cancelling = client.write<RehearsalView>('DELETE', path)
     if (signal.aborted) {
       const { report } = await cancelling

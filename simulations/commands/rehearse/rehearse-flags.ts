@@ -9,13 +9,13 @@ import {
   REHEARSAL_PROCESSES_MAX,
   REHEARSAL_SEEDS_MAX,
   SLOW_P99_MS_DEFAULT,
-  type Strike,
-  STRIKE_KINDS,
-  STRIKES_MAX,
+  type InjectedFault,
+  INJECTED_FAULT_KINDS,
+  INJECTED_FAULTS_MAX,
 } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
-import { defaultFaults } from '../../../runtime/core/rehearsals/strike.ts'
+import { defaultFaults } from '../../../runtime/core/rehearsals/injected-faults.ts'
 
-/** What the verb takes, as commander hands it over. */
+/** The command's raw flags from commander. */
 export interface RehearseFlags {
   readonly file: readonly string[]
   readonly seeds?: string
@@ -38,17 +38,17 @@ export interface RehearseFlags {
   readonly maxTime?: string
 }
 
-/** Flags, read and bounded. */
-export interface RehearseWish {
+/** Parsed and validated flags. */
+export interface RehearseOptions {
   readonly seeds: readonly number[]
-  /** One seed alone: its story is the answer. */
-  readonly isStory: boolean
-  /** Offline with so many nodes; undefined: the cluster of the central. */
+  /** Whether a single seed was requested, so that the output is its trace. */
+  readonly isSingleSeed: boolean
+  /** Number of nodes for an offline rehearsal. Undefined uses central's cluster. */
   readonly nodes: number | undefined
   readonly processes: number
   readonly policy: string | undefined
   readonly faults: FaultProfile
-  readonly strikes: readonly Strike[]
+  readonly strikes: readonly InjectedFault[]
   readonly rejectShare: number
   readonly slowP99Ms: number
   readonly jobs: number | undefined
@@ -59,19 +59,20 @@ const SEEDS_DEFAULT = 100
 const SLOW_DEFAULT = `p99=${SLOW_P99_MS_DEFAULT}ms`
 const JOBS_MAX = 64
 
-/** Throws `KONOR_CLI_USAGE` with what was expected. */
-export function readRehearseFlags(flags: RehearseFlags): RehearseWish {
+/** Parses the flags. Throws `KONOR_CLI_USAGE` with the expected form. */
+export function readRehearseFlags(flags: RehearseFlags): RehearseOptions {
   refuseOfflineFlags(flags)
   const seed =
     flags.seed === undefined ? undefined : integer('--seed', flags.seed, 0, Number.MAX_SAFE_INTEGER)
   const count = integer('--seeds', flags.seeds ?? String(SEEDS_DEFAULT), 1, REHEARSAL_SEEDS_MAX)
   const slow = quantileTime('--slow', flags.slow ?? SLOW_DEFAULT)
   if (slow.quantile !== 0.99) throw usage('--slow', 'p99=DURATION, such as p99=5s', flags.slow ?? '')
-  const strikes = [...(flags.inject ?? []), ...(flags.strike ?? [])].map(strike)
-  if (strikes.length > STRIKES_MAX) throw usage('--inject', `at most ${STRIKES_MAX}`, String(strikes.length))
+  const strikes = [...(flags.inject ?? []), ...(flags.strike ?? [])].map(parseInjectedFault)
+  if (strikes.length > INJECTED_FAULTS_MAX)
+    throw usage('--inject', `at most ${INJECTED_FAULTS_MAX}`, String(strikes.length))
   return {
     seeds: seed === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [seed],
-    isStory: seed !== undefined,
+    isSingleSeed: seed !== undefined,
     nodes: flags.nodes === undefined ? undefined : integer('--nodes', flags.nodes, 1, REHEARSAL_NODES_MAX),
     processes: integer('--processes', flags.processes ?? '1', 0, REHEARSAL_PROCESSES_MAX),
     policy: flags.policy,
@@ -84,7 +85,7 @@ export function readRehearseFlags(flags: RehearseFlags): RehearseWish {
   }
 }
 
-/** A cluster that is there has its own nodes, processes and policies. */
+/** Rejects offline-only flags, because a real cluster has its own nodes, processes and policies. */
 function refuseOfflineFlags({ nodes, processes, policy, jobs }: RehearseFlags): void {
   if (nodes !== undefined) return
   const given = Object.entries({ processes, policy, jobs }).find(([, value]) => value !== undefined)
@@ -111,18 +112,18 @@ function profile(text: string): FaultProfile {
   return found
 }
 
-/** `agent-restart=n2,at=1s,for=8s`. */
-function strike(text: string): Strike {
+/** Parses a fault such as `agent-restart=n2,at=1s,for=8s`. */
+function parseInjectedFault(text: string): InjectedFault {
   const [, name, node, at = '', lasts = ''] =
     /^([a-z-]+)(?:=([^,]+))?,at=([^,]+),for=([^,]+)$/.exec(text) ?? []
   if (name === undefined)
     throw usage('--inject', 'KIND=NODE,at=DURATION,for=DURATION, such as node-lost=n2,at=1s,for=5m', text)
-  const kind = STRIKE_KINDS.find(known => known === name)
-  if (kind === undefined) throw usage('--inject', STRIKE_KINDS.join(', '), name)
-  return { kind, ...(node === undefined ? {} : { node }), atMs: strikeMs(at), forMs: strikeMs(lasts) }
+  const kind = INJECTED_FAULT_KINDS.find(known => known === name)
+  if (kind === undefined) throw usage('--inject', INJECTED_FAULT_KINDS.join(', '), name)
+  return { kind, ...(node === undefined ? {} : { node }), atMs: parseFaultMs(at), forMs: parseFaultMs(lasts) }
 }
 
-function strikeMs(text: string): number {
+function parseFaultMs(text: string): number {
   const ms = parseDuration(text)
   if (ms !== undefined && ms <= REHEARSAL_HORIZON_MS) return ms
   throw usage('--inject', `a duration of at most ${REHEARSAL_HORIZON_MS / 60_000}m, such as 8s`, text)
@@ -134,14 +135,14 @@ function integer(flag: string, text: string, least: number, most: number): numbe
   throw usage(flag, `a number from ${least} to ${most}`, text)
 }
 
-/** `5%`, as 0.05. */
+/** Parses `5%` as 0.05. */
 function share(flag: string, text: string): number {
   const [, percent] = /^([0-9]+(?:\.[0-9]+)?)%$/.exec(text) ?? []
   if (percent === undefined || Number(percent) > 100) throw usage(flag, 'a percentage such as 5%', text)
   return Number(percent) / 100
 }
 
-/** `p99=2m`; a duration alone is that of every run. */
+/** Parses `p99=2m`. A bare duration means p100. */
 function quantileTime(flag: string, text: string): { readonly quantile: number; readonly ms: number } {
   const [, percent = '100', duration = ''] = /^(?:p([0-9]{1,3})=)?(.+)$/.exec(text) ?? []
   const ms = parseDuration(duration)

@@ -31,7 +31,7 @@ function homeWithChange(t: Parameters<typeof tempDir>[0]): string {
 
 const OFFLINE = ['rehearse', '-f', 'change.yaml', '--nodes', '6', '--seeds', '4', '--jobs', '2']
 
-test('rehearse plays a change offline and answers with its identity first', async t => {
+test('rehearse runs a change offline and prints its identity first', async t => {
   const { code, out, err } = await runKonor(homeWithChange(t), OFFLINE)
   t.is(code, 0, err)
   t.regex(out, /^rehearsal [0-9a-f]{12}: konor .*, seeds 1\.\.4, nodes=6 groups=1 faults=light/)
@@ -40,10 +40,10 @@ test('rehearse plays a change offline and answers with its identity first', asyn
   t.false(out.includes('s3cret-value'))
 })
 
-test('a strike replaces the random faults, and one that is misspelt or would hit nothing is refused', async t => {
+test('an injected fault replaces the random faults, and an invalid one is rejected', async t => {
   const home = homeWithChange(t)
-  const struck = (strike: string) => runKonor(home, [...OFFLINE, '--policy', 'strong', '--inject', strike])
-  const { out } = await struck('node-lost=n2,at=0s,for=1h')
+  const inject = (fault: string) => runKonor(home, [...OFFLINE, '--policy', 'strong', '--inject', fault])
+  const { out } = await inject('node-lost=n2,at=0s,for=1h')
   t.regex(out, /faults=none inject=node-lost=n2,at=0s,for=3600s /)
   t.regex(out, /rolled-back in 4 runs: stage-timeout .*, after 10\.0m\n +4 × n2 is offline/)
   const refusals = {
@@ -54,15 +54,15 @@ test('a strike replaces the random faults, and one that is misspelt or would hit
     'node-lost,at=0s,for=1s': /specify the node/,
     'central-crash=n1,at=0s,for=1s': /does not accept a node/,
   }
-  for (const [strike, words] of Object.entries(refusals)) {
-    const { code, err } = await struck(strike)
-    t.is(code, 2, strike)
-    t.regex(err, words)
+  for (const [fault, pattern] of Object.entries(refusals)) {
+    const { code, err } = await inject(fault)
+    t.is(code, 2, fault)
+    t.regex(err, pattern)
   }
 })
 
-test('rehearse exits 1 when a limit is exceeded, and its JSON says which', async t => {
-  const gate = [
+test('rehearse exits with 1 when a limit is exceeded, and its JSON names the limit', async t => {
+  const args = [
     ...OFFLINE,
     '--faults',
     'none',
@@ -75,7 +75,7 @@ test('rehearse exits 1 when a limit is exceeded, and its JSON says which', async
     '-o',
     'json',
   ]
-  const { code, out } = await runKonor(homeWithChange(t), gate)
+  const { code, out } = await runKonor(homeWithChange(t), args)
   t.is(code, 1)
   const report = JSON.parse(out) as RehearsalReport
   const { schema, runs, ends, shares, commitMs, blastRadius, reasons, worst, limits, exceeded } = report
@@ -95,42 +95,39 @@ test('rehearse exits 1 when a limit is exceeded, and its JSON says which', async
   t.true(exceeded)
 })
 
-testInFull(
-  'a quorum that commits over the heads of nodes that reject says so, and a limit may forbid it',
-  async t => {
-    const quorum = ['rehearse', '-f', 'change.yaml', '--nodes', '40', '--seeds', '3', '--faults', 'none']
-    const gate = [...quorum, '--reject', '20%', '--max-blast', '5%', '--max-rollback', '0%']
-    const home = homeWithChange(t)
-    const green = await runKonor(home, gate)
-    t.is(green.code, 0, green.err)
-    t.regex(
-      green.out,
-      /rejected by +worst [0-9]+ of 40 nodes of payments-prod, mean .*, in runs that committed/,
-    )
-    t.regex(green.out, /committed after .*, but [0-9]+ of 40 nodes of payments-prod rejected it/)
-    const red = await runKonor(home, [...gate, '--max-rejected', '5%', '-o', 'json'])
-    t.is(red.code, 1, red.err)
-    const { ends, rejected, limits } = JSON.parse(red.out) as RehearsalReport
-    t.is(ends.committed, 3)
-    t.true(rejected.max > 0.05 && rejected.mean > 0 && rejected.mean <= rejected.max)
-    t.is(rejected.maxCommitted, rejected.max)
-    t.like(limits[2], { limit: 'max-rejected', found: rejected.max, exceeded: true })
-  },
-)
+testInFull('a quorum commit despite rejecting nodes is reported, and a limit can forbid it', async t => {
+  const quorum = ['rehearse', '-f', 'change.yaml', '--nodes', '40', '--seeds', '3', '--faults', 'none']
+  const args = [...quorum, '--reject', '20%', '--max-blast', '5%', '--max-rollback', '0%']
+  const home = homeWithChange(t)
+  const green = await runKonor(home, args)
+  t.is(green.code, 0, green.err)
+  t.regex(
+    green.out,
+    /rejected by +worst [0-9]+ of 40 nodes of payments-prod, mean .*, in runs that committed/,
+  )
+  t.regex(green.out, /committed after .*, but [0-9]+ of 40 nodes of payments-prod rejected it/)
+  const red = await runKonor(home, [...args, '--max-rejected', '5%', '-o', 'json'])
+  t.is(red.code, 1, red.err)
+  const { ends, rejected, limits } = JSON.parse(red.out) as RehearsalReport
+  t.is(ends.committed, 3)
+  t.true(rejected.max > 0.05 && rejected.mean > 0 && rejected.mean <= rejected.max)
+  t.is(rejected.maxCommitted, rejected.max)
+  t.like(limits[2], { limit: 'max-rejected', found: rejected.max, exceeded: true })
+})
 
-testInFull('one seed tells its story, the same in as many threads as one likes', async t => {
+testInFull('one seed prints its trace, which does not depend on the number of threads', async t => {
   const home = homeWithChange(t)
   const one = ['rehearse', '-f', 'change.yaml', '--nodes', '6', '--seed', '3', '--faults', 'heavy']
-  const alone = await runKonor(home, one)
-  t.is(alone.code, 0, alone.err)
-  t.regex(alone.out, /seed 3,[^]*admin +applies the change[^]*fault /)
+  const single = await runKonor(home, one)
+  t.is(single.code, 0, single.err)
+  t.regex(single.out, /seed 3,[^]*admin +applies the change[^]*fault /)
   const all = await runKonor(home, [...OFFLINE, '--faults', 'heavy', '-o', 'json'])
   const { worst } = JSON.parse(all.out) as RehearsalReport
   const again = await runKonor(home, [...one.slice(0, 6), String(worst?.seed), ...one.slice(7), '-o', 'json'])
   t.deepEqual((JSON.parse(again.out) as RehearsalReport).worst, worst)
 })
 
-test('flags that say nothing that can be played are refused with what was expected', async t => {
+test('invalid flags are rejected with the expected form', async t => {
   const home = homeWithChange(t)
   const refusals: readonly (readonly [readonly string[], RegExp])[] = [
     [['--faults', 'some'], /--faults: expected none, light, heavy, swarm/],
@@ -152,7 +149,7 @@ test('flags that say nothing that can be played are refused with what was expect
   }
 })
 
-test('a signal ends a rehearsal with the report of what was played so far', async t => {
+test('a signal stops a rehearsal and prints a report of the completed runs', async t => {
   const cwd = homeWithChange(t)
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
     const konor = spawnKonor(t, [...OFFLINE, '--seeds', '10000', '-v', '-o', 'json'], { cwd })

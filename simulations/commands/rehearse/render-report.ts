@@ -10,16 +10,16 @@ import type {
 } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
 import { renderTable } from '../../../runtime/cli/output/print.ts'
 
-/** Lines of the worst run's story that a report shows; `--seed` shows all. */
-const STORY_LINES_SHOWN = 25
+/** Number of trace lines that a report shows for the worst run. `--seed` shows all. */
+const TRACE_LINES_SHOWN = 25
 
-/** The line that names a rehearsal: with it and the same program it can be had again. */
+/** Renders the line that identifies a rehearsal. It suffices to reproduce the rehearsal with the same build. */
 export function renderIdentity(identity: RehearsalIdentity): string {
   const { version, seeds, nodes, groups, faults, strikes = [], rejectShare, slowP99Ms, digest } = identity
   const [first, last] = seeds
   const range = first === last ? `seed ${first}` : `seeds ${first}..${last}`
-  const struck = strikes.map(strike => ` inject=${strike}`).join('')
-  const model = `faults=${faults}${struck} reject=${percent(rejectShare)} slow=p99=${duration(slowP99Ms)}`
+  const injected = strikes.map(strike => ` inject=${strike}`).join('')
+  const model = `faults=${faults}${injected} reject=${percent(rejectShare)} slow=p99=${duration(slowP99Ms)}`
   return `rehearsal ${digest.slice(0, 12)}: konor ${version}, ${range}, nodes=${nodes} groups=${groups} ${model}`
 }
 
@@ -28,12 +28,12 @@ export function renderReport(report: RehearsalReport): string {
   return `${[...parts, renderLimits(report), renderWorst(report)].filter(part => part !== '').join('\n\n')}\n`
 }
 
-/** One run: how it ended, and all of its story that was kept. */
+/** Renders one run: its retained trace and its outcome. */
 export function renderOutcome(report: RehearsalReport, outcome: RehearsalOutcome): string {
   return `${renderHead(report)}\n\n${outcome.story.join('\n')}\n\n${verdictOf(outcome)}\n`
 }
 
-/** Which rehearsal it is, what changes in it, which nodes are away, and what it cannot show. */
+/** Renders the identity, the change, the offline nodes and the caveats. */
 function renderHead({ identity, scene, notes, runs, wanted }: RehearsalReport): string {
   const { groups, paths, away } = scene
   const changes = [groups, paths].filter(({ count }) => count > 0).map(namesOf)
@@ -79,7 +79,7 @@ function renderTimes({ commitMs, blastRadius, rejected }: RehearsalReport): stri
   return `time to commit   ${times.join(', ')}\n${harm}`
 }
 
-/** A quorum commits even though some nodes rejected, and the counts of outcomes do not show these. */
+/** Renders rejections separately, because a quorum can commit despite them and the outcome counts hide that. */
 function renderRejected({ mean, maxCommitted, worst }: RehearsalReport['rejected']): string {
   if (worst === null) return 'rejected by      no node'
   const { nodes, of, group, end } = worst
@@ -99,7 +99,7 @@ function renderReasons({ reasons }: RehearsalReport): string {
 }
 
 function renderLimits({ limits, runs }: RehearsalReport): string {
-  // Of nothing that was played, every limit holds.
+  // With no runs, every limit would hold vacuously.
   if (runs === 0) return ''
   return limits
     .map(({ limit, allowed, found, exceeded }) => {
@@ -112,7 +112,7 @@ function renderLimits({ limits, runs }: RehearsalReport): string {
 function renderWorst({ worst }: RehearsalReport): string {
   if (worst === null) return ''
   const { story } = worst
-  const shown = story.slice(0, STORY_LINES_SHOWN)
+  const shown = story.slice(0, TRACE_LINES_SHOWN)
   const more = story.length - shown.length
   const rest = more > 0 ? [`      ... ${more} more lines: --seed ${worst.seed}`] : []
   return [`worst run, seed ${worst.seed}: ${verdictOf(worst)}`, ...shown, ...rest].join('\n')

@@ -1,19 +1,19 @@
 import { Worker } from 'node:worker_threads'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type {
-  PlayOptions,
+  RehearserRunOptions,
   RehearsalOutcome,
   Rehearser,
 } from '../../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import type { RehearsalSpec } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
 
-/** Memory of one thread, past which it ends: what ten thousand nodes need, twice over. */
+/** Heap limit per thread. It is twice the amount that 10,000 nodes need. */
 const WORKER_MEMORY_MB_MAX = 2_048
 
-/** Plays rehearsals in at most so many threads, each with a cluster and a bound of memory of its own. */
+/** Runs rehearsals in at most `threads` threads, each with its own cluster and memory limit. */
 export function createWorkerRehearser(threads: number): Rehearser {
   return {
-    async play(spec, seeds, options) {
+    async run(spec, seeds, options) {
       const queue = [...seeds].toReversed()
       const stop = new AbortController()
       const signal = AbortSignal.any([stop.signal, options.signal])
@@ -28,14 +28,18 @@ export function createWorkerRehearser(threads: number): Rehearser {
   }
 }
 
-/** One thread, until the queue is empty or the signal is given. */
-async function playInThread(spec: RehearsalSpec, queue: number[], options: PlayOptions): Promise<void> {
+/** Runs one thread until the queue is empty or the signal aborts. */
+async function playInThread(
+  spec: RehearsalSpec,
+  queue: number[],
+  options: RehearserRunOptions,
+): Promise<void> {
   const { signal, onOutcome } = options
   if (signal.aborted) return
   const worker = new Worker(new URL('rehearsal-worker.js', import.meta.url), {
     workerData: spec,
     resourceLimits: { maxOldGenerationSizeMb: WORKER_MEMORY_MB_MAX },
-    // Flags of the program are its own: some may not be set in a thread.
+    // Do not inherit the process's flags, because some are invalid in a worker.
     execArgv: [],
   })
   let seed: number | undefined
@@ -48,7 +52,7 @@ async function playInThread(spec: RehearsalSpec, queue: number[], options: PlayO
       if ('outcome' in message) onOutcome(message.outcome)
       seed = queue.pop()
       if (seed === undefined) resolve()
-      // A thread has no origin.
+      // Worker messages have no target origin.
       // eslint-disable-next-line unicorn/require-post-message-target-origin
       else worker.postMessage({ seed })
     })
@@ -67,10 +71,10 @@ function lost(seed: number | undefined, cause: unknown): KonorError {
   return new KonorError('KONOR_REHEARSAL_WORKER', `${what}: ${why}`, { cause, details })
 }
 
-/** To a worker: the next seed. */
+/** Sends a worker its next seed. */
 export interface SeedMessage {
   readonly seed: number
 }
 
-/** From a worker: it has built its cluster, or it has played a seed. Either asks for the next one. */
+/** A worker has built its cluster or finished a seed. Either message requests the next seed. */
 export type WorkerMessage = { readonly ready: true } | { readonly outcome: RehearsalOutcome }

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Origin } from '../../fork/begin-fork.ts'
+import type { Origin } from '../../fork/start-fork.ts'
 import {
   type Continued,
   continueFrom,
@@ -8,7 +8,7 @@ import {
   openJobs,
   originAt,
 } from '../../fork/continue-from.ts'
-import { renderStory } from '../../trace/render-story.ts'
+import { renderTrace } from '../../trace/render-trace.ts'
 import type { JobView } from '../../../runtime/core/contract/views.ts'
 import type { Journal } from '../../../runtime/journal/journal.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
@@ -16,16 +16,16 @@ import { programCommit, violationsText } from './render-run.ts'
 import { seedsOf } from './parse-simulate.ts'
 import { excerptOf, marked } from './render-failure.ts'
 
-/** Names that the first lines have room for. */
+/** Maximum number of names in a header line. */
 const NAMES_MAX = 8
 
-/** Flags of `konor replay --simulate`, as they are typed. */
+/** Raw flags of `konor replay --simulate`. */
 export interface ContinueFlags {
   readonly seeds?: string
   readonly faults?: string
 }
 
-/** `konor replay --simulate`: goes on from a journal, and answers whether every promise was kept. */
+/** Runs `konor replay --simulate`, which continues from a journal. Returns whether all guarantees held. */
 export async function continueJournal(
   session: Session,
   journal: Journal,
@@ -58,7 +58,7 @@ export async function continueJournal(
   await session.print({
     data,
     names: openJobs(origin).map(id => `job/${id}`),
-    text: () => (runs.length === 1 && first !== undefined ? storyOf(first) : '') + fatesOf(runs),
+    text: () => (runs.length === 1 && first !== undefined ? traceOf(first) : '') + outcomesOf(runs),
   })
   return runs.every(({ violations }) => violations.length === 0)
 }
@@ -78,14 +78,14 @@ function headOf(
   { from, to }: { readonly from: number; readonly to: number },
 ): string {
   const { fork, cluster } = origin
-  const away = cluster.nodes.filter(({ isAway }) => isAway).map(({ name }) => name)
-  const present = cluster.nodes.filter(({ isAway }) => !isAway).map(({ name }) => name)
+  const offline = cluster.nodes.filter(({ isAbsent: isAway }) => isAway).map(({ name }) => name)
+  const present = cluster.nodes.filter(({ isAbsent: isAway }) => !isAway).map(({ name }) => name)
   const open = openJobs(origin)
   const seeds = from === to ? `seed ${from}` : `seeds ${from}..${to}`
   return [
     `from record ${fork.seq}  ${seeds}  faults ${faults}  commit ${programCommit()}`,
     `simulated nodes (their processes accept every revision): ${namesOf(present)}` +
-      (away.length === 0 ? '' : `\noffline nodes: ${namesOf(away)}`),
+      (offline.length === 0 ? '' : `\noffline nodes: ${namesOf(offline)}`),
     open.length === 0 ? 'no open jobs' : `open jobs: ${open.join(', ')}`,
     '',
   ].join('\n')
@@ -96,9 +96,9 @@ function namesOf(names: readonly string[]): string {
   return `${names.slice(0, NAMES_MAX).join(', ')} and ${names.length - NAMES_MAX} more`
 }
 
-function storyOf({ story, stormAtMs, violations }: Continued): string {
+function traceOf({ story, stormAtMs, violations }: Continued): string {
   const lines = story().filter(({ atMs }) => atMs >= Math.min(stormAtMs, 1))
-  const text = renderStory(marked(lines, violations))
+  const text = renderTrace(marked(lines, violations))
   return text === '' ? '' : `\n${excerptOf(text)}`
 }
 
@@ -106,13 +106,13 @@ function failureOf(run: Continued): string {
   return `FAILED, seed ${run.options.seed}:\n${violationsText(run.violations)}`
 }
 
-/** What became of each job that was open, over all runs, the commonest end first. */
-function fatesOf(runs: readonly Continued[]): string {
+/** Summarizes the outcomes of each open job over all runs, most frequent first. */
+function outcomesOf(runs: readonly Continued[]): string {
   const fates = new Map<string, Map<string, number>>()
   for (const { open } of runs)
     for (const job of open) {
       const counts = fates.get(job.id) ?? new Map<string, number>()
-      const fate = fateOf(job)
+      const fate = jobOutcomeOf(job)
       fates.set(job.id, counts.set(fate, (counts.get(fate) ?? 0) + 1))
     }
   const lines = [...fates].flatMap(([id, counts]) => [
@@ -127,7 +127,7 @@ function fatesOf(runs: readonly Continued[]): string {
   return `\n${[...lines, verdict].join('\n')}\n`
 }
 
-function fateOf({ state, reason, groups }: JobView): string {
+function jobOutcomeOf({ state, reason, groups }: JobView): string {
   const outcomes = groups.map(
     ({ group, revision, outcome, reason: why }) =>
       `${group} ${outcome}${revision === null ? '' : ` at revision ${revision}`}${why === undefined ? '' : ` (${why})`}`,

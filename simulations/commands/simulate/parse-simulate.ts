@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { FAULT_KINDS } from '../../faults/fault.ts'
-import { DEED_KINDS } from '../../workload/deed.ts'
+import { OPERATION_KINDS } from '../../workload/admin-operation.ts'
 import {
   GOSSIP_CHOICES,
   POLICY_CHOICES,
@@ -10,12 +10,12 @@ import {
   type SimulationOptions,
 } from '../../run/simulation-options.ts'
 
-/** Seeds of one sweep. */
+/** Maximum number of seeds per sweep. */
 export const SEEDS_MAX = 1_000_000
 
 const SEED = /^\d{1,15}$/
 
-/** Flags of `konor simulate`, as they are typed. */
+/** Raw flags of `konor simulate`. */
 export interface SimulateFlags {
   readonly seed?: string
   readonly seeds?: string
@@ -28,13 +28,13 @@ export interface SimulateFlags {
   readonly trace?: boolean
 }
 
-/** Which seeds: both ends included. */
+/** An inclusive range of seeds. */
 export interface SeedRange {
   readonly from: number
   readonly to: number
 }
 
-/** The seeds that are asked for; undefined when none are named. */
+/** Returns the requested seeds, or undefined if none are specified. */
 export function seedsOf({ seed, seeds }: SimulateFlags): SeedRange | undefined {
   if (seed !== undefined && seeds !== undefined) throw usage('specify --seed or --seeds, not both')
   if (seed !== undefined) return { from: seedOf(seed), to: seedOf(seed) }
@@ -48,19 +48,19 @@ export function seedsOf({ seed, seeds }: SimulateFlags): SeedRange | undefined {
   return range
 }
 
-/** What replaces the options of a seed. */
+/** Returns the overrides for a seed's options. */
 export function givenOptions({ set = [], only }: SimulateFlags): Partial<SimulationOptions> {
   const parts = set.map(text => {
     const option = readOption(text)
-    if (option === undefined) throw usage(`--set: cannot set ${JSON.stringify(text)}${whatIsKnown(text)}`)
+    if (option === undefined) throw usage(`--set: cannot set ${JSON.stringify(text)}${validValuesHint(text)}`)
     return option
   })
   const chosen = only === undefined ? {} : { only: only === 'none' ? [] : only.split(',') }
   return Object.assign({}, ...parts, chosen) as Partial<SimulationOptions>
 }
 
-/** What the option may be, or where all of them are told. */
-function whatIsKnown(text: string): string {
+/** Describes an option's valid values, or where to find the valid options. */
+function validValuesHint(text: string): string {
   const name = text.split('=')[0] ?? ''
   const range = rangeOf(name)
   if (range !== undefined) return `: ${name} must be an integer from ${range.least} to ${range.most}`
@@ -72,16 +72,16 @@ function whatIsKnown(text: string): string {
 
 const KINDS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly string[]>([
   ['faults', FAULT_KINDS],
-  ['operations', DEED_KINDS],
-  ['deeds', DEED_KINDS],
+  ['operations', OPERATION_KINDS],
+  ['deeds', OPERATION_KINDS],
   ['policies', POLICY_CHOICES],
   ['gossip', GOSSIP_CHOICES],
 ])
 
-/** What has a meaning for one seed alone. */
+/** Rejects flags that do not apply to a run of several seeds. */
 export function refuseForMany(flags: SimulateFlags): void {
-  const strange = (['only', 'shrink', 'trace'] as const).find(flag => flags[flag] !== undefined)
-  if (strange !== undefined) throw usage(`--${strange} applies to a single run: add --seed`)
+  const conflicting = (['only', 'shrink', 'trace'] as const).find(flag => flags[flag] !== undefined)
+  if (conflicting !== undefined) throw usage(`--${conflicting} applies to a single run: add --seed`)
   if (flags.for !== undefined && flags.seeds !== undefined)
     throw usage('specify --for or --seeds, not both: --for runs random seeds')
 }
@@ -92,7 +92,7 @@ export function jobsOf({ jobs }: SimulateFlags): number {
   throw usage(`--jobs: expected a number from 1 to 64, got ${JSON.stringify(jobs)}`)
 }
 
-/** For how long random seeds are run, in milliseconds; undefined when `--for` is not given. */
+/** Returns the `--for` duration in milliseconds, or undefined if it is not set. */
 export function durationOf(flags: SimulateFlags): number | undefined {
   if (flags.for === undefined) return undefined
   const durationMs = parseDuration(flags.for)

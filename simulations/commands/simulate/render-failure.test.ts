@@ -1,17 +1,17 @@
 import test from 'ava'
 import { excerptOf, marked, rebased } from './render-failure.ts'
 import { violationsText } from './render-run.ts'
-import { renderStory } from '../../trace/render-story.ts'
+import { renderTrace } from '../../trace/render-trace.ts'
 
-const story = Array.from({ length: 200 }, (_, index) => ({
+const trace = Array.from({ length: 200 }, (_, index) => ({
   atMs: index * 100,
   who: index % 50 === 0 ? 'admin' : 'n1',
   what: index % 50 === 0 ? `d${index}: changes /web` : `did thing ${index}`,
 }))
 const broken = { promise: 2, what: 'n1/a saw web@2 at 12.345 s, which its policy never allowed' }
 
-test('a finding is marked where it happened, and the excerpt leads there', t => {
-  const lines = excerptOf(renderStory(marked(story, [broken])))
+test('a violation is marked at its time, and the excerpt leads up to it', t => {
+  const lines = excerptOf(renderTrace(marked(trace, [broken])))
     .trimEnd()
     .split('\n')
   const mark = lines.findIndex(line => line.includes('!!'))
@@ -25,17 +25,17 @@ test('a finding is marked where it happened, and the excerpt leads there', t => 
   t.true(lines.length < 60)
 })
 
-test('without a time, the end of the story is told', t => {
-  const text = excerptOf(renderStory(marked(story, [{ promise: 5, what: 'it never settles' }])))
+test('the excerpt shows the end of the trace if the violation has no time', t => {
+  const text = excerptOf(renderTrace(marked(trace, [{ promise: 5, what: 'it never settles' }])))
   t.regex(text, /did thing 199\n$/)
   t.false(text.includes('!!'))
 })
 
-test('a finding can be told by the clock of its story', t => {
+test("a violation's time can be rebased to the start of the trace", t => {
   t.is(rebased(broken, 12_000).what, 'n1/a saw web@2 at 0.345 s, which its policy never allowed')
 })
 
-test('many findings of one promise are a few lines, and other promises are not lost among them', t => {
+test('violations are truncated per guarantee, so that other guarantees stay visible', t => {
   const many = Array.from({ length: 100 }, (_, index) => ({ promise: 2, what: `finding ${index}` }))
   const lines = violationsText([...many, { promise: 5, what: 'it never settles' }])
     .trimEnd()

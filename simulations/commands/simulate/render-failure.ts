@@ -1,26 +1,26 @@
 import type { Violation } from '../../checkers/evidence.ts'
-import type { StoryLine } from '../../world/story.ts'
+import type { TraceLine } from '../../world/trace-log.ts'
 
-/** Lines of a story that are told of a failure: its beginning is what faults and deeds say. */
-const LINES_TOLD_MAX = 40
-/** How many of them come after the first place where something was found broken. */
+/** Number of trace lines to show for a failure. Of earlier lines, only faults and operations appear. */
+const LINES_SHOWN_MAX = 40
+/** Number of those lines that follow the first violation. */
 const LINES_AFTER_MAX = 8
-/** Lines before those of which only what went wrong outside is told. */
-const TURNS_TOLD_MAX = 40
-/** Findings that are marked in the story. */
+/** Maximum number of earlier fault and operation lines. */
+const TURNS_SHOWN_MAX = 40
+/** Maximum number of violations to mark in the trace. */
 const MARKS_MAX = 3
 
-/** A story with the places marked where something was found broken, as far as a finding says when it was. */
-export function marked(story: readonly StoryLine[], violations: readonly Violation[]): readonly StoryLine[] {
-  const marks = violations.flatMap(({ what }): StoryLine[] => {
+/** Inserts a marker into the trace for each violation whose message contains a time. */
+export function marked(trace: readonly TraceLine[], violations: readonly Violation[]): readonly TraceLine[] {
+  const marks = violations.flatMap(({ what }): TraceLine[] => {
     const atMs = timeIn(what)
     return atMs === undefined ? [] : [{ atMs, who: '!!', what: `violation: ${what}`, kind: 'turn' }]
   })
   const first = marks.toSorted((a, b) => a.atMs - b.atMs).slice(0, MARKS_MAX)
-  return [...story, ...first].toSorted((a, b) => a.atMs - b.atMs)
+  return [...trace, ...first].toSorted((a, b) => a.atMs - b.atMs)
 }
 
-/** The same finding with the time counted from when the story begins. */
+/** Rewrites a violation's time relative to the start of the trace. */
 export function rebased({ promise, what }: Violation, originMs: number): Violation {
   return {
     promise,
@@ -28,17 +28,20 @@ export function rebased({ promise, what }: Violation, originMs: number): Violati
   }
 }
 
-/** The part of a story that leads to its first mark, or to its end; of what came before, the faults and deeds alone. */
+/**
+ * Returns the part of a trace that leads to its first marker, or to its end. Of earlier lines, it retains only faults
+ * and operations.
+ */
 export function excerptOf(text: string): string {
   const lines = text.split('\n').slice(0, -1)
-  if (lines.length <= LINES_TOLD_MAX) return text
+  if (lines.length <= LINES_SHOWN_MAX) return text
   const mark = lines.findIndex(line => MARK.test(line))
   const end = mark < 0 ? lines.length : Math.min(lines.length, mark + 1 + LINES_AFTER_MAX)
-  const begin = Math.max(0, end - LINES_TOLD_MAX)
+  const begin = Math.max(0, end - LINES_SHOWN_MAX)
   const turns = lines
     .slice(0, begin)
     .filter(line => TURN.test(line))
-    .slice(-TURNS_TOLD_MAX)
+    .slice(-TURNS_SHOWN_MAX)
   const [before, after] = [begin - turns.length, lines.length - end]
   return [
     ...turns,
@@ -56,9 +59,9 @@ function timeIn(what: string): number | undefined {
   return seconds === undefined ? undefined : Number(seconds) * 1_000
 }
 
-/** When: as checkers say it. */
+/** Matches a time in a checker's message. */
 const TIME = / at (\d+\.\d{3}) s/
-/** `12.345 s  !!  broken: …`. */
+/** Matches a marker line: `12.345 s !! violation: …`. */
 const MARK = /^ *[\d.]+ s {2}!! /
-/** `12.345 s  who   f3: …`: a fault or a deed. */
+/** Matches a fault or operation line: `12.345 s who f3: …`. */
 const TURN = /^ *[\d.]+ s {2}\S.*? {2,}[a-z]\d+: /

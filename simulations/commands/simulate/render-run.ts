@@ -3,8 +3,11 @@ import type { RunSummary } from '../../run/run-summary.ts'
 import { describeOptions, type SimulationOptions } from '../../run/simulation-options.ts'
 import { programVersion } from '../../../runtime/cli/program-version.ts'
 
-/** The promises by their numbers, as the architecture lists them; last, what the API promises of fresh reads. */
-const PROMISES: readonly string[] = [
+/**
+ * The guarantees, indexed by their numbers in the architecture document. The last is the API's guarantee for fresh
+ * reads.
+ */
+const GUARANTEES: readonly string[] = [
   'the run completes',
   'an accepted job is never lost and always finishes',
   'a process never sees a mix of revisions, or a revision that its policy did not allow',
@@ -21,15 +24,15 @@ const PROMISES: readonly string[] = [
   'fresh reads and writes of a key are linearizable',
 ]
 
-/** Findings that are told of one promise. */
-const TOLD_OF_EACH_MAX = 3
+/** Maximum number of violations to print per guarantee. */
+const SHOWN_PER_GUARANTEE_MAX = 3
 
-/** The identity of a run: with it, anybody can run it again. */
+/** Returns the line that identifies a run. It suffices to reproduce the run. */
 export function identityOf(commit: string, options: SimulationOptions): string {
   return `seed ${options.seed}  commit ${commit}  ${describeOptions(options)}\n`
 }
 
-/** The command that runs it again, exactly. */
+/** Returns the command that reproduces the run exactly. */
 export function commandOf(
   { seed, only }: SimulationOptions,
   set: readonly string[],
@@ -49,20 +52,20 @@ export function verdictOf(run: RunSummary): string {
   return `FAILED (${figures}, trace ${traceHash})\n${violationsText(violations)}`
 }
 
-/** What broke, by promise, in the order in which each was found broken: the first few of each, and how many more. */
+/** Formats violations by guarantee, in order of discovery. Shows the first few of each and counts the rest. */
 export function violationsText(violations: readonly Violation[]): string {
-  const promises = [...new Set(violations.map(({ promise }) => promise))]
-  return promises
+  const guarantees = [...new Set(violations.map(({ promise }) => promise))]
+  return guarantees
     .map(promise => {
-      const told = violations.filter(one => one.promise === promise).map(({ what }) => `          ${what}\n`)
-      const rest = told.length - TOLD_OF_EACH_MAX
+      const lines = violations.filter(one => one.promise === promise).map(({ what }) => `          ${what}\n`)
+      const rest = lines.length - SHOWN_PER_GUARANTEE_MAX
       const more = rest > 0 ? `          and ${rest} more (-o json lists all)\n` : ''
-      return `  violated: ${promise}. ${PROMISES[promise] ?? ''}\n${told.slice(0, TOLD_OF_EACH_MAX).join('')}${more}`
+      return `  violated: ${promise}. ${GUARANTEES[promise] ?? ''}\n${lines.slice(0, SHOWN_PER_GUARANTEE_MAX).join('')}${more}`
     })
     .join('')
 }
 
-/** What was run: the commit that was built, or the version where the build names none. */
+/** Returns the commit of this build, or its version if the build has no commit. */
 export function programCommit(): string {
   const version = programVersion()
   return /\+([0-9a-f]+(?:\.changed)?)$/.exec(version)?.[1] ?? `v${version}`

@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { summaryOf } from '../../run/run-summary.ts'
-import { playScenario, tellScenario } from '../../scenarios/play-scenario.ts'
+import { playScenario, formatScenario } from '../../scenarios/play-scenario.ts'
 import type { Scenario } from '../../scenarios/scenario.ts'
 import { SCENARIOS } from '../../scenarios/scenarios.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
@@ -8,13 +8,13 @@ import type { SimulateFlags } from './parse-simulate.ts'
 import { rebased } from './render-failure.ts'
 import { verdictOf } from './render-run.ts'
 
-/** Flags that say what a scenario has decided already. */
-const STRANGE = ['seed', 'seeds', 'jobs', 'for', 'set', 'only', 'shrink'] as const
+/** Flags that conflict with `--scenario`. */
+const CONFLICTING_FLAGS = ['seed', 'seeds', 'jobs', 'for', 'set', 'only', 'shrink'] as const
 
-/** `konor simulate --scenario NAME`; answers whether every promise was kept. */
+/** Runs `konor simulate --scenario NAME`. Returns whether all guarantees held. */
 export async function runScenario(session: Session, flags: SimulateFlags, name: string): Promise<boolean> {
-  const strange = STRANGE.find(flag => flags[flag] !== undefined)
-  if (strange !== undefined) throw usage(`--scenario cannot be combined with --${strange}`)
+  const conflicting = CONFLICTING_FLAGS.find(flag => flags[flag] !== undefined)
+  if (conflicting !== undefined) throw usage(`--scenario cannot be combined with --${conflicting}`)
   if (name === 'list') return list(session)
   const scenario = SCENARIOS.find(one => one.name === name)
   if (scenario === undefined)
@@ -37,7 +37,7 @@ export async function runScenario(session: Session, flags: SimulateFlags, name: 
     data: { scenario: name, shows, about, violations, commits, traceHash, story },
     names: [`scenario/${name}`],
     text: () =>
-      `${tellScenario(scenario, result)}\n${verdictOf(summary)}${violations.length === 0 ? '' : again}`,
+      `${formatScenario(scenario, result)}\n${verdictOf(summary)}${violations.length === 0 ? '' : again}`,
   })
   return violations.length === 0 && commits > 0
 }

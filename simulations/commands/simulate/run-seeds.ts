@@ -2,30 +2,30 @@ import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { RunSummary } from '../../run/run-summary.ts'
 import { optionsOfSeed, type SimulationOptions } from '../../run/simulation-options.ts'
-import type { SeedAnswer } from './seed-process.ts'
+import type { SeedResponse } from './seed-process.ts'
 
 const SEED_PROCESS = fileURLToPath(new URL('seed-process.js', import.meta.url))
 
 export interface RunSeedsOptions {
-  /** The next seed to run; undefined when there is none any more. */
+  /** Returns the next seed, or undefined if none is left. */
   readonly nextSeed: () => number | undefined
   readonly given: Partial<SimulationOptions>
   readonly jobs: number
   readonly onRun: (summary: RunSummary) => void
 }
 
-/** Runs many seeds in processes of their own; a run that throws, or ends its process, is told as one that broke. */
+/** Runs seeds in child processes. A run that throws or kills its process is reported as failed. */
 export async function runSeeds(options: RunSeedsOptions): Promise<void> {
   await Promise.all(Array.from({ length: options.jobs }, () => work(options)))
 }
 
 async function work(options: RunSeedsOptions): Promise<void> {
   while (!(await workUntilGone(options))) {
-    // Another process goes on with the next seed: each takes one, so this ends.
+    // Start a new process for the next seed. Each consumes at least one seed, so the loop terminates.
   }
 }
 
-/** Answers whether no seed is left; false: the process is gone, and with it one run. */
+/** Returns true if no seed is left, or false if the process exited during a run. */
 async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promise<boolean> {
   const child = fork(SEED_PROCESS)
   let underWay: SimulationOptions | undefined
@@ -37,7 +37,7 @@ async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promi
         if (underWay === undefined) resolve(true)
         else child.send(underWay)
       }
-      child.on('message', (answer: SeedAnswer) => {
+      child.on('message', (answer: SeedResponse) => {
         onRun('summary' in answer ? answer.summary : brokenRun(answer.options, answer.thrown))
         next()
       })
@@ -51,7 +51,7 @@ async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promi
     })
   } finally {
     child.removeAllListeners('exit')
-    // It ends in its own time for nothing else.
+    // The child ignores SIGINT and SIGTERM.
     child.kill('SIGKILL')
   }
 }

@@ -3,7 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { shrink } from '../../run/shrink.ts'
 import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
 import type { SimulationResult } from '../../run/simulate.ts'
-import { renderStory } from '../../trace/render-story.ts'
+import { renderTrace } from '../../trace/render-trace.ts'
 import { drawPlan } from '../../run/run-plan.ts'
 import { optionsOfSeed, type SimulationOptions } from '../../run/simulation-options.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
@@ -11,7 +11,7 @@ import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { ExitWith } from '../../../runtime/cli/run-program.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
 import { FAULT_KINDS, type FaultKind } from '../../faults/fault.ts'
-import { DEED_KINDS, type DeedCount, type DeedKind } from '../../workload/deed.ts'
+import { OPERATION_KINDS, type OperationCount, type OperationKind } from '../../workload/admin-operation.ts'
 import {
   durationOf,
   givenOptions,
@@ -21,19 +21,19 @@ import {
   type SimulateFlags,
 } from './parse-simulate.ts'
 import { commandOf, identityOf, programCommit, verdictOf } from './render-run.ts'
-import { simulateCaught } from './catch-strays.ts'
+import { simulateCaught } from './catch-uncaught.ts'
 import { excerptOf, marked } from './render-failure.ts'
 import { runScenario } from './run-scenario.ts'
 import { runSeeds } from './run-seeds.ts'
 
-/** Without a seed: so many random ones. */
+/** Default number of random seeds. */
 const RANDOM_SEEDS = 100
-/** Failing runs of a sweep that are told; the others are only counted. */
-const FAILURES_TOLD_MAX = 10
-/** As after a signal to interrupt: what was found so far is no verdict. */
+/** Maximum number of failed runs that a sweep prints. The rest are only counted. */
+const FAILURES_SHOWN_MAX = 10
+/** The exit code for SIGINT. An interrupted sweep has no verdict. */
 const EXIT_INTERRUPTED = 130
 
-/** `konor simulate`; answers whether every promise was kept. */
+/** Runs `konor simulate`. Returns whether all guarantees held. */
 export async function runSimulate(session: Session, flags: SimulateFlags): Promise<boolean> {
   if (flags.scenario !== undefined) return runScenario(session, flags, flags.scenario)
   const seeds = seedsOf(flags)
@@ -53,14 +53,14 @@ async function runOne(session: Session, flags: SimulateFlags, seed: number): Pro
   const isShrunk = failed && flags.shrink === true
   const found = isShrunk ? await shrunk(session, first) : undefined
   const result = found?.result ?? first
-  // What was made simpler is given as it was, after what the caller gave.
+  // Append the options that shrinking simplified, so that they override the caller's.
   set = [...set, ...Object.entries(found?.simpler ?? {}).map(([name, value]) => `${name}=${String(value)}`)]
   const story = flags.trace === true ? { story: result.story() } : {}
   const data = { ...summaryOf(result), ...story }
   if (!isText) await session.print({ data, names: [`seed/${seed}`], text: () => '' })
   else {
     if (!failed && flags.shrink === true) io.out('nothing to shrink: no invariant was violated\n')
-    if (failed || flags.trace === true) io.out(storyOf(result, flags.trace === true, isShrunk))
+    if (failed || flags.trace === true) io.out(traceOf(result, flags.trace === true, isShrunk))
     io.out(verdictOf(summaryOf(result)))
     if (failed) io.out(`rerun:  ${commandOf(result.options, set, '--trace')}\n`)
     if (failed && flags.shrink !== true) io.out(`shrink: ${commandOf(result.options, set, '--shrink')}\n`)
@@ -85,13 +85,13 @@ async function shrunk({ io, format }: Session, failed: SimulationResult): Return
   return found
 }
 
-/** Ids that nothing was drawn for would be left out without a word. */
+/** Rejects unknown IDs, which would otherwise be ignored silently. */
 function assertKnown(options: SimulationOptions): void {
   const { faults, deeds } = drawPlan({ ...options, only: null })
   const ids = new Set([...faults, ...deeds].map(({ id }) => id))
-  const strange = options.only?.filter(id => !ids.has(id)) ?? []
-  if (strange.length === 0) return
-  const message = `--only: seed ${options.seed} has no fault or operation ${strange.join(', ')}. Use --trace to see the IDs`
+  const unknown = options.only?.filter(id => !ids.has(id)) ?? []
+  if (unknown.length === 0) return
+  const message = `--only: seed ${options.seed} has no fault or operation ${unknown.join(', ')}. Use --trace to see the IDs`
   throw new KonorError('KONOR_CLI_USAGE', message)
 }
 
@@ -106,7 +106,7 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
   const onRun = (run: RunSummary): void => {
     sweep.add(run)
     io.progress(`${sweep.runs}${total} seeds, ${sweep.failed.length} failed`)
-    if (sweep.failed.at(-1) !== run || session.format !== 'table' || sweep.failed.length > FAILURES_TOLD_MAX)
+    if (sweep.failed.at(-1) !== run || session.format !== 'table' || sweep.failed.length > FAILURES_SHOWN_MAX)
       return
     io.out(identityOf(commit, run.options))
     const commandWith = (flag: string): string => commandOf(run.options, flags.set ?? [], flag)
@@ -115,7 +115,7 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
   const source = seedSource(flags)
   const stop = stopOnce(() => io.note('stopping after the running seeds finish'))
   await runSeeds({
-    nextSeed: () => (stop.isAsked ? undefined : source()),
+    nextSeed: () => (stop.isRequested ? undefined : source()),
     given: givenOptions(flags),
     jobs: jobsOf(flags),
     onRun,
@@ -139,18 +139,19 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     data,
     names: failed.map(({ options }) => `seed/${options.seed}`),
     text: () =>
-      (stop.isAsked ? `interrupted after ${runs}${total} seeds\n` : '') + sweepText(sweep, elapsedMs, holes),
+      (stop.isRequested ? `interrupted after ${runs}${total} seeds\n` : '') +
+      sweepText(sweep, elapsedMs, holes),
   })
   const [first] = failed
   if (first !== undefined && session.format === 'table') {
     io.out(`\ntrace of failed seed ${first.options.seed}:\n`)
-    io.out(storyOf(await simulateCaught(first.options), false, false))
+    io.out(traceOf(await simulateCaught(first.options), false, false))
   }
-  if (stop.isAsked) throw new ExitWith(EXIT_INTERRUPTED)
+  if (stop.isRequested) throw new ExitWith(EXIT_INTERRUPTED)
   return failed.length === 0 && holes.length === 0
 }
 
-/** The seeds one after the other: those that are named, or random ones for a time or up to a number. */
+/** Returns a source of seeds: the requested range, or random seeds up to a time or count limit. */
 function seedSource(flags: SimulateFlags): () => number | undefined {
   const range = seedsOf(flags)
   if (range !== undefined) {
@@ -167,11 +168,11 @@ function isFailed({ violations, commits }: SimulationResult): boolean {
   return violations.length > 0 || commits === 0
 }
 
-/** Of a run that was shrunk, how its cluster began is not told. */
-function storyOf(result: SimulationResult, whole: boolean, isShrunk: boolean): string {
+/** Renders a run's trace. A shrunk run omits cluster startup. */
+function traceOf(result: SimulationResult, whole: boolean, isShrunk: boolean): string {
   const { story, stormAtMs, violations } = result
   const lines = story().filter(({ atMs }) => !isShrunk || atMs >= stormAtMs)
-  const text = renderStory(marked(lines, violations))
+  const text = renderTrace(marked(lines, violations))
   return whole ? text : excerptOf(text)
 }
 
@@ -195,36 +196,36 @@ function sweepText(
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Whether a person asked to stop. */
+/** Whether the user requested a stop. */
 export interface Stop {
-  readonly isAsked: boolean
+  readonly isRequested: boolean
 }
 
-/**
- * The first Ctrl-C, or the first signal of a supervisor, asks for an end in good order, and is told; a
- * second one ends the program as always.
- */
-function stopOnce(onAsked: () => void): Stop {
-  const stop = { isAsked: false }
-  const ask = (): void => {
-    for (const signal of SIGNALS) process.off(signal, ask)
-    stop.isAsked = true
-    onAsked()
+/** The first SIGINT or SIGTERM requests a graceful stop and calls the callback. A second one terminates the process. */
+function stopOnce(onRequested: () => void): Stop {
+  const stop = { isRequested: false }
+  const requestStop = (): void => {
+    for (const signal of SIGNALS) process.off(signal, requestStop)
+    stop.isRequested = true
+    onRequested()
   }
-  for (const signal of SIGNALS) process.on(signal, ask)
+  for (const signal of SIGNALS) process.on(signal, requestStop)
   return stop
 }
 
-/** From so many seeds on, a fault that never struck and a deed that was never done are holes in the sweep. */
+/**
+ * From this many seeds, a fault kind that was never injected or an operation kind that never completed is a coverage
+ * gap.
+ */
 const SEEDS_FOR_COVERAGE = 200
 
-const NONE: DeedCount = { done: 0, refused: 0 }
+const NONE: OperationCount = { done: 0, refused: 0 }
 
-/** What many runs have shown together. */
+/** Aggregated results of many runs. */
 export class Sweep {
   readonly failed: RunSummary[] = []
   readonly struck = new Map<FaultKind, number>()
-  readonly done = new Map<DeedKind, DeedCount>()
+  readonly done = new Map<OperationKind, OperationCount>()
   runs = 0
   events = 0
   virtualMs = 0
@@ -239,7 +240,7 @@ export class Sweep {
       const times = run.struck[kind] ?? 0
       if (times > 0) this.struck.set(kind, (this.struck.get(kind) ?? 0) + times)
     }
-    for (const kind of DEED_KINDS) {
+    for (const kind of OPERATION_KINDS) {
       const { done, refused } = run.done[kind] ?? NONE
       const before = this.done.get(kind) ?? NONE
       this.done.set(kind, { done: before.done + done, refused: before.refused + refused })
@@ -247,11 +248,11 @@ export class Sweep {
     if (run.violations.length > 0 || run.commits === 0) this.failed.push(run)
   }
 
-  /** Faults that were never seen, and deeds never done to their end, although there was room for them. */
+  /** Returns the fault kinds never injected and the operation kinds never completed, if the sweep is large enough. */
   holes(
     faults: readonly FaultKind[] = FAULT_KINDS,
-    deeds: readonly DeedKind[] = DEED_KINDS,
-  ): readonly (FaultKind | DeedKind)[] {
+    deeds: readonly OperationKind[] = OPERATION_KINDS,
+  ): readonly (FaultKind | OperationKind)[] {
     if (this.runs < SEEDS_FOR_COVERAGE) return []
     return [
       ...faults.filter(kind => !this.struck.has(kind)),

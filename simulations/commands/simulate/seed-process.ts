@@ -1,23 +1,23 @@
 import process from 'node:process'
 import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
 import type { SimulationOptions } from '../../run/simulation-options.ts'
-import { simulateCaught } from './catch-strays.ts'
+import { simulateCaught } from './catch-uncaught.ts'
 
-/** What the process answers for each run that it is asked for. */
-export type SeedAnswer =
+/** The child process's response for one run. */
+export type SeedResponse =
   | { readonly summary: RunSummary }
   | { readonly options: SimulationOptions; readonly thrown: string }
 
-/** Runs one simulation after the other, as the process that forked this one asks for them, and ends with it. */
+/** Runs the simulations that the parent requests, one at a time, and exits with the parent. */
 process.on('message', (options: SimulationOptions) => {
-  // The parent may be gone: then this process ends with the connection.
-  void answerTo(options).then(answer => process.send?.(answer, undefined, undefined, () => {}))
+  // Ignore send errors. If the parent has exited, this process exits on disconnect.
+  void runSeed(options).then(answer => process.send?.(answer, undefined, undefined, () => {}))
 })
-// Ctrl-C, and the time limit of a build, reach all processes: the one that forked this one decides when it ends.
+// Ctrl-C and CI timeouts signal all processes. Ignore them, because the parent decides when this one exits.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => {})
 process.once('disconnect', () => process.exit())
 
-async function answerTo(options: SimulationOptions): Promise<SeedAnswer> {
+async function runSeed(options: SimulationOptions): Promise<SeedResponse> {
   try {
     return { summary: summaryOf(await simulateCaught(options)) }
   } catch (error) {

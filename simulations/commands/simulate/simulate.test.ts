@@ -8,7 +8,7 @@ import { runKonor } from '../../../runtime/cli/run-konor.test.kit.ts'
 import { commandOf, identityOf, verdictOf } from './render-run.ts'
 import { Sweep } from './run-simulate.ts'
 
-testInFull('a seed is the same run in another process', async t => {
+testInFull('a seed gives the same run in another process', async t => {
   const here = summaryOf(await simulate(optionsOfSeed(12)))
   const home = tempDir(t)
   const one = await runKonor(home, ['simulate', '--seed', '12', '-o', 'json'])
@@ -19,7 +19,7 @@ testInFull('a seed is the same run in another process', async t => {
   t.like(JSON.parse(many.out), { runs: 2, failed: [] })
 })
 
-test('the first line says all that a run depends on, and --set takes it as it stands', async t => {
+test('the first line lists all options of a run in the form that --set accepts', async t => {
   const { out, code } = await runKonor(tempDir(t), [
     'simulate',
     '--seed',
@@ -57,7 +57,7 @@ test('--trace and --set operations= also work under their deprecated names, whic
   t.notRegex(help.out, /--story|deeds/)
 })
 
-test('what broke is named with its promise, and the command runs just that again', async t => {
+test('a violation names its guarantee, and the printed command reproduces the run', async t => {
   const run = summaryOf(await simulate(optionsOfSeed(2, { only: [], faultCount: 0 })))
   const broken = { ...run, violations: [{ promise: 4, what: 'n1 went back' }] }
   t.regex(verdictOf(broken), /violated: 4\. a node returns to earlier content only .*\n +n1 went back\n/)
@@ -66,7 +66,7 @@ test('what broke is named with its promise, and the command runs just that again
   t.is(command, 'konor simulate --seed 2 --set nodes=3 --only f1,d2 --trace')
 })
 
-test('a sweep in which a fault never struck, or a deed was never done, has a hole', async t => {
+test('a sweep has a coverage gap if a fault was never injected or an operation never completed', async t => {
   const run = summaryOf(await simulate(optionsOfSeed(2, { only: [] })))
   const sweep = new Sweep()
   const done = { change: { done: 1, refused: 0 }, cancel: { done: 0, refused: 3 } }
@@ -80,7 +80,7 @@ test('a sweep in which a fault never struck, or a deed was never done, has a hol
   t.is(sweep.failed.length, 0)
 })
 
-test('wrong flags are refused with what was expected', async t => {
+test('invalid flags are rejected with a usage error', async t => {
   const home = tempDir(t)
   for (const flags of [
     ['--seed', 'x'],

@@ -1,4 +1,7 @@
-/** hashicorp/memberlist v0.6.0: the numbers of `DefaultLANConfig`, and what the Lifeguard paper switches on and off. */
+/**
+ * Settings of hashicorp/memberlist v0.6.0: the values of `DefaultLANConfig`, and the features that the Lifeguard paper
+ * toggles.
+ */
 export interface MemberlistConfig {
   readonly probeIntervalMs: number
   readonly probeTimeoutMs: number
@@ -10,7 +13,7 @@ export interface MemberlistConfig {
   readonly suspicionMaxTimeoutMult: number
   readonly pushPullIntervalMs: number
   readonly gossipToTheDeadMs: number
-  /** 1 switches local health off. */
+  /** 1 disables local health awareness. */
   readonly awarenessMaxMultiplier: number
   readonly nacks: boolean
   /** Whether a probe of a suspect carries the suspicion. */
@@ -36,7 +39,7 @@ export const MEMBERLIST_LAN: MemberlistConfig = {
 /** The paper's Lifeguard: alpha 5, beta 6, K 3 (arXiv 1707.00788). */
 export const LIFEGUARD: MemberlistConfig = { ...MEMBERLIST_LAN, suspicionMult: 5 }
 
-/** The paper's baseline: the same code with all of Lifeguard switched off. */
+/** The paper's baseline: the same code with all Lifeguard features disabled. */
 export const PLAIN_SWIM: MemberlistConfig = {
   ...LIFEGUARD,
   suspicionMaxTimeoutMult: 1,
@@ -61,7 +64,7 @@ export function peerPushPullMs(config: MemberlistConfig, members: number): numbe
   return config.pushPullIntervalMs * (Math.ceil(Math.log2(members) - Math.log2(32)) + 1)
 }
 
-/** `remainingSuspicionTime` of suspicion.go, as a time from the start. */
+/** `remainingSuspicionTime` of suspicion.go, measured from the start of the suspicion. */
 export function peerTimeoutMs(confirmations: number, wanted: number, minMs: number, maxMs: number): number {
   if (wanted < 1) return minMs
   const fraction = Math.log(confirmations + 1) / Math.log(wanted + 1)

@@ -1,4 +1,4 @@
-/** What memberlist's members say, by number instead of name. */
+/** A memberlist state update, with member numbers instead of names. */
 export type Claim =
   | { readonly kind: 'alive'; readonly node: number; readonly incarnation: number; readonly version: number }
   | {
@@ -24,8 +24,8 @@ export type MemberlistMessage =
   | { readonly kind: 'stream-ack'; readonly seq: number }
 
 /**
- * Bytes in msgpack with its field names, for names of ten characters and IPv4: type byte, map, then key and value
- * each. What the codec writes for the structs of net.go.
+ * Sizes of the structs in net.go as msgpack, assuming ten-character names and IPv4. Each sum lists the type byte, the
+ * map header, then each field's key and value.
  */
 const PING_BYTES = 1 + 1 + 6 + 5 + 5 + 11 + 11 + 6 + 11 + 3 + 11 + 11
 const INDIRECT_PING_BYTES = PING_BYTES + 7 + 6 + 5 + 3 + 5 + 1
@@ -38,19 +38,19 @@ const ENCRYPTION_BYTES = 29
 const COMPOUND_HEADER_BYTES = 2
 const COMPOUND_PART_BYTES = 2
 const UDP_BUFFER_BYTES = 1_400
-/** One state of a push/pull: name, address, port, metadata, incarnation, state, versions. */
+/** Size of one push/pull entry: name, address, port, metadata, incarnation, state and versions. */
 const STATE_BYTES = 75
 
 export function claimBytes(claim: Claim): number {
   return COMPOUND_PART_BYTES + (claim.kind === 'alive' ? ALIVE_BYTES : ACCUSATION_BYTES)
 }
 
-/** Room for claims beside the message itself. */
+/** Returns the bytes available for piggybacked claims. */
 export function roomBytes(kind: MemberlistMessage['kind']): number {
   return UDP_BUFFER_BYTES - ENCRYPTION_BYTES - COMPOUND_HEADER_BYTES - ownBytes(kind)
 }
 
-/** Bytes of the packet, or of the stream. `members` is what a push/pull lists. */
+/** Returns the size of a packet or stream message. `members` is the number of entries in a push/pull. */
 export function packetBytes(message: MemberlistMessage, members: number): number {
   if (message.kind === 'push-pull') return ENCRYPTION_BYTES + 20 + STATE_BYTES * members
   const claims = 'claims' in message ? message.claims : []

@@ -52,11 +52,11 @@ export interface MemberlistOptions {
 const UNTOUCHED: NodeRecord = { state: 'alive', incarnation: 1, version: 0, sinceMs: -Infinity }
 
 /**
- * A model of hashicorp/memberlist v0.6.0 (state.go, suspicion.go, net.go, queue.go, at 1b4c746) with its own messages
- * and timers: every member starts out knowing all others. Joining, names and the codec are not modelled.
+ * A model of hashicorp/memberlist v0.6.0 (state.go, suspicion.go, net.go and queue.go at 1b4c746), with its own
+ * messages and timers. Every member starts with full membership. Joins, names and the codec are not modelled.
  */
 export class MemberlistParticipant implements Participant<MemberlistMessage> {
-  /** Its timers are goroutines of their own: after standing still they do not wait for unread packets. */
+  /** memberlist's timers run in separate goroutines, so after a stall they do not wait for unread packets. */
   readonly drainsFirst = false
   readonly #options: MemberlistOptions
   readonly #config: MemberlistConfig
@@ -171,7 +171,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
 
   #startProbe(nowMs: number): void {
     const { probeIntervalMs, probeTimeoutMs, buddy } = this.#config
-    // A ticker keeps its phase and drops what it misses, all but one.
+    // A Go ticker keeps its phase and drops all missed ticks but one.
     const missed = Math.floor((nowMs - this.#probeAtMs) / probeIntervalMs)
     this.#probeAtMs += (missed + 1) * probeIntervalMs
     const target = this.#nextTarget()
@@ -239,7 +239,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
   }
 
   #apply(nowMs: number, claim: Claim, via: MemberlistMessage['kind']): void {
-    // A push/pull of a dead member is only a suspicion, so that it may object.
+    // A dead state in a push/pull counts only as a suspicion, so that the member can refute it.
     if (claim.kind === 'dead' && via !== 'push-pull') this.#applyDead(nowMs, claim)
     else if (claim.kind === 'alive') this.#applyAlive(nowMs, claim)
     else this.#applySuspect(nowMs, { ...claim, kind: 'suspect' })
@@ -317,7 +317,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
   }
 
   #pushPull(peer: number, answers: boolean): void {
-    // All states go over; those that never changed since the start say nothing new.
+    // A push/pull sends all states. The model omits unchanged ones, which carry no information.
     const claims: Claim[] = [...this.#changed].map(([node, { state, incarnation, version }]) =>
       state === 'alive'
         ? { kind: 'alive', node, incarnation, version }
@@ -327,7 +327,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     this.#wire.stream(peer, message, packetBytes(message, this.#options.members))
   }
 
-  /** `sendMsg`: fills up with what the queue has. */
+  /** `sendMsg`: piggybacks queued claims on the message. */
   #send(to: number, message: MemberlistMessage & { readonly claims: readonly Claim[] }): void {
     const limit = peerRetransmitLimit(this.#config, this.#live)
     const claims = this.#queue.take(roomBytes(message.kind), limit)
@@ -338,7 +338,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     this.#wire.datagram(to, message, packetBytes(message, 0))
   }
 
-  /** A ticker fires on its own beat, whether there is anything to tell or not. */
+  /** A Go ticker keeps its phase even while there is nothing to send. */
   #alignGossip(nowMs: number): void {
     const { gossipIntervalMs } = this.#config
     if (this.#gossipAtMs > nowMs) return
@@ -354,7 +354,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     return undefined
   }
 
-  /** `kRandomNodes`: up to three draws for each member. */
+  /** `kRandomNodes`: makes at most three draws per member. */
   #pick(count: number, isWanted: (node: number, record: NodeRecord) => boolean): number[] {
     const { members, random } = this.#options
     const picked: number[] = []

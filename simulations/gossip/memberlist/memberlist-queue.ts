@@ -6,7 +6,10 @@ interface Entry {
   transmits: number
 }
 
-/** `TransmitLimitedQueue` of queue.go: fewest transmissions first, then the newest; one claim a node. */
+/**
+ * `TransmitLimitedQueue` of queue.go. Orders claims by fewest transmissions, then newest first, and holds one claim
+ * per node.
+ */
 export class MemberlistQueue {
   #entries: Entry[] = []
   #order = 0

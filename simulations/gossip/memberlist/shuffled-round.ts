@@ -1,14 +1,14 @@
 import { Feistel } from '../../../runtime/network/gossip/core/probe-order.ts'
 import type { GossipRandom } from '../../../runtime/network/gossip/core/config.ts'
 
-/** memberlist's round: the whole list is shuffled anew for each pass. */
+/** memberlist's probe order, which reshuffles the whole list for each pass. */
 export class ShuffledRound {
   readonly #random: GossipRandom
   readonly #size: number
   #order: Feistel
   #position: number
 
-  /** Begins somewhere within a pass, as a cluster that has run for a while does. */
+  /** Starts at a random position in a pass, like a cluster that has been running for a while. */
   constructor(random: GossipRandom, size: number) {
     this.#random = random
     this.#size = size

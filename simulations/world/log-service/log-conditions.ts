@@ -1,29 +1,26 @@
 /**
- * How the log service behaves now, beside what `JournalConditions` say of any journal. Faults change it.
- * Shares are of 1.
+ * The log service's current behaviour, in addition to `JournalConditions`. Faults change it. Fractions range from 0 to
+ * 1.
  */
 export interface LogConditions {
-  /** Mean time that anything takes beyond the way over the network, exponentially distributed. */
+  /** Mean delay on top of network latency, exponentially distributed. */
   slowMs: number
-  /** Mean time by which a replica that does not lead shows what is committed later than the leader. */
+  /** Mean lag of a follower replica behind the leader. */
   lagMs: number
-  /** Requests that never arrive. */
+  /** Fraction of requests that never arrive. */
   requestsLost: number
-  /** Requests that arrive when their sender has given up. */
+  /** Fraction of requests that arrive after their sender has timed out. */
   requestsLate: number
-  /** Requests that are done, and of which nobody is told. */
+  /** Fraction of requests that succeed but lose their response. */
   answersLost: number
-  /** Publications that are refused because another one is said to be on its way. */
+  /** Fraction of publishes that are rejected as conflicting with one in flight. */
   inFlight: number
-  /**
-   * Deliveries to consumers that come again later, that are left out, and after which a consumer falls
-   * silent.
-   */
+  /** Fractions of consumer deliveries that are duplicated, skipped, or followed by a stall. */
   doubled: number
   skipped: number
   stalls: number
   wordsLost: number
-  /** How long a message id is known. */
+  /** Deduplication window for message IDs. */
   dedupeMs: number
 }
 

@@ -12,17 +12,17 @@ import type { Program } from '../program.ts'
 import type { Removal } from './replicated-log.ts'
 import type { LogSubscriber, SimulatedLog } from './simulated-log.ts'
 
-/** What a request waits for its answer. */
-const ANSWER_TIMEOUT_MS = 5_000
-/** Mean time by which a request that is late comes later than its sender waits. */
+/** Request timeout. */
+const RESPONSE_TIMEOUT_MS = 5_000
+/** Mean delay of a late request beyond its sender's timeout. */
 const LATE_MS = 2_000
 
-/** What one program sees of the log service. */
+/** One program's connection to the log service. */
 export class LogConnection implements LogService, LogSubscriber {
   readonly service: SimulatedLog
   readonly program: Program
   readonly #consumers = new Set<LogConsumer>()
-  readonly #listeners = new Set<(word: Uint8Array) => void>()
+  readonly #listeners = new Set<(message: Uint8Array) => void>()
 
   constructor(service: SimulatedLog, program: Program) {
     this.service = service
@@ -89,17 +89,17 @@ export class LogConnection implements LogService, LogSubscriber {
     }
   }
 
-  async tell(word: Uint8Array): Promise<void> {
+  async broadcast(message: Uint8Array): Promise<void> {
     const { service } = this
-    service.world.after(this.#wayThereMs(), () => {
+    service.world.after(this.#outboundDelayMs(), () => {
       if (service.isCutFrom(this.#machine) || service.isOnOldSide(this.#machine)) return
-      for (const subscriber of service.subscribers) subscriber.onWord(word)
+      for (const subscriber of service.subscribers) subscriber.onBroadcast(message)
     })
   }
 
-  listen(onWord: (word: Uint8Array) => void): () => void {
-    this.#listeners.add(onWord)
-    return () => this.#listeners.delete(onWord)
+  listen(onBroadcast: (message: Uint8Array) => void): () => void {
+    this.#listeners.add(onBroadcast)
+    return () => this.#listeners.delete(onBroadcast)
   }
 
   async close(): Promise<void> {
@@ -115,25 +115,25 @@ export class LogConnection implements LogService, LogSubscriber {
     for (const consumer of this.#consumers) consumer.onNewLeader()
   }
 
-  onWord(word: Uint8Array): void {
+  onBroadcast(message: Uint8Array): void {
     if (this.hits('wordsLost')) return
-    this.program.later(this.wayMs(), () => {
-      if (!this.isAway()) for (const listener of this.#listeners) listener(word)
+    this.program.later(this.inboundDelayMs(), () => {
+      if (!this.isUnreachable()) for (const listener of this.#listeners) listener(message)
     })
   }
 
-  /** Nothing that others say reaches this program now. */
-  isAway(): boolean {
+  /** Returns whether messages from the service currently cannot reach this program. */
+  isUnreachable(): boolean {
     return this.service.isCutTo(this.#machine) || this.service.isOnOldSide(this.#machine)
   }
 
-  /** How long something takes from the service to this program. */
-  wayMs(): number {
+  /** Returns the delay from the service to this program. */
+  inboundDelayMs(): number {
     const { network, machine } = this.service
     return network.linkDelayMs(machine.name, this.#machine) + this.#slownessMs()
   }
 
-  #wayThereMs(): number {
+  #outboundDelayMs(): number {
     const { network, machine } = this.service
     return network.linkDelayMs(this.#machine, machine.name) + this.#slownessMs()
   }
@@ -142,7 +142,7 @@ export class LogConnection implements LogService, LogSubscriber {
     return this.service.exponential(this.service.conditions.slowMs)
   }
 
-  /** Whether chance has it that one of these shares of all strikes now; 0 draws nothing. */
+  /** Returns whether this fault occurs now. A fraction of 0 consumes no randomness. */
   hits(
     share: 'requestsLost' | 'requestsLate' | 'answersLost' | 'doubled' | 'skipped' | 'stalls' | 'wordsLost',
   ): boolean {
@@ -157,10 +157,10 @@ export class LogConnection implements LogService, LogSubscriber {
     if (kind !== 'stored') throw unreachable('the log service did not confirm the removal')
   }
 
-  /** Something that may have happened without an answer: then it is `unknown`. */
+  /** Sends a write. Resolves with `unknown` on a timeout, because the write may still have happened. */
   #write<T>(unknown: T, work: (answer: (outcome: T) => void) => void): Promise<T> {
     return new Promise(resolve => {
-      const cancel = this.program.later(ANSWER_TIMEOUT_MS, () => resolve(unknown))
+      const cancel = this.program.later(RESPONSE_TIMEOUT_MS, () => resolve(unknown))
       this.#send(work, outcome => {
         cancel()
         resolve(outcome)
@@ -168,18 +168,18 @@ export class LogConnection implements LogService, LogSubscriber {
     })
   }
 
-  #read<T>(from: 'any' | 'leader', look: (operations: number) => T): Promise<T> {
+  #read<T>(from: 'any' | 'leader', query: (operations: number) => T): Promise<T> {
     return new Promise((resolve, reject) => {
       const fail = (why: string): void => {
         cancel()
         reject(unreachable(why))
       }
-      const cancel = this.program.later(ANSWER_TIMEOUT_MS, () => fail('the log service is not responding'))
+      const cancel = this.program.later(RESPONSE_TIMEOUT_MS, () => fail('the log service is not responding'))
       this.#send<() => void>(
         answer => {
           const operations = this.service.operationsFor(this.#machine, from)
           if (operations === undefined) return answer(() => fail('the log service has no leader'))
-          const found = look(operations)
+          const found = query(operations)
           answer(() => {
             cancel()
             resolve(found)
@@ -190,33 +190,33 @@ export class LogConnection implements LogService, LogSubscriber {
     })
   }
 
-  /** There and back again, or not. */
-  #send<T>(work: (answer: (value: T) => void) => void, heard: (value: T) => void): void {
+  /** Simulates a round trip that may lose the request or the response. */
+  #send<T>(work: (answer: (value: T) => void) => void, onResponse: (value: T) => void): void {
     const { service, program } = this
-    // What a program that is gone still asks leaves no machine.
+    // A program that has ended sends nothing.
     if (!program.isAlive || this.hits('requestsLost')) return
     const { ambiguous } = service.store.conditions
     const isUnclear = ambiguous > 0 && service.random.fraction() < ambiguous
     if (isUnclear && service.random.fraction() < 0.5) return
-    const lateMs = this.hits('requestsLate') ? ANSWER_TIMEOUT_MS + service.exponential(LATE_MS) : 0
-    service.world.after(this.#wayThereMs() + lateMs, () => {
+    const lateMs = this.hits('requestsLate') ? RESPONSE_TIMEOUT_MS + service.exponential(LATE_MS) : 0
+    service.world.after(this.#outboundDelayMs() + lateMs, () => {
       if (service.isCutFrom(this.#machine)) return
       work(value => {
         if (isUnclear || this.hits('answersLost')) return
-        service.world.after(this.wayMs(), () => {
-          if (!service.isCutTo(this.#machine)) program.enter(() => heard(value))
+        service.world.after(this.inboundDelayMs(), () => {
+          if (!service.isCutTo(this.#machine)) program.enter(() => onResponse(value))
         })
       })
     })
   }
 }
 
-/** Mean time after which something is delivered again. */
-const AGAIN_MS = 300
-/** How often a new leader forgets a consumer. */
+/** Mean delay of a duplicate delivery. */
+const REDELIVERY_MS = 300
+/** Probability that a new leader forgets a consumer. */
 const FORGOTTEN_SHARE = 0.3
 
-/** What is delivered to one program: mostly in order, each once, until it falls silent. */
+/** Delivers messages to one program, usually once and in order, until it stalls. */
 class LogConsumer {
   readonly #connection: LogConnection
   readonly #onMessage: (message: LogMessage) => void
@@ -230,8 +230,8 @@ class LogConsumer {
     this.#onMessage = onMessage
     this.#nextSeq = fromSeq
     const { world } = connection.service
-    // The service is asked for it first.
-    world.after(connection.wayMs(), () => this.#catchUp())
+    // The subscription request must reach the service first.
+    world.after(connection.inboundDelayMs(), () => this.#catchUp())
   }
 
   stop(): void {
@@ -257,17 +257,17 @@ class LogConsumer {
   #deliver(seq: number): void {
     const { service } = this.#connection
     const [message] = service.log.read(seq, 1, service.log.operations)
-    if (message?.seq !== seq || this.#connection.isAway() || this.#connection.hits('skipped')) return
+    if (message?.seq !== seq || this.#connection.isUnreachable() || this.#connection.hits('skipped')) return
     if (this.#connection.hits('stalls')) this.#isSilent = true
-    const delayMs = this.#connection.wayMs() + service.exponential(service.conditions.lagMs)
+    const delayMs = this.#connection.inboundDelayMs() + service.exponential(service.conditions.lagMs)
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, service.world.nowMs + delayMs)
     this.#arrive(message, this.#lastArrivalMs - service.world.nowMs)
-    if (this.#connection.hits('doubled')) this.#arrive(message, delayMs + service.exponential(AGAIN_MS))
+    if (this.#connection.hits('doubled')) this.#arrive(message, delayMs + service.exponential(REDELIVERY_MS))
   }
 
   #arrive(message: LogMessage, delayMs: number): void {
     this.#connection.program.later(delayMs, () => {
-      if (!this.#isStopped && !this.#connection.isAway()) this.#onMessage(message)
+      if (!this.#isStopped && !this.#connection.isUnreachable()) this.#onMessage(message)
     })
   }
 }

@@ -1,8 +1,6 @@
 import type { KeyedValue, LogMessage, LogValue } from '../../../runtime/journal/stream/log-service.ts'
 
-/**
- * What a majority has agreed on, in its order: a message of the log, a value, or that some of either are no more.
- */
+/** A committed operation: a log message, a value, or a removal of either. */
 export type Operation =
   | { readonly kind: 'message'; readonly messageId: string; readonly bytes: Uint8Array }
   | { readonly kind: 'value'; readonly key: string; readonly bytes: Uint8Array }
@@ -17,10 +15,7 @@ interface Version {
   readonly bytes: Uint8Array | undefined
 }
 
-/**
- * What is committed, seen as of any number of operations: replicas that lag, and leaders of old, saw less of
- * it.
- */
+/** The committed state, readable as of any number of operations. Lagging replicas and deposed leaders see a prefix. */
 export class ReplicatedLog {
   readonly #messages: { readonly operation: number; readonly message: LogMessage }[] = []
   readonly #versions = new Map<string, Version[]>()
@@ -28,7 +23,7 @@ export class ReplicatedLog {
   #cuts: { readonly operation: number; readonly firstSeq: number }[] = []
   readonly #committedAtMs: number[] = []
 
-  /** How many operations are committed. */
+  /** Number of committed operations. */
   get operations(): number {
     return this.#committedAtMs.length
   }
@@ -52,7 +47,7 @@ export class ReplicatedLog {
     return { seq: message.seq, revision }
   }
 
-  /** The last sequence of the log as of so many operations. */
+  /** Returns the log's last sequence number as of this many operations. */
   lastSeq(operations: number): number {
     let count = this.#messages.length
     while (count > 0 && (this.#messages[count - 1]?.operation ?? 0) > operations) count--
@@ -84,7 +79,7 @@ export class ReplicatedLog {
   }
 
   /**
-   * Where a message of that id is stored, when it was committed after `sinceMs` and within so many
+   * Returns the sequence number of the message with this ID, if it was committed since `sinceMs` and within this many
    * operations.
    */
   seqOf(messageId: string, sinceMs: number, operations: number): number | undefined {
@@ -93,7 +88,7 @@ export class ReplicatedLog {
     return found.seq <= this.lastSeq(operations) ? found.seq : undefined
   }
 
-  /** Forgets what was committed after `sinceMs`, as servers do that acknowledge before they sync. */
+  /** Discards everything committed after `sinceMs`, like servers that acknowledge before they sync. */
   loseSince(sinceMs: number): void {
     const kept = this.#committedAtMs.findIndex(atMs => atMs > sinceMs)
     if (kept < 0) return

@@ -2,8 +2,8 @@ import test, { type ExecutionContext } from 'ava'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { journalConformance } from '../../../runtime/journal/conformance.test.kit.ts'
 import {
-  appendNaming,
-  checkpointNaming,
+  appendWithBlobs,
+  checkpointWithBlobs,
   dropHistory,
   historyConformance,
 } from '../../../runtime/journal/history-conformance.test.kit.ts'
@@ -23,7 +23,7 @@ import { World } from '../world.ts'
 import { openSimulatedStreamJournal } from '../simulated-shared-journal.ts'
 import { SimulatedLog } from './simulated-log.ts'
 
-/** A log service, what it wrote down, and programs that use it. */
+/** Creates a log service, its store, and programs that use it. */
 function createScene() {
   const world = new World('log service')
   const network = new Network(world)
@@ -40,7 +40,7 @@ function createScene() {
   return { world, service, store, a, b }
 }
 
-/** Lets time pass in the world until the test is over: the test waits outside of it. */
+/** Creates a scene whose virtual time advances in the background until the test ends. */
 function createRunningScene(t: ExecutionContext) {
   const scene = createScene()
   let isOver = false
@@ -55,8 +55,7 @@ function createRunningScene(t: ExecutionContext) {
 
 async function makeJournal(t: ExecutionContext) {
   const { service, a } = createRunningScene(t)
-  // A replica that lags may not show what was acknowledged just before it is opened again, and that is no
-  // fault.
+  // Disable lag. A lagging replica may legitimately miss a write that was acknowledged just before the reopen.
   service.conditions.lagMs = 0
   const open = () => openSimulatedStreamJournal(service, a)
   return { journal: open(), reopen: async () => open() }
@@ -69,25 +68,25 @@ historyConformance(test, async t => {
   return { history: journal.history, reopen: async () => (await reopen()).history }
 })
 
-test('while another central drops history through lost and late requests, nothing is lost that is needed', async t => {
+test('no needed data is lost while another central deletes history under lost and late requests', async t => {
   const { service, store, a, b } = createRunningScene(t)
   Object.assign(service.conditions, { lagMs: 200, requestsLate: 0.03, answersLost: 0.03 })
   const [writer, { history }] = [
     openSimulatedStreamJournal(service, a),
     openSimulatedStreamJournal(service, b),
   ]
-  // Each round names blobs again that the sweep beside it finds to be dead.
+  // Each round references blobs again that the concurrent sweep considers garbage.
   const blobsOf = (round: number) => Array.from({ length: 8 }, (_, n) => sampleBlob(8 * (round % 3) + n))
   const state = sampleBlob(100)
   const write = async (round: number): Promise<void> => {
-    for (const blob of blobsOf(round)) await appendNaming(writer, blob)
+    for (const blob of blobsOf(round)) await appendWithBlobs(writer, blob)
     await fillJournal(writer, LIVE_RECORDS_MIN, LIVE_RECORDS_MIN)
-    await checkpointNaming(writer, state)
+    await checkpointWithBlobs(writer, state)
   }
-  /** As in a central: a failure is tried again later. */
+  /** As in central, a failure is retried later. */
   const later = (thrown: unknown) =>
     void t.true(isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'), String(thrown))
-  await appendNaming(writer, state)
+  await appendWithBlobs(writer, state)
   for (let round = 0; round < 7; round++) {
     await Promise.all([write(round).catch(later), dropHistory(history).catch(later)])
     for (const { digest } of [state, ...blobsOf(round)]) t.truthy(await writer.getBlob(digest))
@@ -98,7 +97,7 @@ test('while another central drops history through lost and late requests, nothin
   t.deepEqual(hashes(await readAll(writer, anchorSeq + 1)), hashes(store.disk.records.slice(anchorSeq)))
 })
 
-test('of two writers one is refused, and both read the same', async t => {
+test('one of two concurrent writers is rejected, and both read the same records', async t => {
   const { world, service, store, a, b } = createScene()
   const journals = [openSimulatedStreamJournal(service, a), openSimulatedStreamJournal(service, b)]
   const trying = Promise.allSettled(

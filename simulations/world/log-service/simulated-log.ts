@@ -12,9 +12,9 @@ import type { Blob, Checkpoint, JournalRecord } from '../../../runtime/journal/j
 import { GOOD_LOG, type LogConditions } from './log-conditions.ts'
 import { type Operation, type Removal, ReplicatedLog } from './replicated-log.ts'
 
-/** Replicas of which one leads. */
+/** Number of replicas, including the leader. */
 const REPLICAS = 3
-/** After so long without a majority a leader knows that it leads nobody. */
+/** A leader steps down after this long without a majority. */
 const STEP_DOWN_MS = 10_000
 
 interface Proposal {
@@ -24,25 +24,24 @@ interface Proposal {
   readonly committed: (at: { readonly seq: number; readonly revision: number }) => void
 }
 
-/** What a cut-off leader and those on its side saw last. */
+/** The minority side of a partition: the old leader's clients and their last view. */
 interface OldSide {
   readonly machines: ReadonlySet<string>
   readonly operations: number
   readonly untilMs: number
 }
 
-/** A listener for each message that is committed. */
+/** A listener for committed messages, elections and broadcasts. */
 export interface LogSubscriber {
   onCommitted(seq: number): void
   onNewLeader(): void
-  onWord(word: Uint8Array): void
+  onBroadcast(message: Uint8Array): void
 }
 
 /**
- * The log service of a world, as weak as a replicated one is allowed to be: a leader that proposes and
- * commits in order, replicas that show it later, leaders of old that do not know it yet, proposals that an
- * election drops or keeps without telling. What is committed stays, in its place; everything else that is
- * said of it may be late or lost.
+ * A replicated log service with the weakest permitted semantics. The leader proposes and commits in order, replicas
+ * lag, a deposed leader may not know it yet, and an election silently keeps or drops proposals. Committed entries are
+ * durable and never move. Any other information may be late or lost.
  */
 export class SimulatedLog {
   readonly network: Network
@@ -54,13 +53,13 @@ export class SimulatedLog {
   readonly log = new ReplicatedLog()
   readonly subscribers = new Set<LogSubscriber>()
   readonly #proposals: Proposal[] = []
-  /** Operations and since when each replica that does not lead shows them: rising in both. */
+  /** For each follower replica, how many operations are visible from which time. Both values ascend. */
   readonly #shown: { readonly atMs: number; readonly operations: number }[][] = []
   #oldSide: OldSide | undefined
   #isElecting = false
   #term = 1
 
-  /** On the network it is one machine, whatever goes on inside. */
+  /** The service is a single machine on the network, despite its replicas. */
   constructor(network: Network, machine: Machine, store: JournalStore) {
     this.network = network
     this.machine = machine
@@ -77,12 +76,12 @@ export class SimulatedLog {
     return this.#term
   }
 
-  /** Nothing that the machine of that name sends gets here now. */
+  /** Returns whether traffic from this machine cannot reach the service. */
   isCutFrom(name: string): boolean {
     return !this.machine.isUp || this.network.isBlocked(name, this.machine.name)
   }
 
-  /** Nothing that is sent from here reaches it now. */
+  /** Returns whether traffic from the service cannot reach this machine. */
   isCutTo(name: string): boolean {
     return !this.machine.isUp || this.network.isBlocked(this.machine.name, name)
   }
@@ -91,7 +90,7 @@ export class SimulatedLog {
     return this.#oldSide?.machines.has(machine) === true
   }
 
-  /** A request of that machine to publish has arrived; `answer` is called now, later, or never. */
+  /** Handles a publish request. `answer` may be called now, later or never. */
   publish(
     writer: Program,
     operation: Extract<Operation, { kind: 'message' }>,
@@ -102,7 +101,7 @@ export class SimulatedLog {
     if (old?.machines.has(writer.machine.name) === true) {
       const lastSeq = this.log.lastSeq(old.operations)
       if (this.world.nowMs > old.untilMs) return answer({ kind: 'nobody' })
-      // No other server hears its proposal, so it never answers.
+      // No other server receives the proposal, so the old leader never responds.
       return lastSeq === expectedSeq ? undefined : answer({ kind: 'wrong-last', lastSeq })
     }
     if (this.#isElecting) return answer({ kind: 'nobody' })
@@ -116,7 +115,7 @@ export class SimulatedLog {
     const isRace = pending.length > 0 && this.random.fraction() < 0.5
     if (pending.includes(operation.messageId) || isRace || this.#isHit(this.conditions.inFlight))
       return answer({ kind: 'in-flight' })
-    // What is proposed counts, though it may never be committed.
+    // Pending proposals count, although they may never commit.
     const lastSeq = this.log.lastSeq(this.log.operations) + pending.length
     if (lastSeq !== expectedSeq) return answer({ kind: 'wrong-last', lastSeq })
     this.#propose(operation, writer, ({ seq }) => answer({ kind: 'stored', seq }))
@@ -142,7 +141,9 @@ export class SimulatedLog {
     this.#propose(operation, writer, at => answer({ kind: 'stored', revision: at.revision }))
   }
 
-  /** How many operations the replica shows that answers that machine now; undefined when none answers. */
+  /**
+   * Returns the number of operations visible on the replica that serves this machine, or undefined if none responds.
+   */
   operationsFor(machine: string, from: 'any' | 'leader'): number | undefined {
     const old = this.#oldSide
     const { nowMs } = this.world
@@ -156,13 +157,13 @@ export class SimulatedLog {
   }
 
   /**
-   * The leader is lost. What it had proposed is kept up to some point and dropped from there; nobody is told
-   * which.
+   * Simulates a leader failure. A random prefix of its proposals commits and the rest is dropped, without responses to
+   * the writers.
    */
   changeLeader(electionMs: number): void {
     this.#term++
     this.#isElecting = true
-    this.world.tell('log', `elects the leader of term ${this.#term}`)
+    this.world.record('log', `elects the leader of term ${this.#term}`)
     const proposed = this.#proposals.splice(0)
     const kept = proposed.slice(0, this.random.integer(proposed.length + 1))
     const term = this.#term
@@ -175,8 +176,8 @@ export class SimulatedLog {
   }
 
   /**
-   * The leader is cut off with those machines; the others elect another one. `heal` brings them together
-   * again.
+   * Partitions the leader together with these machines, and the majority elects a new one. `healSides` ends the
+   * partition.
    */
   isolateLeader(machines: Iterable<string>, electionMs: number): void {
     const { operations } = this.log
@@ -188,10 +189,7 @@ export class SimulatedLog {
     this.#oldSide = undefined
   }
 
-  /**
-   * Every server loses power at once, and with it what it had acknowledged and not synced in the last
-   * `lostMs`.
-   */
+  /** Cuts the power of all servers, which lose the acknowledged but unsynced writes of the last `lostMs`. */
   losePower(lostMs: number): void {
     this.#proposals.length = 0
     this.log.loseSince(this.world.nowMs - lostMs)
@@ -217,18 +215,18 @@ export class SimulatedLog {
     const at = this.log.commit(operation, nowMs)
     for (const shown of this.#shown) {
       const atMs = Math.max(shown.at(-1)?.atMs ?? 0, nowMs + this.exponential(this.conditions.lagMs))
-      // Nobody asks for what is past: only the newest that is shown counts.
+      // Prune old entries, because reads need only the newest visible one.
       while ((shown[1]?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs) shown.shift()
       shown.push({ atMs, operations: at.revision })
     }
-    this.#writeDown(operation, writer)
+    this.#mirrorToStore(operation, writer)
     if (operation.kind === 'message')
       for (const subscriber of this.subscribers) subscriber.onCommitted(at.seq)
     return at
   }
 
-  /** Everything as it becomes durable, for the checkers. */
-  #writeDown(operation: Operation, writer: Program): void {
+  /** Mirrors a committed operation into the store for the checkers. */
+  #mirrorToStore(operation: Operation, writer: Program): void {
     const { log, world, store } = this
     const { disk } = store
     if (operation.kind === 'value') {
@@ -238,7 +236,7 @@ export class SimulatedLog {
       disk.checkpoints = checkpointsInValue(log, key, bytes) ?? disk.checkpoints
       return
     }
-    // The judges keep what the log drops.
+    // The checkers retain records that the log removes.
     if (operation.kind !== 'message') return
     for (const record of recordsInMessage(log, operation.bytes)) {
       disk.records.push(record)
@@ -262,8 +260,8 @@ const DIGEST_BYTES = 32
 type Row = readonly [string, number, number, number, number, Uint8Array, Uint8Array, Digest]
 
 /**
- * The records of one message as they stand there, unverified: for the checkers. It
- * decodes by itself, so that a fault of the reader that is judged is not a fault of the judge.
+ * Decodes a message's records for the checkers, without verification. It uses its own decoder, so that a bug in the
+ * production reader cannot hide itself.
  */
 function recordsInMessage(log: ReplicatedLog, bytes: Uint8Array): JournalRecord[] {
   const [, base, , kind, content] = decodeCanonical(bytes) as readonly CborValue[]
@@ -284,14 +282,14 @@ function recordsInMessage(log: ReplicatedLog, bytes: Uint8Array): JournalRecord[
   )
 }
 
-/** The blob that a value names under its digest, or undefined when the value names none. */
+/** Returns the blob that a value references by digest, or undefined if it is not a blob value. */
 function blobInValue(log: ReplicatedLog, key: string, bytes: Uint8Array): Blob | undefined {
   if (!key.startsWith('blob.')) return undefined
   const [digest, depth] = decodeCanonical(bytes) as readonly [string, number]
   return { digest: key.slice('blob.'.length) as Digest, bytes: treeBytes(log, 'part', digest, depth) }
 }
 
-/** The checkpoints that a value lists, or undefined when it is no such list. */
+/** Returns the checkpoints that a value lists, or undefined if it is not the checkpoint list. */
 function checkpointsInValue(log: ReplicatedLog, key: string, bytes: Uint8Array): Checkpoint[] | undefined {
   if (key !== 'checkpoints') return undefined
   const rows = decodeCanonical(bytes) as readonly (readonly [number, Digest, string, number])[]

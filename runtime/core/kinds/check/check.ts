@@ -3,7 +3,7 @@ import { CHECK_FORMS, CHECKS_MAX } from '../../../../policies/kit/check-options.
 import { array, closed } from '../../manifest/json-schema.ts'
 import { plainKind } from '../plain-kind.ts'
 
-/** Checks under a name that several policies can list among their `checks`. */
+/** A named set of health checks that several policies can list in their `checks`. */
 export const check = plainKind<{ readonly all: readonly CborValue[] }>({
   kind: 'Check',
   plural: 'checks',

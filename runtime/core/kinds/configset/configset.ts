@@ -19,14 +19,13 @@ import type { ConfigSetDocument } from '../../manifest/manifest-document.ts'
 import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
 
-/** A ConfigSet in a list. */
 export interface ConfigSetRow {
   readonly path: string
   readonly version: number
   readonly keys: number
 }
 
-/** Keys and values of entries are checked by `checkEntries`: their rules are more than a schema can say. */
+/** `checkEntries` validates keys and values, because a schema cannot express those rules. */
 const entries = {
   type: 'object',
   maxProperties: ENTRIES_MAX,
@@ -34,10 +33,10 @@ const entries = {
     'The key-value pairs. A key is a single-line string, and a value is any JSON value. { "$secret": "…" } is an opaque reference to an external secret.',
 }
 
-/** Groups that run another version than the declared one. */
+/** Groups that run a version other than the head. */
 const running = { version: integer, groups: array(text()) }
 
-/** Entries at a path. It is read and written key by key, so its routes are its own: `config/{path}/{key}`. */
+/** The entries at a path. They are read and written per key, so the kind has custom routes: `config/{path}/{key}`. */
 export const configSet = defineKind<ConfigSetRow>({
   kind: 'ConfigSet',
   singular: 'configset',

@@ -17,7 +17,7 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'HELD', cell: group => group.held.map(({ path }) => path).join(','), wide: true },
   { title: 'SETS', cell: group => group.sets.join(','), wide: true },
   { title: 'LAST-COMMIT', age: 'LAST-COMMIT', cell: group => group.committed?.at },
-  // Last, since scripts read the others by their place.
+  // Last, because scripts read the other columns by position.
   { title: 'DELIVERED', cell: group => countOf(group, 'has') },
   { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
   {
@@ -36,11 +36,11 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   { title: 'STALE', cell: node => node.stale },
   { title: 'PROGRESS', cell: node => progressText(node) },
   { title: 'SINCE', age: 'SINCE', cell: node => node.since },
-  { title: 'PROCESSES', cell: ({ processes }) => programsText(processes) },
+  { title: 'PROCESSES', cell: ({ processes }) => processesText(processes) },
   { title: 'JOINED-VIA', cell: node => node.via },
 ]
 
-/** Programs as their node knows them. */
+/** Processes as reported by their node. */
 export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'PROCESS', cell: one => one.process },
   { title: 'STATE', cell: one => displayName(one.state) },
@@ -59,7 +59,7 @@ export const revisionColumns: readonly Column<RevisionView>[] = [
   { title: 'JOB', cell: revision => revision.job },
   { title: 'DIGEST', cell: revision => revision.digest, wide: true },
   { title: 'CREATED', age: 'AGE', cell: revision => revision.at },
-  // Last, since scripts read the others by their place.
+  // Last, because scripts read the other columns by position.
   { title: 'RESTORES', cell: revision => revision.restores },
   { title: 'REASON', cell: revision => revision.reason },
 ]
@@ -76,7 +76,7 @@ function countOf({ counts, candidate, rollout }: GroupView, name: 'applied' | 'h
   return candidate === undefined || rollout === undefined ? counts[name] : rollout.counts[name]
 }
 
-function programsText(processes: readonly ProcessView[] = []): string {
+function processesText(processes: readonly ProcessView[] = []): string {
   const names = [...new Set(processes.map(({ process }) => process))].join(',')
   return troubleOf(processes) ?? (names === '' ? 'none' : names)
 }
@@ -86,7 +86,7 @@ function progressText({ absent, progress, fallback, programs }: GroupNodeView): 
   if (fallback !== undefined) return `fell back from revision ${fallback.from}: ${fallback.reason}`
   if (progress === undefined) return undefined
   const { revision, reason } = progress
-  // The agent has done its part; that it was applied is for programs to say.
+  // The agent has finished its part. Only processes can acknowledge a revision as applied.
   const phase = progress.phase === 'applied' && programs !== 'running' ? 'delivered' : progress.phase
   return `${phase} revision ${revision}${reason === undefined ? '' : `: ${reason}`}`
 }

@@ -16,7 +16,7 @@ import {
 } from '../../manifest/json-schema.ts'
 import { owningNamespace } from '../plain-kind.ts'
 
-/** Paths of which a group runs another version than the head. */
+/** Paths for which a group runs a version other than the head. */
 export const heldPaths = array(
   object(
     { path: text(), pinned: nullable(integer), head: integer },
@@ -77,7 +77,7 @@ const rollout = object(
   },
 )
 
-/** What a token binds to a node, and what a group selects by. */
+/** Token labels of a node, or a group's selector. */
 export const nodeLabels = object(
   { labels: mapOf(text()) },
   {
@@ -133,7 +133,7 @@ const group = object(
   },
 )
 
-/** One instance of a program, as its node knows it. */
+/** One process instance, as reported by its node. */
 export const processFields = {
   process: text(),
   instance: text('empty for an expected process that is not running'),
@@ -185,7 +185,7 @@ const groupNode = object(
   },
 )
 
-/** What REST answers of a group. */
+/** The REST response schemas for groups. */
 export const groupComponents: Readonly<Record<string, Schema>> = {
   Group: group,
   GroupNode: groupNode,

@@ -22,7 +22,7 @@ type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'proces
 
 const ABSENT_AFTER = `how long a node can be offline before rollouts stop waiting for it, such as \`90m\` (default: ${ABSENT_AFTER_DEFAULT})`
 
-/** Nodes that run the same ConfigSets, by the same policy. */
+/** Nodes that run the same ConfigSets under the same policy. */
 export const group = defineKind<GroupView>({
   kind: 'Group',
   singular: 'group',
@@ -62,7 +62,7 @@ export const group = defineKind<GroupView>({
     ...spec,
     origin,
   }),
-  check: (document: GroupDocument) => [...repeatedSets(document.sets), ...lonelyNamespace(document)],
+  check: (document: GroupDocument) => [...repeatedSets(document.sets), ...nodesOfWithoutNodes(document)],
   components: groupComponents,
   routes: {
     list: (control, page) => control.groups(page),
@@ -96,7 +96,7 @@ function repeatedSets(sets: readonly string[]): readonly Problem[] {
   )
 }
 
-function lonelyNamespace({ nodes, nodesOf }: GroupDocument): readonly Problem[] {
+function nodesOfWithoutNodes({ nodes, nodesOf }: GroupDocument): readonly Problem[] {
   if (nodesOf === undefined || nodes !== undefined) return []
   return [{ pointer: '/spec/nodesOf', message: 'requires spec.nodes with the labels to select' }]
 }

@@ -7,10 +7,10 @@ import { webhookUrl } from '../../../lib/webhook/webhook.ts'
 import { plainKind } from '../plain-kind.ts'
 import { isPath } from '../../../../actors/vocabulary/names.ts'
 
-/** Approvals that a namespace may ask for. */
+/** Maximum number of approvals that a Namespace may require. */
 const APPROVALS_MAX = 10
 const TEAMS_MAX = 100
-/** Webhooks that one namespace may name. */
+/** Maximum number of webhooks per Namespace. */
 const NOTIFY_MAX = 8
 const RULES_MAX = 64
 const ADDRESS_LENGTH_MAX = 2_048
@@ -19,7 +19,7 @@ const TOO_LONG = `expected at most ${ADDRESS_LENGTH_MAX} characters`
 const teams = { ...array(nameSchema), maxItems: TEAMS_MAX }
 
 const notify = closed(
-  // A sealed one is longer than what it seals.
+  // A sealed URL is longer than its plaintext.
   {
     url: { ...text("an https URL, or an http URL on central's own host"), maxLength: 2 * ADDRESS_LENGTH_MAX },
   },
@@ -33,7 +33,7 @@ const notify = closed(
   },
 )
 
-/** Who may do what at a path and below it. */
+/** Access control for a path and everything below it. */
 export const namespace = plainKind<NamespaceSpec>({
   kind: 'Namespace',
   plural: 'namespaces',
@@ -63,7 +63,7 @@ export const namespace = plainKind<NamespaceSpec>({
       return message === undefined ? [] : [{ pointer: pointerOf(['spec', 'schema', place]), message }]
     }),
     ...hooks.flatMap(({ url }, index) => {
-      // What these stand for is looked up where the Namespace is written down.
+      // Central resolves these forms when it stores the Namespace.
       if (isSealedAddress(url) || isHostOnly(url)) return []
       const found = url.length > ADDRESS_LENGTH_MAX ? TOO_LONG : webhookUrl(url)
       return typeof found === 'string' ? [{ pointer: `/spec/notify/${index}/url`, message: found }] : []
@@ -82,9 +82,9 @@ export const namespace = plainKind<NamespaceSpec>({
 })
 
 /**
- * What is wrong with the place of a schema in a Namespace, undefined when nothing is. Places are paths from the
- * namespace: `stripe`, `stripe/eu`, and the empty one for the ConfigSet at the namespace itself. Anything else would
- * fit no ConfigSet, and what its schema seals would be written down in plain.
+ * Validates a key of a Namespace's `schema` map. Keys are relative paths such as `stripe` or `stripe/eu`, or empty for
+ * the ConfigSet at the Namespace itself. Any other key would match no ConfigSet, so the values that its schema seals
+ * would be stored in plaintext.
  */
 function placeFault(namespace: string, place: string): string | undefined {
   if (place === '' || isPath(`${namespace}/${place}`)) return undefined
@@ -99,7 +99,7 @@ function placeFault(namespace: string, place: string): string | undefined {
   return `expected a path relative to ${namespace}, such as "stripe", with only lower-case letters, digits, "-", "." and "_" between slashes`
 }
 
-/** The names that somebody wrote, without what only looks like a path in a file system, or repeats the namespace. */
+/** Returns the path segments, without empty or `.` segments and without a repeated Namespace prefix. */
 function stepsFrom(namespace: string, place: string): readonly string[] {
   const trimmed = place.trim().toLowerCase()
   const isWhole = trimmed === namespace || trimmed.startsWith(`${namespace}/`)

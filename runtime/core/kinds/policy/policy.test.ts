@@ -1,11 +1,10 @@
 import test from 'ava'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { policyView } from '../../../server/central/reads/state-reads.ts'
-import { TestEngine } from '../../leader/engine.test.kit.ts'
+import { TestCore } from '../../leader/core.test.kit.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
 import { policy } from './policy.ts'
 
-/** What is wrong with the spec of a policy. */
 function problemsOf(spec: object): readonly string[] {
   const document = { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'careful' }, spec }
   try {
@@ -19,7 +18,7 @@ function problemsOf(spec: object): readonly string[] {
 
 const gradual = (...waves: readonly unknown[]) => ({ uses: 'gradual', with: { waves } })
 
-test('a wave that surely reaches fewer nodes than one before it is refused, and both are named', t => {
+test('rejects a wave that must reach fewer nodes than an earlier one, and names both', t => {
   const refused = (...waves: readonly unknown[]): string => problemsOf(gradual(...waves)).join('\n')
   t.is(
     refused('100%', 1),
@@ -31,7 +30,7 @@ test('a wave that surely reaches fewer nodes than one before it is refused, and 
   t.regex(refused('100%', { where: { zone: 'a' } }), /wave 2 \(by labels\)/)
 })
 
-test('waves are taken that may reach more nodes, or live with the candidate once more', t => {
+test('accepts waves that may reach more nodes or that repeat a bake', t => {
   const taken = [
     [1, '10%', '50%', '100%'],
     [5, '1%', 5, '100%', '100%'],
@@ -41,7 +40,7 @@ test('waves are taken that may reach more nodes, or live with the candidate once
   for (const waves of taken) t.deepEqual(problemsOf(gradual(...waves)), [])
 })
 
-test('a policy that option `then` describes in place is checked as any other', t => {
+test('validates a policy nested in the `then` option like any other', t => {
   const then = (use: object): readonly string[] => problemsOf({ uses: 'canary', with: { then: use } })
   t.regex(then(gradual(5, 2)).join(), /^\/spec\/with\/then\/with\/waves\/1 wave 2/)
   t.regex(then({ uses: 'gradual', with: { bake: 'soon' } }).join(), /^\/spec\/with\/then\/with\/bake /)
@@ -53,14 +52,14 @@ test('a policy that option `then` describes in place is checked as any other', t
   t.deepEqual(then({ uses: 'eventual' }), [])
 })
 
-test('a policy is declared again as it is shown, with why it may be used although it was refuted', async t => {
-  const engine = await TestEngine.start()
+test("a policy's view can be reapplied, including its unverified reason", async t => {
+  const core = await TestCore.start()
   const machine = { initial: 'late', states: { late: { after: { '10m': 'over' } }, over: { type: 'final' } } }
   const spec = { machine, unverified: 'drill on Friday' }
   const document = { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'late' }, spec }
-  await engine.apply(JSON.stringify(document))
-  const text = JSON.stringify(policyView(engine.leader.view, 'late'))
-  await engine.stop()
+  await core.apply(JSON.stringify(document))
+  const text = JSON.stringify(policyView(core.leader.view, 'late'))
+  await core.stop()
   const [again] = parseManifests([{ file: 'policies.json', text }], [policy])
   t.like(again, { uses: 'machine', machine, unverified: 'drill on Friday' })
 })

@@ -1,6 +1,6 @@
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { checkMachine } from '../../../../policies/kit/check-machine.ts'
-import type { PolicyMachine } from '../../../../policies/kit/policy-chart.ts'
+import type { PolicyMachine } from '../../../../policies/kit/policy-statechart.ts'
 import { plainMachine } from '../../../../policies/kit/plain-machine.ts'
 import type { PolicyDefinition, Scenario } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { PolicyView } from '../../contract/views.ts'
@@ -55,11 +55,14 @@ const warnings = array(
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
 
-/** Central plays scenarios when a policy is declared: so many beside one, of so many nodes. */
+/**
+ * Central runs a policy's scenarios when it is declared. These limit the scenarios per policy and the nodes per
+ * scenario.
+ */
 const SCENARIOS_MAX = 100
 const SCENARIO_NODES_MAX = 1_000
 
-/** What its author expects of a policy, in sentences: see the guide on policies. */
+/** A test of a policy, written in sentences. See the guide on policies. */
 const scenario = closed({
   name: text(),
   given: {
@@ -117,7 +120,7 @@ const specSchema = closed(
   },
 )
 
-/** A name for one of the policies in `known`, with options, or a machine of the author's own. */
+/** A Policy names one of the policies in `known` with options, or defines a custom statechart. */
 export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>): Kind {
   return defineKind<PolicyView>({
     kind: 'Policy',
@@ -138,7 +141,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       origin,
     }),
     check: (document: PolicyDocument, checks, { spec }: DocumentText<PolicySpec>) =>
-      // Problems are told of the machine as it was written, where they have a line.
+      // Check the statechart as written, so that problems map to source lines.
       checkPolicy({ ...document, ...(spec.machine && { machine: spec.machine }) }, known, checks),
     components,
     routes: {
@@ -174,7 +177,7 @@ interface PolicySpec extends Partial<Pick<PolicyDocument, 'uses' | 'with' | 'mac
   readonly scenarios?: readonly Scenario[]
 }
 
-/** The schema of option `then` has proved its shape. */
+/** The schema of the `then` option has validated this shape. */
 interface Use {
   readonly uses: string
   readonly with?: PolicyDocument['with']
@@ -194,7 +197,7 @@ function checkPolicy(
   return checkUse({ uses, with: options }, [], known, checks)
 }
 
-/** A built-in policy with its options, and so the one that option `then` describes in place. */
+/** Validates a built-in policy and its options, including the policy nested in `then`. */
 function checkUse(
   { uses, with: options = {} }: Use,
   at: readonly Step[],
@@ -208,8 +211,8 @@ function checkUse(
     return [problemAt([...at, 'uses'], message)]
   }
   const within = [...at, 'with']
-  const misfits = checks.fits(used.options, options, pointerOf(['spec', ...within]))
-  if (misfits.length > 0) return misfits
+  const schemaProblems = checks.fits(used.options, options, pointerOf(['spec', ...within]))
+  if (schemaProblems.length > 0) return schemaProblems
   const wrong = (used.check?.(options) ?? []).map(one => problemAt([...within, ...one.at], one.message))
   if (wrong.length > 0) return wrong
   const { then } = options
@@ -221,8 +224,8 @@ function checkUse(
 function checkOwn({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
   if (uses !== 'machine')
     return [problemAt(['uses'], 'expected either `uses` or a custom `machine`, not both')]
-  const wrong = checkMachine(machine, options).map(({ at, message, said = '', known = [] }) =>
-    problemAt(['machine', ...at], `${message}${hintFor(said, known)}`),
+  const wrong = checkMachine(machine, options).map(({ at, message, said: written = '', known = [] }) =>
+    problemAt(['machine', ...at], `${message}${hintFor(written, known)}`),
   )
   return wrong.length > 0 ? wrong : checks.json(options, ['spec', 'with'])
 }

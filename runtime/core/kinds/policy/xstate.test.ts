@@ -5,17 +5,17 @@ import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.t
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { xstateCode } from '../../../../policies/kit/xstate-code.ts'
 import { policyGuards } from '../../../../policies/vocabulary/guards.ts'
-import { guardsOf } from '../../leader/awaits-person.ts'
+import { guardsOf } from '../../leader/awaits-user.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'
-import { playScenarios } from '../../model-checker/prove-documents.ts'
+import { runScenarios } from '../../model-checker/check-documents.ts'
 import { policy } from './policy.ts'
 
 function read(text: string, file = 'mine.json'): PolicyDocument {
   return parseManifests([{ file, text }], [policy])[0] as PolicyDocument
 }
 
-/** What is wrong with a file of these lines, as `line pointer message`. */
+/** Returns the problems in a file with these lines, as `line pointer message`. */
 function problemsOf(...lines: readonly string[]): readonly string[] {
   try {
     read(lines.join('\n'))
@@ -77,7 +77,7 @@ const PLAIN = {
   },
 }
 
-test('what an editor exports is stored in one form, alone or in a manifest', t => {
+test('an editor export is stored in one normal form, whether bare or in a manifest', t => {
   t.like(read(JSON.stringify(EXPORTED)), { name: 'my-rollout', uses: 'machine' })
   t.deepEqual(read(JSON.stringify(EXPORTED)).machine, PLAIN)
   t.deepEqual(read(manifestOf(EXPORTED)).machine, PLAIN)
@@ -87,14 +87,14 @@ test('what an editor exports is stored in one form, alone or in a manifest', t =
   })
 })
 
-test('a machine that has the stored form keeps its text, which names its chart', t => {
+test('a statechart in normal form keeps its exact text, which identifies it', t => {
   const byOption = { states: { a: { after: { 1000: 'a' }, exit: { type: 'stage' } } }, initial: 'a' }
   for (const machine of [PLAIN, byOption])
     t.is(JSON.stringify(read(manifestOf(machine, { 1000: '1h' })).machine), JSON.stringify(machine))
 })
 
-test('ids, milliseconds and combined guards run as they were meant', async t => {
-  const stories = [
+test('state IDs, millisecond delays and combined guards behave as in XState', async t => {
+  const stepLists = [
     [{ when: 'all nodes apply it', then: 'it commits' }],
     [
       { when: '9m pass', then: 'it goes on' },
@@ -102,8 +102,8 @@ test('ids, milliseconds and combined guards run as they were meant', async t => 
     ],
     [{ when: ['n1 rejects it', 'n2 applies it', 'n3 applies it'], then: 'it goes on' }],
   ]
-  const scenarios = stories.map(steps => ({ name: 'story', given: 3, steps }))
-  const results = await playScenarios({ ...read(JSON.stringify(EXPORTED)), scenarios }, async () => {})
+  const scenarios = stepLists.map(steps => ({ name: 'story', given: 3, steps }))
+  const results = await runScenarios({ ...read(JSON.stringify(EXPORTED)), scenarios }, async () => {})
   t.deepEqual(
     results.map(({ problem }) => problem),
     [undefined, undefined, undefined],
@@ -114,7 +114,7 @@ test('ids, milliseconds and combined guards run as they were meant', async t => 
   t.false(policyGuards.and(empty, undefined, { guards: ['any-rejected', 'no-nodes'] }))
 })
 
-test('what a policy cannot mean is named with its line in the file of its author', t => {
+test('unsupported XState features are reported with their source line', t => {
   const problems = problemsOf(
     '{ "id": "p", "initial": "a", "states": {',
     '  "a": {',
@@ -143,7 +143,7 @@ test('what a policy cannot mean is named with its line in the file of its author
   for (const [index, pattern] of expected.entries()) t.regex(problems[index] ?? '', pattern)
 })
 
-test('combined guards need operands, and are not nested without end', t => {
+test('combined guards require operands and have a nesting limit', t => {
   const withGuard = (guard: unknown) => problemsOf(manifestOf({ states: {}, always: { guard } })).join()
   t.regex(withGuard('not'), /expected params of not: guard/)
   for (const given of [[], 'no-nodes']) t.regex(withGuard({ and: given }), /expected a list of guards/)
@@ -154,7 +154,7 @@ test('combined guards need operands, and are not nested without end', t => {
   )
 })
 
-test('code is read without being run, and a function in it is named with its line', t => {
+test('code is parsed without running it, and a function is reported with its line', t => {
   const code = (guard: string) => [
     "import { setup, not } from 'xstate' // createMachine(",
     'export const machine = setup({ guards: { x: ({ context }) => true } }).createMachine({',
@@ -175,7 +175,7 @@ test('code is read without being run, and a function in it is named with its lin
   t.regex(problemsOf(...code('1').slice(0, 4))[0] ?? '', /^2 {2}expected a closing `}`/)
 })
 
-test('what is given to XState is a machine there, and is taken back as it was', t => {
+test('exported code is a valid XState machine and imports back unchanged', t => {
   for (const { name, machine, defaults } of [
     { name: 'own', machine: PLAIN, defaults: {} },
     ...builtInPolicies.values(),

@@ -2,7 +2,7 @@ import type { SchemaSpec } from '../../governance/vocabulary.ts'
 import { closed } from '../../manifest/json-schema.ts'
 import { plainKind } from '../plain-kind.ts'
 
-/** What the entries of a ConfigSet have to be like: a JSON Schema 2020-12 that namespaces refer to. */
+/** A JSON Schema 2020-12 for ConfigSet entries, which Namespaces reference. */
 export const schema = plainKind<SchemaSpec>({
   kind: 'Schema',
   plural: 'schemas',

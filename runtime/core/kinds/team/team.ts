@@ -4,9 +4,9 @@ import { array, boolean, closed, object, oneOf, type Schema, text } from '../../
 import { nameSchema } from '../../manifest/schemas.ts'
 import { plainKind } from '../plain-kind.ts'
 
-/** Members that one team may have. */
+/** Maximum number of members per team. */
 const MEMBERS_MAX = 1_000
-/** Rules that one team may have, and claims that one of them may name. */
+/** Maximum number of claim rules per team, and of claims per rule. */
 const RULES_MAX = 100
 const CLAIMS_MAX = 10
 
@@ -21,7 +21,7 @@ const rule: Schema = {
   description: 'token claims to match. Each claim must equal or contain the specified value',
 }
 
-/** People and services that have a role together. */
+/** A set of API keys and users that roles are granted to. */
 export const team = plainKind<TeamSpec>({
   kind: 'Team',
   plural: 'teams',

@@ -1,4 +1,4 @@
-import type { SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import {
   groupAddress,
   nodeAddress,
@@ -7,40 +7,38 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { tell } from '../../../../actors/vocabulary/instruction.ts'
+import { send } from '../../../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
-import type { Route } from '../../kernel/input.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
-/** A node that its group is to do without, until it returns. */
+/** A node that its group stops waiting for until it reconnects. */
 export interface Absence {
   readonly group: string
   readonly node: string
 }
 
 /**
- * Takes nodes out of the counts of their groups, so that a machine that is gone holds up no rollout. The leader names
- * the nodes that said farewell or were offline for too long; the fold asks again, since one may be back by now.
+ * Excludes absent nodes from their groups' counts, so that a dead machine does not block rollouts. The leader lists
+ * nodes that left gracefully or were offline for too long. The fold checks each again, because it may have
+ * reconnected.
  */
-export const absenceRoute: Route = (view, input, _at, { foldVersion }) => {
+export const absenceCommand: CommandHandler = (view, input, _at, { foldVersion }) => {
   const { absent } = input.body as unknown as { readonly absent: readonly Absence[] }
   return {
     reply: null,
     instructions: absent
       .filter(one => mayBeAbsent(view, one, foldVersion))
-      .map(({ group, node }) => tell(subscriptionAddress(group, node), { type: 'ABSENT' })),
+      .map(({ group, node }) => send(subscriptionAddress(group, node), { type: 'ABSENT' })),
   }
 }
 
 /**
- * Whether a group may do without a node:
- *
- * | the node is                                  | absent | because                                           |
- * | -------------------------------------------- | ------ | ------------------------------------------------- |
- * | online                                       | no     |                                                   |
- * | offline after a farewell                     | yes    | it was shut down on purpose                       |
- * | offline, and has begun with the rollout      | no     | the change may have killed it, and that must count |
- * | offline, and has not, or nothing rolls       | yes    | its silence says nothing about a change           |
+ * Returns true if a group may stop waiting for a node:
+ * - Online: no.
+ * - Offline after a graceful leave: yes, it was shut down on purpose.
+ * - Offline after it started the rollout: no, the change may have killed it, and that must count.
+ * - Offline before it started, or with no rollout in progress: yes, its silence is unrelated to a change.
  */
 export function mayBeAbsent(
   view: StateView,
@@ -51,17 +49,17 @@ export function mayBeAbsent(
   if (record === undefined || !isIn(record, 'following')) return false
   const subscription = contextOf(record)
   if (!subscription.offline) return false
-  if (foldVersion >= SINCE.farewellEndsWaiting && hasLeft(view.get(nodeAddress(node)))) return true
-  return !wasOffered(view, subscription)
+  if (foldVersion >= SINCE.gracefulLeaveEndsWaiting && hasLeft(view.get(nodeAddress(node)))) return true
+  return !hasStartedRollout(view, subscription)
 }
 
-/** Whether a node said farewell. */
+/** Returns true if the node left gracefully. */
 export function hasLeft(node: ActorRecord | undefined): boolean {
   return (node?.snapshot.value as { readonly liveness?: string } | undefined)?.liveness === 'left'
 }
 
-/** Whether a node has reported any progress with the revision that its group rolls out now. */
-export function wasOffered(view: StateView, subscription: SubscriptionContext): boolean {
+/** Returns true if the node has reported any progress on its group's current rollout. */
+export function hasStartedRollout(view: StateView, subscription: SubscriptionContext): boolean {
   const record = view.get(groupAddress(subscription.group))
   if (record === undefined || !isIn(record, 'rolling')) return false
   const { name, candidate, tracked } = contextOf(record)

@@ -1,64 +1,68 @@
-import type { Shown } from '../../../../actors/group/context.ts'
+import type { ReportedRevision } from '../../../../actors/group/context.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
 import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { tell } from '../../../../actors/vocabulary/instruction.ts'
+import { send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Generation, Revision } from '../../../../actors/vocabulary/revision.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
-import type { Route } from '../../kernel/input.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../lookups.ts'
+import { groupNamed } from '../state-queries.ts'
 import { lacksRevision } from '../own-history.ts'
 import { acceptJob } from './declare.ts'
 
-/** A generation that a central of this cluster has signed as committed. */
+/** A generation that a central of this cluster signed as committed. */
 export interface Signed extends Generation {
   readonly timeline: number
 }
 
 export interface AdoptBody {
   readonly group: string
-  /** The node that had it. */
+  /** The node that presented the signed revision. */
   readonly node: string
   readonly signed: Signed
-  /** The highest revision that the node has heard of. */
+  /** The highest revision that the node has seen. */
   readonly highest: Revision
-  /** Rolls out what the restored data had committed. Left out, like the bundle, where nothing is to be adopted. */
+  /**
+   * Rolls out the content that the restored data had committed. Omitted, like the bundle, if there is nothing to
+   * adopt.
+   */
   readonly job?: JobInput
 }
 
 /**
- * After a take-over, what the nodes run becomes the group's committed revision, and a job rolls out what the restored
- * data says. So the way back is a change like any other: the group's policy decides, and can undo it.
+ * After a takeover, commits the revision that the nodes run and starts a job that rolls out the restored content. The
+ * restore is therefore an ordinary change, which the group's policy can roll back.
  */
-export const adoptRoute: Route = (view, input) => {
+export const adoptCommand: CommandHandler = (view, input) => {
   const { group, node, signed, highest, job } = input.body as unknown as AdoptBody
   const committed = groupNamed(view, group)?.committed
-  if (!committed || !isNews(view, group, signed)) return { reply: false, instructions: [] }
+  if (!committed || !isUnseenGeneration(view, group, signed)) return { reply: false, instructions: [] }
   const { timeline, revision, digest, sizeBytes } = signed
   const address = groupAddress(group)
   const shown = { timeline, revision }
-  // Also what equals the restored content is noted: a node that comes later may hold a revision that was undone by it.
-  if (job === undefined || !isBeyond(view, group, signed))
-    return { reply: false, instructions: [tell(address, { type: 'SHOWN', shown, highest: 0 })] }
+  // Record the generation even if it matches the restored content. A node that connects later may hold a revision that
+  // it rolled back.
+  if (job === undefined || !isFromLostHistory(view, group, signed))
+    return { reply: false, instructions: [send(address, { type: 'SHOWN', shown, highest: 0 })] }
   const adopted = { ...shown, instead: committed.adopted?.instead ?? committed.digest }
   const to = { revision, digest, sizeBytes, sets: committed.sets, pins: committed.pins, adopted }
   return {
     audit: { action: 'group.adopt', resource: address, detail: { job: job.id, node, revision, digest } },
     reply: true,
     instructions: [
-      tell(address, { type: 'SHOWN', shown, highest }),
-      tell(address, { type: 'ROLLBACK', job: '', to: to as unknown as CborValue, outcome: 'rolled-back' }),
+      send(address, { type: 'SHOWN', shown, highest }),
+      send(address, { type: 'ROLLBACK', job: '', to: to as unknown as CborValue, outcome: 'rolled-back' }),
       ...acceptJob(view, job),
     ],
   }
 }
 
 /**
- * Whether a take-over has yet to take note of this generation. Once the group has committed a change that began after
- * the take-over, that change counts.
+ * Returns true if a takeover has not recorded this generation yet. Returns false once the group has committed a change
+ * that started after the takeover.
  */
-export function isNews(view: StateView, group: string, signed: Signed): boolean {
+export function isUnseenGeneration(view: StateView, group: string, signed: Signed): boolean {
   const cluster = view.get(CLUSTER)
   const takenOverSeq = cluster && contextOf(cluster).takenOverSeq
   const { committed, shown } = groupNamed(view, group) ?? {}
@@ -66,10 +70,10 @@ export function isNews(view: StateView, group: string, signed: Signed): boolean 
 }
 
 /**
- * Whether a generation was committed in a history that this journal lacks, with another content than is committed
- * here.
+ * Returns true if the generation was committed in a history that this journal lacks, and its content differs from the
+ * committed content.
  */
-export function isBeyond(view: StateView, group: string, signed: Signed): boolean {
+export function isFromLostHistory(view: StateView, group: string, signed: Signed): boolean {
   const { committed, shown } = groupNamed(view, group) ?? {}
   return (
     !!committed &&
@@ -79,6 +83,6 @@ export function isBeyond(view: StateView, group: string, signed: Signed): boolea
   )
 }
 
-export function isLater(one: Shown, other: Shown | undefined): boolean {
+export function isLater(one: ReportedRevision, other: ReportedRevision | undefined): boolean {
   return other === undefined || (one.timeline - other.timeline || one.revision - other.revision) > 0
 }

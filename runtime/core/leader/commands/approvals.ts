@@ -1,4 +1,4 @@
-// Approvals cover what a group runs: its values, its selector and its policy, whichever document is edited.
+// Approvals cover a group's values, selector and policy, regardless of which document is edited.
 
 import { type Address, addressNamed, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
@@ -9,13 +9,13 @@ import {
   approvalsIn,
   type Namespace,
   namespacesOf,
-  needsApprovalToGoBack,
+  rollbackNeedsApproval,
 } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import type { NamespaceSpec } from '../../governance/vocabulary.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed, groupsLayering, pathsOf, usersOfPolicies } from '../lookups.ts'
+import { groupNamed, groupsLayering, pathsOf, usersOfPolicies } from '../state-queries.ts'
 import { changesPolicy, type DeclareBody, type PlacedOrder, ROLLBACK_ACTION } from './declare-body.ts'
 import { changesWhatRuns, wasPublished } from './group-changes.ts'
 import { nodesIn } from './in-use.ts'
@@ -24,10 +24,10 @@ import { checkPaths, firstOf } from './role-checks.ts'
 type Refused = InputRefusal | undefined
 type Changes = Pick<DeclareBody, 'sets' | 'groups' | 'policies' | 'documents' | 'references'>
 
-/** The path of a Namespace that asks for approvals, with one of its groups or documents that a change reaches. */
+/** Maps the path of each Namespace that requires approvals to one of its affected groups or documents. */
 type Affected = ReadonlyMap<string, Address>
 
-/** The Namespaces that have to approve these changes, because of what they own or what their groups run. */
+/** Returns the Namespaces that must approve these changes, because their documents or groups are affected. */
 export function affectedBy(view: StateView, changes: Changes): Affected {
   const { sets, groups, documents = [], references = [] } = changes
   const policies = changes.policies.filter(policy => changesPolicy(view, policy)).map(({ name }) => name)
@@ -48,11 +48,11 @@ export function affectedBy(view: StateView, changes: Changes): Affected {
     ...users.offers.map(name => addressNamed('offer', name)),
     ...documents.map(({ kind, name }) => addressNamed(kind, name)),
   ]
-  return protecting(view, [
+  return protectedNamespaces(view, [
     ...[...reached].map(name => [groupAddress(name), pathsOfGroup(view, name)] as const),
     ...respecified.map(({ name, sets, namespace }) => [groupAddress(name), [...sets, namespace]] as const),
     ...owned.map(address => [address, [ownerOf(view, address)]] as const),
-    // A new Policy or Check changes nothing until something uses it. A new Offer can be ordered at once.
+    // A new Policy or Check has no effect until it is used. A new Offer can be deployed immediately.
     ...documents
       .filter(({ kind }) => kind === 'offer')
       .map(({ name, declare }) => [addressNamed('offer', name), [declare?.namespace]] as const),
@@ -72,7 +72,7 @@ function policiesNaming(view: StateView, checks: readonly string[]): readonly st
     .map(one => one.name)
 }
 
-function protecting(
+function protectedNamespaces(
   view: StateView,
   subjects: readonly (readonly [Address, readonly (string | undefined)[]])[],
 ): Affected {
@@ -89,21 +89,21 @@ function protecting(
   return affected
 }
 
-/** Operators are exempt from all of these rules, because they can change the Namespaces that ask for approvals. */
+/** Operators are exempt from these rules, because they can change the Namespaces that require approvals. */
 function isExempt(view: StateView, person: Person): boolean {
   return person.isOperator || !hasOwnership(view)
 }
 
-/** Refuses a direct change that has to be a request. `whyNotPublish` counts the approvals of a request. */
+/** Denies a direct change that requires a change request. `whyNotPublish` counts the approvals of a request. */
 export function checkApprovals(view: StateView, person: Person, body: DeclareBody): Refused {
   if (isExempt(view, person) || body.request !== undefined) return undefined
-  const isUndo =
+  const isRollback =
     body.action === ROLLBACK_ACTION &&
     body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest))
   const how = howToProceed(body)
   return (
     firstOf([...affectedBy(view, body)], ([path, subject]) => {
-      const isInstant = isUndo && !needsApprovalToGoBack(namespacesOf(view, path))
+      const isInstant = isRollback && !rollbackNeedsApproval(namespacesOf(view, path))
       if (isInstant && checkPaths(view, person, [path]) === undefined) return undefined
       return requestNeeded(view, path, `this changes ${subject}`, how)
     }) ??
@@ -120,21 +120,21 @@ function howToProceed({ sets, documents = [], job }: DeclareBody): string {
   return `konor request create ${set !== undefined && job.edits !== undefined ? `${set.path} KEY=VALUE` : '-f FILE'}`
 }
 
-/** Deleting a group takes its configuration from its nodes. */
+/** Deleting a group removes its configuration from its nodes. */
 export function checkDeletionApproved(view: StateView, person: Person, group: string): Refused {
   if (isExempt(view, person) || nodesIn(view, group).length === 0) return undefined
-  const [path] = protecting(view, [[groupAddress(group), pathsOfGroup(view, group)]]).keys()
+  const [path] = protectedNamespaces(view, [[groupAddress(group), pathsOfGroup(view, group)]]).keys()
   const how = 'remove its nodes first, or ask an operator'
   return path === undefined ? undefined : requestNeeded(view, path, `group ${group} has nodes`, how)
 }
 
-/** A deployment's outputs are values of the groups that layer them, so the same people have to approve its plans. */
+/** A deployment's outputs are values of the groups that layer them, so the same users must approve its plans. */
 export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Refused {
   const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
   const wanted = order.to === 'change' ? (order.spec.for ?? []) : []
   const groups = [...before, ...wanted, ...groupsLayering(view, path).map(({ name }) => name)]
   const own = namespacesOf(view, path)
-  const affected = protecting(
+  const affected = protectedNamespaces(
     view,
     groups.map(name => [groupAddress(name), pathsOfGroup(view, name)]),
   )
@@ -162,15 +162,18 @@ function checkNotLowered(view: StateView, { documents = [] }: DeclareBody): Refu
   return firstOf(changes, ({ name, declare }) => {
     const before = namespacesOf(view, name)
     const after = namespacesOf(view, declare === null ? name.slice(0, name.lastIndexOf('/')) : name, instead)
-    if (approvalsIn(after) >= approvalsIn(before) && approvalsToGoBack(after) >= approvalsToGoBack(before))
+    if (
+      approvalsIn(after) >= approvalsIn(before) &&
+      approvalsForRollback(after) >= approvalsForRollback(before)
+    )
       return undefined
     const message = `this would lower the approvals that changes or rollbacks need at ${name}: only an operator may do that`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { path: name, needed: 'admin' } }
   })
 }
 
-function approvalsToGoBack(namespaces: readonly Namespace[]): number {
-  return needsApprovalToGoBack(namespaces) ? approvalsIn(namespaces) : 0
+function approvalsForRollback(namespaces: readonly Namespace[]): number {
+  return rollbackNeedsApproval(namespaces) ? approvalsIn(namespaces) : 0
 }
 
 function requestNeeded(view: StateView, path: string, what: string, how: string): InputRefusal {

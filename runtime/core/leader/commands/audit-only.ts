@@ -1,14 +1,14 @@
 import { CLUSTER, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isDone } from '../../kernel/actor-record.ts'
-import type { Route } from '../../kernel/input.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { notFound } from './refusals.ts'
 
 /**
- * Somebody steers an application on a server. No actor changes: the record says who did it, and that they might; the
- * server is told when it is durable.
+ * Authorizes and audits a control action on an application, without changing any actor. Central notifies the server
+ * once the record is durable.
  */
-export const steerAppRoute: Route = (view, input) => {
+export const controlAppCommand: CommandHandler = (view, input) => {
   const { node, app, action, to } = input.body as {
     readonly node: string
     readonly app: string
@@ -21,21 +21,21 @@ export const steerAppRoute: Route = (view, input) => {
   return { audit, instructions: [], reply: null }
 }
 
-/** What somebody is about to be shown. */
+/** The sealed values that a caller is about to see. */
 export interface RevealBody {
   readonly path: string
   readonly keys: readonly string[]
 }
 
-/** Somebody looks at sealed values. No actor changes: the record says who did it, and that they might. */
-export const revealRoute: Route = (_, input) => {
+/** Authorizes and audits a read of sealed values, without changing any actor. */
+export const revealCommand: CommandHandler = (_, input) => {
   const { path, keys } = input.body as unknown as RevealBody
   const audit = { action: 'config.reveal', resource: configSetAddress(path), detail: { keys: [...keys] } }
   return { audit, instructions: [], reply: null }
 }
 
-/** The key ring of sealed values is in no record: this one says who changed it, and that they might. */
-export const sealKeyRoute: Route = (_, input) => {
+/** Authorizes and audits a change to the key ring for sealed values. The key ring itself is never in the journal. */
+export const sealKeyCommand: CommandHandler = (_, input) => {
   const { step, key } = input.body as { readonly step: 'add' | 'remove'; readonly key: string | null }
   return {
     audit: { action: `seal-key.${step}`, resource: CLUSTER, detail: { key } },

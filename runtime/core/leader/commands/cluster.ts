@@ -1,41 +1,47 @@
-import type { AccessMode } from '../../../../actors/cluster/chart.ts'
+import type { AccessMode } from '../../../../actors/cluster/statechart.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { emit, spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { emit, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { type Address, configSetAddress, kindOf } from '../../../../actors/vocabulary/address.ts'
 import { accessOf } from '../../governance/access.ts'
-import { effectDoneRoute, timerDueRoute } from '../../kernel/fold.ts'
-import type { Audit, Input, Route } from '../../kernel/input.ts'
-import { freezeOf } from '../lookups.ts'
+import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
+import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
+import { freezeOf } from '../state-queries.ts'
 import type { Redeclared } from '../../../../actors/job/context.ts'
-import { remember, settledBefore } from './idempotency.ts'
+import { storeReceipt, replayedResult } from './idempotency.ts'
 import { type RecordedPlan, unpackPlan } from './declare-body.ts'
 
-/** What decides about rollouts, and stands still while the cluster is frozen: nodes are offered nothing new then. */
+/** The actor kind that drives rollouts. It pauses during a freeze, so nodes receive no new revisions. */
 const POLICY_RUN = 'policy-run'
-/** The timer by which a policy looks at nodes that run the candidate already: they are watched in a freeze, too. */
-const WATCH = 'xstate.after.checkEvery.'
+/**
+ * Prefix of the timer that runs a policy's checks on nodes that already have the candidate. It still fires during a
+ * freeze.
+ */
+const CHECK_TIMER_PREFIX = 'xstate.after.checkEvery.'
 
-/** The first record of a cluster: its id and the digests of its API keys. */
-export const bootstrapRoute: Route = (view, input, _, { foldVersion }) => {
+/** Handles a cluster's first record, which holds the cluster ID and the digests of its API keys. */
+export const bootstrapCommand: CommandHandler = (view, input, _, { foldVersion }) => {
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
-  // The first claim came before the cluster that remembers claims.
+  // The first claim precedes the cluster actor, which records claims.
   const event = { type: 'BEGAN', ...accessIn(input, foldVersion) }
-  const began = foldVersion < SINCE.takeOver ? [] : [tell(CLUSTER, event)]
-  return { audit, instructions: [spawn(CLUSTER, input.body), ...began] }
+  const started = foldVersion < SINCE.takeOver ? [] : [send(CLUSTER, event)]
+  return { audit, instructions: [spawn(CLUSTER, input.body), ...started] }
 }
 
-/** A leader begins, or raises its order: the record itself carries timeline, epoch and fold version. */
-export const claimRoute: Route = (view, input, _, { timeline, epoch, foldVersion }) => {
+/**
+ * Records that a leader started or raised its fencing order. The record itself carries the timeline, epoch and fold
+ * version.
+ */
+export const claimCommand: CommandHandler = (view, input, _, { timeline, epoch, foldVersion }) => {
   const claimed = emit('leader.claimed', { timeline, epoch, foldVersion })
   if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
-  const instructions = [claimed, tell(CLUSTER, { type: 'CLAIMED' })]
+  const instructions = [claimed, send(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
   const { role } = input.body as { readonly role?: string }
   const mode = accessIn(input, foldVersion)
-  instructions.push(tell(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
+  instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
   const isChanged =
     view.get(CLUSTER) !== undefined && digestOf(mode.access ?? OPEN) !== digestOf(accessOf(view) ?? OPEN)
   const changed = isChanged ? { ...mode.access } : {}
@@ -50,88 +56,88 @@ export const claimRoute: Route = (view, input, _, { timeline, epoch, foldVersion
 
 const OPEN = { strict: false, operators: null }
 
-/** The access mode that a new leader brings. Its record omits the default. */
+/** Returns the access mode of a new leader. The record omits default values. */
 function accessIn({ body }: Input, foldVersion: number): { readonly access?: AccessMode } {
   if (foldVersion < SINCE.accessMode) return {}
   return { access: { ...OPEN, ...(body as { readonly access?: Partial<AccessMode> }).access } }
 }
 
-/** An admin asks the leader to let go. The record says who asked; the next claim says which central leads then. */
-export const handOverRoute: Route = (view, input, _, position) => {
+/** Records an admin's request for a handover. The next claim identifies the new leader. */
+export const handOverCommand: CommandHandler = (view, input, _, position) => {
   const { from, to } = input.body as { readonly from: string; readonly to: string | null }
   const answer = { from, epoch: position.epoch }
   return (
-    settledBefore(view, input, position) ?? {
+    replayedResult(view, input, position) ?? {
       audit: { action: 'cluster.hand-over', resource: CLUSTER, detail: { from, to } },
       reply: answer,
-      instructions: remember(view, input, position, answer),
+      instructions: storeReceipt(view, input, position, answer),
     }
   )
 }
 
-/** Replaces the addresses that agents are told beside the present ones. */
-export const announceRoute: Route = (_, input) => {
+/** Replaces the extra addresses that central advertises to agents in addition to its current ones. */
+export const announceCommand: CommandHandler = (_, input) => {
   const { addresses } = input.body as { readonly addresses: readonly string[] }
   return {
     audit: { action: 'cluster.announce', resource: CLUSTER, detail: { addresses } },
     reply: null,
-    instructions: [tell(CLUSTER, { type: 'ANNOUNCE', addresses })],
+    instructions: [send(CLUSTER, { type: 'ANNOUNCE', addresses })],
   }
 }
 
-/** Says what the state hashes to at a sequence: a checkpoint is believed only when its hash is in the chain. */
-export const checkpointRoute: Route = (_, input) => {
+/** Records the state hash at a sequence number. Central trusts a checkpoint only if its hash is in the chain. */
+export const checkpointCommand: CommandHandler = (_, input) => {
   const { seq, stateHash } = input.body as { seq: number; stateHash: string }
   return { instructions: [emit('journal.checkpoint', { seq, stateHash })] }
 }
 
-/** Changes nothing: that it was appended proves that this central still leads. */
-export const barrierRoute: Route = () => ({ reply: null, instructions: [] })
+/** A no-op. A successful append proves that this central is still the leader. */
+export const barrierCommand: CommandHandler = () => ({ reply: null, instructions: [] })
 
-export const freezeRoute: Route = clusterRoute('cluster.freeze', 'FREEZE')
-const openRoute = clusterRoute('cluster.thaw', 'THAW')
+export const freezeCommand: CommandHandler = clusterEventCommand('cluster.freeze', 'FREEZE')
+const baseThawCommand = clusterEventCommand('cluster.thaw', 'THAW')
 
-/** Rollouts go on where they stood: the freeze takes no time from their policies. */
-export const thawRoute: Route = (view, input, at, position) => {
-  const routed = openRoute(view, input, at, position)
+/** Resumes rollouts and extends their policies' deadlines by the duration of the freeze. */
+export const thawCommand: CommandHandler = (view, input, at, position) => {
+  const result = baseThawCommand(view, input, at, position)
   const sinceMs = freezeOf(view)?.sinceMs
-  if (sinceMs === undefined || 'refuse' in routed) return routed
+  if (sinceMs === undefined || 'refuse' in result) return result
   const postpone = { do: 'postpone', prefix: `${POLICY_RUN}/`, sinceMs } as const
-  return { ...routed, instructions: [postpone, ...routed.instructions] }
+  return { ...result, instructions: [postpone, ...result.instructions] }
 }
 
-/** As the route of the kernel, except for rollouts that a freeze holds up: the thaw moves their deadlines. */
-export const timerRoute: Route = (view, input, at, position) => {
+/** Delegates to the kernel's timer command, but ignores the timers of frozen rollouts. The thaw reschedules those. */
+export const timerCommand: CommandHandler = (view, input, at, position) => {
   const { address, timer } = input.body as { readonly address: Address; readonly timer: string }
-  const isHeldUp = kindOf(address) === POLICY_RUN && !timer.startsWith(WATCH)
+  const isHeldUp = kindOf(address) === POLICY_RUN && !timer.startsWith(CHECK_TIMER_PREFIX)
   return isHeldUp && freezeOf(view)?.sinceMs !== undefined
     ? { instructions: [] }
-    : timerDueRoute(view, input, at, position)
+    : timerDueCommand(view, input, at, position)
 }
 
-function clusterRoute(action: string, type: string): Route {
+function clusterEventCommand(action: string, type: string): CommandHandler {
   return (_, input) => ({
     audit: { action, resource: CLUSTER, detail: {} },
-    // Freezing what is frozen changes nothing and is no error.
+    // A repeated freeze is a no-op, not an error.
     reply: null,
-    instructions: [tell(CLUSTER, { type, by: input.by })],
+    instructions: [send(CLUSTER, { type, by: input.by })],
   })
 }
 
 /**
- * The result of an effect. When a job that waited declares a path anew, since what its edit was made from was taken
- * back, that is a change of its own, and has its entry in the audit.
+ * Applies the result of an effect. A queued job redeclares a path if the base of its edit was rolled back. That is a
+ * separate change, so it gets an audit log entry.
  */
-export const effectRoute: Route = (view, input, at, position) => {
-  const routed = effectDoneRoute(view, withPlanUnpacked(input), at, position)
+export const effectCommand: CommandHandler = (view, input, at, position) => {
+  const result = effectDoneCommand(view, withPlanUnpacked(input), at, position)
   const { event } = input.body as unknown as {
     readonly event: { readonly redeclared?: readonly Redeclared[] }
   }
   const paths = event.redeclared?.map(({ path }) => path) ?? []
   const [first] = paths
-  if (first === undefined || !('instructions' in routed) || routed.instructions.length === 0) return routed
+  if (first === undefined || !('instructions' in result) || result.instructions.length === 0) return result
   return {
-    ...routed,
+    ...result,
     audit: { action: 'config.redeclare', resource: configSetAddress(first), detail: { paths } },
   }
 }

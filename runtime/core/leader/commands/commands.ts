@@ -1,10 +1,10 @@
-// Every input that the state accepts. A command that people can send does not compile without an access rule.
+// Every input that the state machine accepts. A command that users can send does not compile without an access rule.
 
-import type { Route } from '../../kernel/input.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
 import { checkDeclared } from './declare-rights.ts'
 import { checkPolicyDeletion } from './owner-rights.ts'
 import { checkRollback } from './group-rights.ts'
-import { type AccessRule, checkedByRoute, operatorsOnly } from './role-checks.ts'
+import { type AccessRule, checkedByHandler, operatorsOnly } from './role-checks.ts'
 import {
   checkCancel,
   checkEveryGroup,
@@ -14,102 +14,102 @@ import {
   checkNode,
   checkReveal,
   checkTokenRevocation,
-} from './steering-rights.ts'
-import { absenceRoute } from './absence.ts'
-import { adoptRoute } from './adopt.ts'
-import { alertRoute, receiverRoute, testAlertsRoute } from './alerts.ts'
-import { revealRoute, sealKeyRoute, steerAppRoute } from './audit-only.ts'
+} from './control-rights.ts'
+import { absenceCommand } from './absence.ts'
+import { adoptCommand } from './adopt.ts'
+import { alertCommand, receiverCommand, testAlertsCommand } from './alerts.ts'
+import { revealCommand, sealKeyCommand, controlAppCommand } from './audit-only.ts'
 import {
-  announceRoute,
-  barrierRoute,
-  bootstrapRoute,
-  checkpointRoute,
-  claimRoute,
-  effectRoute,
-  freezeRoute,
-  handOverRoute,
-  thawRoute,
-  timerRoute,
+  announceCommand,
+  barrierCommand,
+  bootstrapCommand,
+  checkpointCommand,
+  claimCommand,
+  effectCommand,
+  freezeCommand,
+  handOverCommand,
+  thawCommand,
+  timerCommand,
 } from './cluster.ts'
-import { deleteGroupRoute, deletePolicyRoute } from './deletions.ts'
-import { forgetRoute } from './ephemeral.ts'
-import { advanceKeyringRoute, rotateKeyringRoute } from './keyring.ts'
-import { createKeyRoute, revokeKeyRoute, rotateFirstKeyRoute } from './keys.ts'
+import { deleteGroupCommand, deletePolicyCommand } from './deletions.ts'
+import { forgetCommand } from './ephemeral.ts'
+import { advanceKeyringCommand, rotateKeyringCommand } from './keyring.ts'
+import { createKeyCommand, revokeKeyCommand, rotateRootKeyCommand } from './keys.ts'
 import {
-  drainNodeRoute,
-  helloRoute,
-  livenessRoute,
-  removeNodeRoute,
-  reportRoute,
-  forgetProcessRoute,
-  undrainNodeRoute,
+  drainNodeCommand,
+  helloCommand,
+  livenessCommand,
+  removeNodeCommand,
+  reportCommand,
+  forgetProcessCommand,
+  undrainNodeCommand,
 } from './nodes.ts'
-import { allowPersonRoute, meetRoute, revokePersonRoute } from './people.ts'
-import { requestRoute } from './requests.ts'
-import { cancelRoute, controlRoute, rollbackRoute } from './rollout.ts'
-import { createTokenRoute, redeemRoute, revokeTokenRoute } from './tokens.ts'
+import { allowPersonCommand, meetCommand, revokePersonCommand } from './users.ts'
+import { requestCommand } from './requests.ts'
+import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
+import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
 import type { FoldHooks } from '../module.ts'
 import { declareCommand } from './declare.ts'
 
-/** Who may send a command: a person with write access, an agent, or the leader itself. */
+/** `scope` defines who may send the command: a user with write access, an agent, or the leader. */
 export type Command =
   | {
       readonly scope: 'admin'
       readonly authorize: AccessRule
-      readonly apply: Route
+      readonly apply: CommandHandler
       /** A control command stops or rolls back work. The leader accepts it even when its queue is full. */
       readonly isControl?: true
     }
-  | { readonly scope: 'node' | 'system'; readonly apply: Route }
+  | { readonly scope: 'node' | 'system'; readonly apply: CommandHandler }
 
 const COMMANDS = {
-  announce: { scope: 'admin', authorize: operatorsOnly, apply: announceRoute },
-  'allow-person': { scope: 'admin', authorize: operatorsOnly, apply: allowPersonRoute },
-  barrier: { scope: 'admin', authorize: changesNothing, apply: barrierRoute },
-  cancel: { scope: 'admin', authorize: checkCancel, apply: cancelRoute, isControl: true },
-  control: { scope: 'admin', authorize: checkNamedGroup, apply: controlRoute, isControl: true },
-  'create-key': { scope: 'admin', authorize: operatorsOnly, apply: createKeyRoute },
-  'create-token': { scope: 'admin', authorize: checkNewToken, apply: createTokenRoute },
-  'delete-group': { scope: 'admin', authorize: checkGroupDeletion, apply: deleteGroupRoute },
-  'delete-policy': { scope: 'admin', authorize: checkPolicyDeletion, apply: deletePolicyRoute },
-  'drain-node': { scope: 'admin', authorize: checkNode, apply: drainNodeRoute },
-  'forget-process': { scope: 'admin', authorize: checkNode, apply: forgetProcessRoute },
-  freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeRoute, isControl: true },
-  'hand-over': { scope: 'admin', authorize: operatorsOnly, apply: handOverRoute },
-  // `whyNotStep` decides. Its refusal is audited under the request.
-  propose: { scope: 'admin', authorize: checkedByRoute, apply: requestRoute },
-  'remove-node': { scope: 'admin', authorize: checkNode, apply: removeNodeRoute },
-  reveal: { scope: 'admin', authorize: checkReveal, apply: revealRoute },
-  'revoke-key': { scope: 'admin', authorize: operatorsOnly, apply: revokeKeyRoute },
-  'revoke-person': { scope: 'admin', authorize: operatorsOnly, apply: revokePersonRoute },
-  'revoke-token': { scope: 'admin', authorize: checkTokenRevocation, apply: revokeTokenRoute },
-  rollback: { scope: 'admin', authorize: checkRollback, apply: rollbackRoute },
-  // Only the root key rotates itself, with or without Namespaces.
-  'rotate-first-key': { scope: 'admin', authorize: checkedByRoute, apply: rotateFirstKeyRoute },
-  'rotate-keyring': { scope: 'admin', authorize: operatorsOnly, apply: rotateKeyringRoute },
-  'seal-key': { scope: 'admin', authorize: operatorsOnly, apply: sealKeyRoute },
-  'steer-app': { scope: 'admin', authorize: checkNode, apply: steerAppRoute },
-  'test-alerts': { scope: 'admin', authorize: operatorsOnly, apply: testAlertsRoute },
-  thaw: { scope: 'admin', authorize: checkEveryGroup, apply: thawRoute, isControl: true },
-  'undrain-node': { scope: 'admin', authorize: checkNode, apply: undrainNodeRoute },
+  announce: { scope: 'admin', authorize: operatorsOnly, apply: announceCommand },
+  'allow-person': { scope: 'admin', authorize: operatorsOnly, apply: allowPersonCommand },
+  barrier: { scope: 'admin', authorize: changesNothing, apply: barrierCommand },
+  cancel: { scope: 'admin', authorize: checkCancel, apply: cancelCommand, isControl: true },
+  control: { scope: 'admin', authorize: checkNamedGroup, apply: controlCommand, isControl: true },
+  'create-key': { scope: 'admin', authorize: operatorsOnly, apply: createKeyCommand },
+  'create-token': { scope: 'admin', authorize: checkNewToken, apply: createTokenCommand },
+  'delete-group': { scope: 'admin', authorize: checkGroupDeletion, apply: deleteGroupCommand },
+  'delete-policy': { scope: 'admin', authorize: checkPolicyDeletion, apply: deletePolicyCommand },
+  'drain-node': { scope: 'admin', authorize: checkNode, apply: drainNodeCommand },
+  'forget-process': { scope: 'admin', authorize: checkNode, apply: forgetProcessCommand },
+  freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeCommand, isControl: true },
+  'hand-over': { scope: 'admin', authorize: operatorsOnly, apply: handOverCommand },
+  // `whyNotStep` authorizes this command. A denial is audited under the change request.
+  propose: { scope: 'admin', authorize: checkedByHandler, apply: requestCommand },
+  'remove-node': { scope: 'admin', authorize: checkNode, apply: removeNodeCommand },
+  reveal: { scope: 'admin', authorize: checkReveal, apply: revealCommand },
+  'revoke-key': { scope: 'admin', authorize: operatorsOnly, apply: revokeKeyCommand },
+  'revoke-person': { scope: 'admin', authorize: operatorsOnly, apply: revokePersonCommand },
+  'revoke-token': { scope: 'admin', authorize: checkTokenRevocation, apply: revokeTokenCommand },
+  rollback: { scope: 'admin', authorize: checkRollback, apply: rollbackCommand },
+  // Only the root key can rotate the root key, with or without Namespaces.
+  'rotate-first-key': { scope: 'admin', authorize: checkedByHandler, apply: rotateRootKeyCommand },
+  'rotate-keyring': { scope: 'admin', authorize: operatorsOnly, apply: rotateKeyringCommand },
+  'seal-key': { scope: 'admin', authorize: operatorsOnly, apply: sealKeyCommand },
+  'steer-app': { scope: 'admin', authorize: checkNode, apply: controlAppCommand },
+  'test-alerts': { scope: 'admin', authorize: operatorsOnly, apply: testAlertsCommand },
+  thaw: { scope: 'admin', authorize: checkEveryGroup, apply: thawCommand, isControl: true },
+  'undrain-node': { scope: 'admin', authorize: checkNode, apply: undrainNodeCommand },
 
-  hello: { scope: 'node', apply: helloRoute },
-  redeem: { scope: 'node', apply: redeemRoute },
-  report: { scope: 'node', apply: reportRoute },
+  hello: { scope: 'node', apply: helloCommand },
+  redeem: { scope: 'node', apply: redeemCommand },
+  report: { scope: 'node', apply: reportCommand },
 
-  absence: { scope: 'system', apply: absenceRoute },
-  adopt: { scope: 'system', apply: adoptRoute },
-  'advance-keyring': { scope: 'system', apply: advanceKeyringRoute },
-  alert: { scope: 'system', apply: alertRoute },
-  bootstrap: { scope: 'system', apply: bootstrapRoute },
-  checkpoint: { scope: 'system', apply: checkpointRoute },
-  claim: { scope: 'system', apply: claimRoute },
-  effect: { scope: 'system', apply: effectRoute },
-  forget: { scope: 'system', apply: forgetRoute },
-  liveness: { scope: 'system', apply: livenessRoute },
-  meet: { scope: 'system', apply: meetRoute },
-  receiver: { scope: 'system', apply: receiverRoute },
-  timer: { scope: 'system', apply: timerRoute },
+  absence: { scope: 'system', apply: absenceCommand },
+  adopt: { scope: 'system', apply: adoptCommand },
+  'advance-keyring': { scope: 'system', apply: advanceKeyringCommand },
+  alert: { scope: 'system', apply: alertCommand },
+  bootstrap: { scope: 'system', apply: bootstrapCommand },
+  checkpoint: { scope: 'system', apply: checkpointCommand },
+  claim: { scope: 'system', apply: claimCommand },
+  effect: { scope: 'system', apply: effectCommand },
+  forget: { scope: 'system', apply: forgetCommand },
+  liveness: { scope: 'system', apply: livenessCommand },
+  meet: { scope: 'system', apply: meetCommand },
+  receiver: { scope: 'system', apply: receiverCommand },
+  timer: { scope: 'system', apply: timerCommand },
 } as const satisfies Readonly<Record<string, Command>>
 
 export type CommandName = keyof typeof COMMANDS | 'declare'
@@ -123,7 +123,7 @@ export function coreCommands(hooks: readonly FoldHooks[]): Readonly<Record<Comma
   return { ...COMMANDS, declare }
 }
 
-/** A barrier only proves that this central still leads. */
+/** A barrier only proves that this central is still the leader. */
 function changesNothing(): undefined {
   return undefined
 }

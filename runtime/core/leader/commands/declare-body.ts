@@ -1,5 +1,5 @@
 import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
-import { DOCUMENT_CHART } from '../../../../actors/document/chart.ts'
+import { DOCUMENT_STATECHART } from '../../../../actors/document/statechart.ts'
 import {
   type JobContext,
   type JobInput,
@@ -12,18 +12,18 @@ import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { GroupPlan, ResolvedPolicy } from '../../../../actors/vocabulary/group-plan.ts'
-import { type Instruction, spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Pin, Revision } from '../../../../actors/vocabulary/revision.ts'
 import { hasOwnership } from '../../governance/access.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Reference } from '../../manifest/references.ts'
-import { declaredPolicy } from '../lookups.ts'
+import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 
 /**
- * One path's new version, as the dispatcher prepared it. `base` is the head it was made from; 0: there was
- * none.
+ * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
+ * new path.
  */
 export interface SetChange {
   readonly path: string
@@ -38,22 +38,22 @@ export interface SetChange {
   } | null
 }
 
-/** The action of a declaration that brings back what a path had before. */
+/** The action of a declaration that restores an earlier version of a path. */
 export const ROLLBACK_ACTION = 'config.rollback'
 
-/** The action under which a request is compiled for review. It is never recorded. */
+/** The action that compiles a change request for review. It is never recorded. */
 export const DRAFT_ACTION = 'request.draft'
 
-/** The action of a declaration that seals values anew, and changes none. */
+/** The action of a declaration that reseals values without changing them. */
 export const SEAL_ACTION = 'config.seal'
 
-/** The action of the declaration by which a deployment gives out its outputs. */
+/** The action of a declaration that publishes a deployment's outputs. */
 export const OUTPUTS_ACTION = 'deployment.outputs'
 
-/** The action by which a deployment that is gone takes its outputs back: no schema can keep them there. */
+/** The action that removes the outputs of a deleted deployment. A schema cannot block it. */
 export const WITHDRAW_ACTION = 'deployment.withdraw'
 
-/** An order for the deployment at a path. */
+/** An operation (`order`) for the deployment at a path. */
 export interface PlacedOrder {
   readonly path: string
   readonly order: Order
@@ -81,7 +81,7 @@ export type PolicyChange = {
   readonly digest: string
 }
 
-/** A pipeline that repeats its manifests changes no policy. */
+/** Returns false if the policy is only reapplied, as CI pipelines do. */
 export function changesPolicy(
   view: StateView,
   { name, namespace, digest, unverified }: PolicyChange,
@@ -100,34 +100,34 @@ export interface DeclareBody {
   readonly sets: readonly SetChange[]
   readonly groups: readonly GroupChange[]
   readonly policies: readonly PolicyChange[]
-  /** Left out where the job adds none, and before fold version 12. */
+  /** Omitted if the job adds none, and before fold version 12. */
   readonly references?: readonly AddedReference[]
-  /** Plain documents of any kind; left out where there are none, as in journals from before there were any. */
+  /** Plain documents of any kind. Omitted if empty, as in older journals. */
   readonly documents?: readonly DocumentChange[]
-  /** Left out where there are none. */
+  /** Omitted if empty. */
   readonly orders?: readonly PlacedOrder[]
-  /** Groups whose quarantines an admin's retry lifts. */
+  /** Groups whose quarantines are lifted by an admin's retry. */
   readonly retry: readonly string[]
   readonly idempotency: Idempotency | null
   readonly action: string
   /**
-   * Refuse to delete a path that a group lists, and a namespace that alone holds somewhere. Left out where somebody
-   * insists, as in journals from before.
+   * Rejects the deletion of a path that a group lists, or of the only Namespace that governs a path. Omitted in a
+   * forced deletion and in older journals.
    */
   readonly onlyUnused?: true
-  /** Take back what is under way in the groups of the job. Left out where it waits for its turn. */
+  /** Rolls back the rollouts in progress in the job's groups. If omitted, the job queues. */
   readonly supersede?: true
-  /** The request that this publishes, and why. `force`: why its admin does not wait for approvals. */
+  /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */
   readonly request?: { readonly id: string; readonly reason?: string; readonly force?: string }
 }
 
-/** The new version of one plain document. `base` is the head that it was made from; 0: there was none. */
+/** A new version of one plain document. `base` is the head that it was derived from, or 0 for a new document. */
 export interface DocumentChange {
-  /** As its address has it: `team`. */
+  /** The kind as it appears in the address, such as `team`. */
   readonly kind: string
   readonly name: string
   readonly base: number
-  /** Null deletes it. */
+  /** Null deletes the document. */
   readonly declare: {
     readonly digest: Digest
     readonly namespace?: string
@@ -136,7 +136,7 @@ export interface DocumentChange {
   } | null
 }
 
-/** The newest version of a plain document; 0 when it never was. */
+/** Returns the head version of a plain document, or 0 if it never existed. */
 export function versionOf(view: StateView, address: Address<'document'>): number {
   const record = view.get(address)
   return record === undefined ? 0 : contextOf(record).head.version
@@ -149,14 +149,14 @@ export function declareDocument(
   job: string,
 ): Instruction {
   const address = documentAddress(kind, name)
-  if (declare === null) return tell(address, { type: 'DELETE', by, job })
+  if (declare === null) return send(address, { type: 'DELETE', by, job })
   const body = { ...declare, by, job }
   return view.get(address) === undefined
-    ? spawn(address, { kind, name, ...body }, DOCUMENT_CHART)
-    : tell(address, { type: 'DECLARE', ...body })
+    ? spawn(address, { kind, name, ...body }, DOCUMENT_STATECHART)
+    : send(address, { type: 'DECLARE', ...body })
 }
 
-/** A group's plan in which its policy and its layers are places in the tables of `Packed`. */
+/** A group's plan, with its policy and layers as indexes into the tables of `Packed`. */
 type Row = readonly [
   group: string,
   base: Revision | null,
@@ -172,60 +172,60 @@ interface Packed {
   readonly rows: readonly Row[]
 }
 
-/** A plan as a record holds it. Where it is `packed`, its `groups` are empty. */
+/** A plan as stored in a record. If `packed` is set, `groups` is empty. */
 export interface RecordedPlan extends JobPlan {
   readonly packed?: Packed
 }
 
 /**
- * A wide plan with each policy and each pinned version written once. Repeated for every group, they would fill a record
- * several times sooner. A narrow plan stays as people can read it.
+ * Packs a wide plan by storing each policy and pinned version once. Repeating them per group would reach the record
+ * size limit several times sooner. A narrow plan stays unpacked for readability.
  */
 export function packPlan(plan: JobPlan): RecordedPlan {
   if (plan.groups.length < WIDE_PLAN_GROUPS) return plan
-  const policies = new Table<ResolvedPolicy>()
-  const layers = new Table<Packed['layers'][number]>()
+  const policies = new InternTable<ResolvedPolicy>()
+  const layers = new InternTable<Packed['layers'][number]>()
   const rows = plan.groups.map(({ group, base, digest, sizeBytes, policy, sets, pins }): Row => {
     const places = sets.map(path => {
-      const pin = found(pins[path])
-      return layers.placeOf(`${pin.version} ${path}`, [path, pin])
+      const pin = required(pins[path])
+      return layers.intern(`${pin.version} ${path}`, [path, pin])
     })
-    return [group, base, digest, sizeBytes, policies.placeOf(policy.name, policy), places]
+    return [group, base, digest, sizeBytes, policies.intern(policy.name, policy), places]
   })
   return { ...plan, groups: [], packed: { policies: policies.items, layers: layers.items, rows } }
 }
 
-/** Undoes `packPlan`. Records before fold version 7 hold no packed plan. */
+/** Reverses `packPlan`. Records before fold version 7 have no packed plans. */
 export function unpackPlan({ packed, ...plan }: RecordedPlan): JobPlan {
   if (packed === undefined) return plan
   const groups = packed.rows.map(([group, base, digest, sizeBytes, policy, places]): GroupPlan => {
-    const layers = places.map(place => found(packed.layers[place]))
+    const layers = places.map(place => required(packed.layers[place]))
     const [sets, pins] = [layers.map(([path]) => path), Object.fromEntries(layers)]
-    return { group, base, digest, sizeBytes, sets, pins, policy: found(packed.policies[policy]) }
+    return { group, base, digest, sizeBytes, sets, pins, policy: required(packed.policies[policy]) }
   })
   return { ...plan, groups }
 }
 
-/** Items in the order in which their keys were first seen. */
-class Table<Item> {
+/** Interns items by key, in insertion order. */
+class InternTable<Item> {
   readonly items: Item[] = []
-  readonly #places = new Map<string, number>()
+  readonly #indexes = new Map<string, number>()
 
-  placeOf(key: string, item: Item): number {
-    const place = this.#places.get(key) ?? this.items.push(item) - 1
-    this.#places.set(key, place)
+  intern(key: string, item: Item): number {
+    const place = this.#indexes.get(key) ?? this.items.push(item) - 1
+    this.#indexes.set(key, place)
     return place
   }
 }
 
-function found<Item>(item: Item | undefined): Item {
+function required<Item>(item: Item | undefined): Item {
   if (item === undefined) throw new TypeError('a plan names a pin or a policy that it does not hold')
   return item
 }
 
 /**
- * Jobs that wait, and of which nothing is left once this one has declared its values: it sets or removes every key that
- * they name, or says all of their paths anew. One that brings another key as well goes on with that.
+ * Returns the queued jobs that this job overwrites entirely, because it sets or removes every key that they name or
+ * redeclares their paths in full. A job that also changes another key stays queued.
  */
 export function replacedJobs(view: StateView, { job, sets }: DeclareBody): readonly ActorRecord<'job'>[] {
   const declared = new Set(sets.map(({ path }) => path))
@@ -236,24 +236,24 @@ export function replacedJobs(view: StateView, { job, sets }: DeclareBody): reado
     const { kind, touched, relayered, documents = [], stacks } = waiting
     if (stacks !== undefined) return false
     if (kind !== 'apply' || touched.length === 0 || relayered.length + documents.length > 0) return false
-    return touched.every(path => declared.has(path) && isSaidAnew(path, waiting, job))
+    return touched.every(path => declared.has(path) && isOverwritten(path, waiting, job))
   })
 }
 
-function isSaidAnew(path: string, before: JobContext, after: JobInput): boolean {
-  const keys = keysNamed(after, path)
-  // A whole document says what becomes of every key.
+function isOverwritten(path: string, before: JobContext, after: JobInput): boolean {
+  const keys = editedKeys(after, path)
+  // A full document determines every key.
   if (keys === undefined) return true
-  return keysNamed(before, path)?.every(key => keys.includes(key)) === true
+  return editedKeys(before, path)?.every(key => keys.includes(key)) === true
 }
 
-/** The keys of a path that a job names; undefined when it declares all of the path. */
-function keysNamed({ edits = [] }: Pick<JobInput, 'edits'>, path: string): readonly string[] | undefined {
+/** Returns the keys of a path that a job edits, or undefined if the job declares the whole path. */
+function editedKeys({ edits = [] }: Pick<JobInput, 'edits'>, path: string): readonly string[] | undefined {
   const edit = edits.find(one => one.path === path)
   return edit && [...edit.set, ...edit.remove]
 }
 
-/** Those of these groups in which something is being rolled out: a job that supersedes it takes that back. */
+/** Returns the named groups that have a rollout in progress. A superseding job rolls these back. */
 export function rollingGroups(view: StateView, names: readonly string[]): readonly string[] {
   return names.filter(name => {
     const record = view.get(groupAddress(name))

@@ -1,11 +1,11 @@
-// Access rules for commands that change what is declared.
+// Access rules for commands that change the declared state.
 
 import { groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { isSameSelector } from '../../../../actors/vocabulary/node-labels.ts'
-import { namespacesOf, needsApprovalToGoBack } from '../../governance/namespaces.ts'
+import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
 import { type Person, personOf } from '../../governance/person.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -20,8 +20,8 @@ import {
 } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { checkSelectsMachines } from './machine-rights.ts'
-import { checkPaths, firstOf, lacks, needsRequest, operatorsOnly } from './role-checks.ts'
-import { groupNamed } from '../lookups.ts'
+import { checkPaths, firstOf, requireRole, needsRequest, operatorsOnly } from './role-checks.ts'
+import { groupNamed } from '../state-queries.ts'
 import { checkApprovals } from './approvals.ts'
 import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts'
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
@@ -42,24 +42,24 @@ export function checkDeclared(
       : []
   const replaced =
     body.supersede === true && foldVersion >= SINCE.supersedeEndsWaitingJobs
-      ? othersWaiting(view, person, body)
+      ? othersQueuedJobGroups(view, person, body)
       : []
-  // Nothing that others agreed to changes by it.
+  // Resealing changes no approved value.
   if (action === SEAL_ACTION) return operatorsOnly(view, person)
   return (
     checkReferences(view, person, body.references ?? []) ??
     firstOf(sets, ({ path, declare }) => {
       const namespaces = namespacesOf(view, path)
       if (namespaces.length === 0) return undefined
-      // The route looks at the whole request, of which a part may be there already.
+      // The command checks the whole change request, part of which may already be applied.
       if (request !== undefined) return undefined
-      if (declare === null) return lacks(namespaces, person, 'admin', path)
+      if (declare === null) return requireRole(namespaces, person, 'admin', path)
       if (action === ROLLBACK_ACTION && wasPublished(view, path, declare.digest))
         return (
-          lacks(namespaces, person, 'publisher', path) ??
-          (needsApprovalToGoBack(namespaces) ? needsRequest(namespaces, path) : undefined)
+          requireRole(namespaces, person, 'publisher', path) ??
+          (rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined)
         )
-      return lacks(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
+      return requireRole(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
     }) ??
     firstOf(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
     firstOf(policies, policy => checkPolicy(view, person, policy)) ??
@@ -70,7 +70,7 @@ export function checkDeclared(
   )
 }
 
-/** A kind that has no rule here is for operators. */
+/** A kind without a rule here is restricted to operators. */
 function checkDocument(
   hooks: readonly FoldHooks[],
   view: StateView,
@@ -93,7 +93,9 @@ function checkDocument(
 
 export function checkAdmin(view: StateView, person: Person, path: string): InputRefusal | undefined {
   const namespaces = namespacesOf(view, path)
-  return namespaces.length === 0 ? operatorsOnly(view, person) : lacks(namespaces, person, 'admin', path)
+  return namespaces.length === 0
+    ? operatorsOnly(view, person)
+    : requireRole(namespaces, person, 'admin', path)
 }
 
 function checkGroupChange(
@@ -104,12 +106,13 @@ function checkGroupChange(
 ): InputRefusal | undefined {
   const before = groupNamed(view, group.name)
   const isReselected = !isSameSelector(before?.selector, group.selector)
-  // A pipeline that repeats its manifests changes nothing of the group.
+  // Reapplying an unchanged group, as CI pipelines do, is a no-op.
   if (before !== undefined && !isReselected && hasSameLayers(before, group)) {
     const isSame = !changesWhatRuns(before, group) && digestOf(before.labels) === digestOf(group.labels)
     if (isSame || foldVersion < SINCE.groupTraitsNeedRights) return undefined
   }
-  // The layers of an owned group were authorized as references. They reach nobody new while owner and selector stay.
+  // The layers of an owned group were authorized as references. They reach no new readers while the owner and selector
+  // are unchanged.
   const staysOwned = !isReselected && group.namespace !== undefined && group.namespace === before?.namespace
   return (
     (isReselected ? checkSelectsMachines(view, person, group.selector) : undefined) ??
@@ -119,7 +122,7 @@ function checkGroupChange(
   )
 }
 
-/** Groups in which a change of somebody else is being rolled out. */
+/** Returns the groups that are rolling out another user's change. */
 function othersRollouts(view: StateView, person: Person, groups: readonly string[]): readonly string[] {
   return rollingGroups(view, groups).filter(name => {
     const record = view.get(groupAddress(name))
@@ -129,8 +132,8 @@ function othersRollouts(view: StateView, person: Person, groups: readonly string
   })
 }
 
-/** The groups of jobs of somebody else that wait, and that would be over. */
-function othersWaiting(view: StateView, person: Person, body: DeclareBody): readonly string[] {
+/** Returns the groups of other users' queued jobs that this job would supersede. */
+function othersQueuedJobGroups(view: StateView, person: Person, body: DeclareBody): readonly string[] {
   return replacedJobs(view, body)
     .map(record => contextOf(record))
     .filter(({ by }) => personOf(view, by).identity !== person.identity)

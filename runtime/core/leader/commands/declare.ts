@@ -8,12 +8,12 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, type Stamp, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
 import { hasOwnership } from '../../governance/access.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
-import type { Audit, Route, Routed } from '../../kernel/input.ts'
+import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { declaredPolicy } from '../lookups.ts'
+import { declaredPolicy } from '../state-queries.ts'
 import { movesOf } from '../selection.ts'
 import {
   changesPolicy,
@@ -27,7 +27,7 @@ import {
   unpackPlan,
   versionOf,
 } from './declare-body.ts'
-import { remember, settledBefore } from './idempotency.ts'
+import { storeReceipt, replayedResult } from './idempotency.ts'
 import { recordClaims } from './open-groups.ts'
 import {
   refuseListedSet,
@@ -35,37 +35,37 @@ import {
   refuseOnlyNamespace,
   refuseOwningNamespace,
 } from './in-use.ts'
-import { tellOpenRequests, whyNotPublish } from './requests.ts'
+import { updateOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
 import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
 import type { FoldHooks } from '../module.ts'
 import { firstOf } from './role-checks.ts'
 
-/** Jobs that may be under way at once: past it an apply is told to come back. */
+/** Maximum number of open jobs. Central rejects further applies with a retryable error. */
 export const JOBS_OPEN_MAX = 10_000
 
 /**
- * Declares atomically and accepts the job, in one record: every base must still hold, or nothing happens. So
- * two racing writes cannot both pass, and reading a path gives the new head as soon as the job is accepted.
+ * Declares the changes and accepts the job atomically, in one record. This is a compare-and-swap on every base
+ * version, so only one of two racing writes succeeds. Reads return the new head as soon as the job is accepted.
  */
-export function declareCommand(hooks: readonly FoldHooks[]): Route {
+export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
   return (view, input, at, position) => {
     const body = input.body as unknown as DeclareBody
     const { documents = [] } = body
     const audit = auditOf(body)
-    const settled = settledBefore(view, input, position)
+    const settled = replayedResult(view, input, position)
     if (settled !== undefined) return settled
     const refused =
       whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
-      movedBase(view, body, audit) ??
-      stillUsed(view, body, audit, position.foldVersion) ??
+      checkBaseVersions(view, body, audit) ??
+      checkUnused(view, body, audit, position.foldVersion) ??
       refuseOwningNamespace(view, documents, audit) ??
       admit(hooks, view, input.by, body, audit) ??
-      tooMany(view, audit)
+      checkOpenJobLimit(view, audit)
     if (refused !== undefined) return refused
     const moves = movesOf(view, body.groups)
-    const unmoved = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
-    if (unmoved !== undefined) return { refuse: unmoved, audit }
+    const moveRefusal = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
+    if (moveRefusal !== undefined) return { refuse: moveRefusal, audit }
     return {
       audit,
       reply: { job: body.job.id },
@@ -79,13 +79,13 @@ export function declareCommand(hooks: readonly FoldHooks[]): Route {
         ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
         ...recordClaims(view, input.by, body.groups, position.foldVersion),
         ...moveNodes(view, moves),
-        ...body.retry.map(group => tell(groupAddress(group), { type: 'RETRY' })),
-        ...remember(view, input, position, { job: body.job.id }),
+        ...body.retry.map(group => send(groupAddress(group), { type: 'RETRY' })),
+        ...storeReceipt(view, input, position, { job: body.job.id }),
         ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs
-          ? replace(view, body)
+          ? cancelSuperseded(view, body)
           : []),
-        ...(body.supersede === true ? takeBack(view, body.job) : []),
-        ...tellOpenRequests(view, body, input.by),
+        ...(body.supersede === true ? rollBackSuperseded(view, body.job) : []),
+        ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
       ],
@@ -128,24 +128,24 @@ function admit(
   by: string,
   body: DeclareBody,
   audit: Audit,
-): Routed | undefined {
+): CommandResult | undefined {
   const refusal = firstOf(hooks, hook => hook.admit?.(view, by, body))
   return refusal && { refuse: refusal, audit }
 }
 
-/** What waits for its turn, and would only bring values that this job declares anew, is over. */
-function replace(view: StateView, body: DeclareBody): Instruction[] {
-  return replacedJobs(view, body).map(({ address }) => tell(address, { type: 'REPLACED', by: body.job.id }))
+/** Cancels queued jobs whose values this job overwrites entirely. */
+function cancelSuperseded(view: StateView, body: DeclareBody): Instruction[] {
+  return replacedJobs(view, body).map(({ address }) => send(address, { type: 'REPLACED', by: body.job.id }))
 }
 
-/** What is being rolled out goes back, so that the job need not wait for its end. */
-function takeBack(view: StateView, { id, groups }: JobInput): Instruction[] {
+/** Rolls back the rollouts in progress, so that the job does not wait for them. */
+function rollBackSuperseded(view: StateView, { id, groups }: JobInput): Instruction[] {
   return rollingGroups(view, groups).map(name =>
-    tell(groupAddress(name), { type: 'UNDO', reason: `superseded by job ${id}` }),
+    send(groupAddress(name), { type: 'UNDO', reason: `superseded by job ${id}` }),
   )
 }
 
-/** A job and the locks that it will ask for. */
+/** Spawns a job and any missing locks that it will request. */
 export function acceptJob(view: StateView, job: JobInput): Instruction[] {
   return [
     ...job.locks
@@ -155,7 +155,7 @@ export function acceptJob(view: StateView, job: JobInput): Instruction[] {
   ]
 }
 
-export function tooMany(view: StateView, audit: Audit): Routed | undefined {
+export function checkOpenJobLimit(view: StateView, audit: Audit): CommandResult | undefined {
   if (view.count('job') - view.ended('job').length < JOBS_OPEN_MAX) return undefined
   return refuse(
     'KONOR_ENGINE_QUEUE_FULL',
@@ -165,7 +165,7 @@ export function tooMany(view: StateView, audit: Audit): Routed | undefined {
   )
 }
 
-function movedBase(view: StateView, body: DeclareBody, audit: Audit): Routed | undefined {
+function checkBaseVersions(view: StateView, body: DeclareBody, audit: Audit): CommandResult | undefined {
   const sets = body.sets.map(({ path, base }) => {
     const record = view.get(configSetAddress(path))
     return { path, base, head: record === undefined ? 0 : contextOf(record).head.version }
@@ -181,12 +181,12 @@ function movedBase(view: StateView, body: DeclareBody, audit: Audit): Routed | u
   return refuse('KONOR_ENGINE_VERSION_MOVED', `${path} is at version ${head}, not ${base}`, details, audit)
 }
 
-function stillUsed(
+function checkUnused(
   view: StateView,
   body: DeclareBody,
   audit: Audit,
   foldVersion: number,
-): Routed | undefined {
+): CommandResult | undefined {
   const { sets, documents = [], onlyUnused } = body
   if (onlyUnused !== true) return undefined
   const set = sets.find(({ declare }) => declare === null)
@@ -210,9 +210,9 @@ function declarePolicy(view: StateView, policy: PolicyChange, by: string): Instr
   const address = policyAddress(policy.name)
   const before = declaredPolicy(view, policy.name)
   if (before === undefined) return spawn(address, { ...policy, by })
-  // Anybody may repeat a policy. That must not make them its author, who may change it.
+  // Any caller may reapply an unchanged policy. That must not make the caller its author, who may change it.
   const author = hasOwnership(view) && !changesPolicy(view, policy) ? before.by : by
-  return tell(address, { type: 'DECLARE', ...policy, by: author })
+  return send(address, { type: 'DECLARE', ...policy, by: author })
 }
 
 function declareGroup(
@@ -223,7 +223,7 @@ function declareGroup(
 ): Instruction {
   const record = view.get(groupAddress(group.name))
   if (record !== undefined && !isDone(record))
-    return tell(groupAddress(group.name), { type: 'RESPEC', ...group })
+    return send(groupAddress(group.name), { type: 'RESPEC', ...group })
   const lastRevision = record === undefined ? 0 : contextOf(record).lastRevision
   const identity = foldVersion >= SINCE.groupIdentity && { createdSeq: at.seq }
   return spawn(groupAddress(group.name), { ...group, lastRevision, ...identity })
@@ -240,11 +240,11 @@ function declareSet(
   author: ReturnType<typeof authorOf>,
 ): Instruction {
   const address = configSetAddress(path)
-  if (declare === null) return tell(address, { type: 'DELETE', ...author })
+  if (declare === null) return send(address, { type: 'DELETE', ...author })
   const body = { ...declare, ...author }
   return view.get(address) === undefined
     ? spawn(address, { path, ...body })
-    : tell(address, { type: 'DECLARE', ...body })
+    : send(address, { type: 'DECLARE', ...body })
 }
 
 function resourceOf({ job, sets, groups, policies, documents, orders, retry }: DeclareBody): string {
@@ -259,6 +259,6 @@ function resourceOf({ job, sets, groups, policies, documents, orders, retry }: D
   const [placed] = orders ?? []
   if (placed !== undefined) return addressNamed('deployment', placed.path)
   const [retried] = retry
-  // A change that changes nothing is about nothing but its job.
+  // A no-op change affects only its job.
   return retried === undefined ? jobAddress(job.id) : groupAddress(retried)
 }

@@ -1,38 +1,41 @@
 import { groupAddress, policyAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type Instruction, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
 import { isDone } from '../../kernel/actor-record.ts'
-import type { Audit, Input, Route } from '../../kernel/input.ts'
+import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
-import { groupsUsing } from '../lookups.ts'
-import { acceptJob, tooMany } from './declare.ts'
-import { remember, settledBefore } from './idempotency.ts'
+import { groupsUsing } from '../state-queries.ts'
+import { acceptJob, checkOpenJobLimit } from './declare.ts'
+import { storeReceipt, replayedResult } from './idempotency.ts'
 import { refuseGroupWithNodes } from './in-use.ts'
 import { notFound, refuse } from './refusals.ts'
 
 interface Deletion {
   readonly job: JobInput
-  /** Refuse to delete a group that has nodes. Left out where somebody insists, as in journals from before. */
+  /** Rejects the deletion of a group that has nodes. Omitted in a forced deletion and in older journals. */
   readonly onlyUnused?: true
 }
 
-/** A group is deleted by a job that first takes its lock: never under a rollout. Its nodes drop its generations. */
-export const deleteGroupRoute: Route = (view, input, _, position) => {
+/**
+ * Deletes a group through a job that first acquires the group's lock, so never during a rollout. The group's nodes
+ * drop its generations.
+ */
+export const deleteGroupCommand: CommandHandler = (view, input, _, position) => {
   const { job, group, onlyUnused } = input.body as unknown as Deletion & { group: string }
   const audit: Audit = { action: 'group.delete', resource: groupAddress(group), detail: { job: job.id } }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
-  const refused = (onlyUnused && refuseGroupWithNodes(view, group, audit)) ?? tooMany(view, audit)
+  const refused = (onlyUnused && refuseGroupWithNodes(view, group, audit)) ?? checkOpenJobLimit(view, audit)
   if (refused !== undefined) return refused
   return { audit, reply: { job: job.id }, instructions: accepted(view, input, position) }
 }
 
-export const deletePolicyRoute: Route = (view, input, _, position) => {
+export const deletePolicyCommand: CommandHandler = (view, input, _, position) => {
   const { job, policy } = input.body as unknown as Deletion & { policy: string }
   const audit: Audit = { action: 'policy.delete', resource: policyAddress(policy), detail: { job: job.id } }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   if (view.get(policyAddress(policy)) === undefined) return notFound('policy', policy, audit)
   const users = groupsUsing(view, policy).map(({ name }) => name)
@@ -43,11 +46,11 @@ export const deletePolicyRoute: Route = (view, input, _, position) => {
   return {
     audit,
     reply: { job: job.id },
-    instructions: [tell(policyAddress(policy), { type: 'DELETE' }), ...accepted(view, input, position)],
+    instructions: [send(policyAddress(policy), { type: 'DELETE' }), ...accepted(view, input, position)],
   }
 }
 
 function accepted(view: StateView, input: Input, position: Position): Instruction[] {
   const { job } = input.body as unknown as Deletion
-  return [...remember(view, input, position, { job: job.id }), ...acceptJob(view, job)]
+  return [...storeReceipt(view, input, position, { job: job.id }), ...acceptJob(view, job)]
 }

@@ -1,17 +1,17 @@
-// Nodes that are meant to end, such as pods: they joined with an ephemeral token, and are forgotten when they are gone.
+// Ephemeral nodes, such as pods, join with an ephemeral token. Central removes them after they stop.
 
 import { CLUSTER, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type Instruction, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import { contextAt, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
-import type { Route } from '../../kernel/input.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mayBeAbsent } from './absence.ts'
 
 /**
- * Removes ephemeral nodes that have ended. The leader names them; the fold asks again, since one may be back by now.
- * Gossip's key does not rotate for them: their token would give the next key to the next node anyway.
+ * Removes stopped ephemeral nodes. The leader lists them, and the fold checks each again because it may have
+ * reconnected. The gossip key does not rotate, since their token would hand the next key to the next node anyway.
  */
-export const forgetRoute: Route = (view, input) => {
+export const forgetCommand: CommandHandler = (view, input) => {
   const { nodes } = input.body as unknown as { readonly nodes: readonly string[] }
   const ended = nodes.filter(node => mayBeForgotten(view, node))
   if (ended.length === 0) return { reply: null, instructions: [] }
@@ -20,14 +20,14 @@ export const forgetRoute: Route = (view, input) => {
     reply: null,
     instructions: [
       ...releaseTokens(view, ended),
-      ...ended.map(node => tell(nodeAddress(node), { type: 'REMOVE' })),
+      ...ended.map(node => send(nodeAddress(node), { type: 'REMOVE' })),
     ],
   }
 }
 
 /**
- * Whether a node is ephemeral and gone, and every group may do without it. One that fell silent in the middle of a
- * rollout stays until that rollout has ended: the change may have killed it.
+ * Returns true if the node is ephemeral, has stopped, and no group waits for it. A node that went offline during a
+ * rollout stays until the rollout finishes, because the change may have killed it.
  */
 export function mayBeForgotten(view: StateView, node: string): boolean {
   const record = view.get(nodeAddress(node))
@@ -42,7 +42,7 @@ export function mayBeForgotten(view: StateView, node: string): boolean {
   })
 }
 
-/** Gives ephemeral tokens the uses back that these nodes took. */
+/** Releases the uses of ephemeral tokens that these nodes consumed. */
 export function releaseTokens(view: StateView, nodes: readonly string[]): Instruction[] {
   const leaving = new Set(nodes.map(node => contextAt(view, nodeAddress(node))?.key))
   return view
@@ -51,6 +51,6 @@ export function releaseTokens(view: StateView, nodes: readonly string[]): Instru
     .toSorted((one, other) => (one.address < other.address ? -1 : 1))
     .flatMap(record => {
       const keys = contextOf(record).redeemedBy.filter(key => leaving.has(key))
-      return keys.length === 0 ? [] : [tell(record.address, { type: 'RELEASE', keys })]
+      return keys.length === 0 ? [] : [send(record.address, { type: 'RELEASE', keys })]
     })
 }

@@ -1,22 +1,25 @@
-// Rights over a group follow from its owner, from the paths that it layers, and from those that its revisions hold.
+// Permissions on a group derive from its owner, the paths that it layers, and the paths in its revisions.
 
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { groupPaths } from '../../governance/access.ts'
-import { namespacesOf, needsApprovalToGoBack } from '../../governance/namespaces.ts'
+import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkPaths, firstOf, needsRequest } from './role-checks.ts'
 
-/** Steering a group needs the publisher role at its owning Namespace, or else at every layer. */
+/** Controlling a group requires the publisher role in its owning Namespace or, without an owner, at every layer. */
 export function checkGroup(view: StateView, person: Person, group: string): InputRefusal | undefined {
   return checkPaths(view, person, groupPaths(view, group))
 }
 
-/** A new machine gets what the group runs. After a rollback or a failed change that is not what it layers. */
+/**
+ * A new node receives what the group runs. After a rollback or a failed change, that can differ from the group's
+ * layers.
+ */
 export function checkNewMachines(
   view: StateView,
   person: Person,
@@ -28,7 +31,7 @@ export function checkNewMachines(
   if (ofLayers !== undefined || record === undefined || foldVersion < SINCE.formerLayersNeedRights)
     return ofLayers
   const { committed, candidate, previous } = contextOf(record)
-  // A rollout that has committed can still be undone.
+  // A committed rollout can still be rolled back.
   const revisions = [committed, candidate, isIn(record, 'rolling') && candidate === null ? previous : null]
   const refusal = checkPaths(
     view,
@@ -43,7 +46,7 @@ export function checkNewMachines(
   )
 }
 
-/** A rollback hands out the paths of its target. To stop a rollout under way hands out nothing new. */
+/** A rollback exposes the paths of its target revision. Stopping a rollout in progress exposes nothing new. */
 export function checkRollback(
   view: StateView,
   person: Person,
@@ -58,7 +61,7 @@ export function checkRollback(
     checkPaths(view, person, needed) ??
     firstOf(paths, path => {
       const namespaces = namespacesOf(view, path)
-      return needsApprovalToGoBack(namespaces) ? needsRequest(namespaces, path) : undefined
+      return rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined
     })
   )
 }
@@ -74,7 +77,7 @@ function setsOfTarget(view: StateView, group: string, to: number | null): readon
   return rollbackTarget(contextOf(record), to)?.sets ?? []
 }
 
-/** Without a revision a rollback goes to what was committed before. */
+/** Defaults to the previously committed revision. */
 export function rollbackTarget(
   { previous, revisions }: GroupContext,
   to: number | null,

@@ -1,26 +1,26 @@
-import type { ReceiptContext } from '../../../../actors/receipt/chart.ts'
+import type { ReceiptContext } from '../../../../actors/receipt/statechart.ts'
 import {
   callerAddress,
   receiptAddress,
   timedReceiptAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
-import type { Input, Routed } from '../../kernel/input.ts'
+import type { Input, CommandResult } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
 
-/** Before fold version 3 all callers together had so many keys, and past it everybody was refused. */
+/** The limit on idempotency keys across all callers, before fold version 3. Reaching it blocked every caller. */
 const REQUESTS_MAX = 100_000
 
-/** A call's claim to be done once: `key` is the digest of principal and key, `digest` that of the call. */
+/** `key` is the digest of the principal and its idempotency key. `digest` is the digest of the request. */
 export interface Idempotency {
   readonly key: string
   readonly digest: string
 }
 
-/** The receipt for a key of this caller. */
+/** Returns the receipt for this caller's idempotency key. */
 export function receiptOf(
   view: StateView,
   principal: string,
@@ -34,19 +34,24 @@ export function receiptOf(
   )
 }
 
-/** What the first call with this key was answered with, or a refusal, or undefined when it is the first. */
-export function settledBefore(view: StateView, input: Input, { foldVersion }: Position): Routed | undefined {
+/** Returns the stored response for this idempotency key, a refusal, or undefined if the key is new. */
+export function replayedResult(
+  view: StateView,
+  input: Input,
+  { foldVersion }: Position,
+): CommandResult | undefined {
   const idempotency = idempotencyIn(input)
   if (idempotency === null) return undefined
   const record = receiptOf(view, input.by, idempotency.key)
-  if (record === undefined) return foldVersion < SINCE.receiptsPerCaller ? fullForAll(view) : undefined
+  if (record === undefined)
+    return foldVersion < SINCE.receiptsPerCaller ? checkGlobalReceiptLimit(view) : undefined
   const { digest, answer } = contextOf(record)
   if (digest === idempotency.digest) return { instructions: [], reply: { ...answer } }
   return refuse('KONOR_ENGINE_IDEMPOTENCY_REUSED', 'this idempotency key was used for another request')
 }
 
-/** Remembers what this call is answered with; its caller makes room for it. */
-export function remember(
+/** Stores the response to this request. The `caller` actor evicts old receipts. */
+export function storeReceipt(
   view: StateView,
   input: Input,
   { foldVersion }: Position,
@@ -60,7 +65,7 @@ export function remember(
   return [
     ...(view.get(caller) === undefined ? [spawn(caller, { principal: input.by })] : []),
     spawn(receiptAddress(input.by, generationOf(view, input.by), key), { digest, answer }),
-    tell(caller, { type: 'REMEMBERED' }),
+    send(caller, { type: 'REMEMBERED' }),
   ]
 }
 
@@ -69,12 +74,12 @@ function generationOf(view: StateView, principal: string): number {
   return record === undefined ? 1 : contextOf(record).generation
 }
 
-/** Inputs from before there were receipts have no such member. */
+/** Inputs that predate receipts lack this field. */
 function idempotencyIn({ body }: Input): Idempotency | null {
   return (body as { readonly idempotency?: Idempotency | null }).idempotency ?? null
 }
 
-function fullForAll(view: StateView): Routed | undefined {
+function checkGlobalReceiptLimit(view: StateView): CommandResult | undefined {
   if (view.count('request') < REQUESTS_MAX) return undefined
   const message = `the limit of ${REQUESTS_MAX} stored idempotency keys is reached`
   return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'REQUESTS_MAX', max: REQUESTS_MAX })

@@ -3,22 +3,22 @@ import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { ownerOf } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
-import type { Audit, Routed } from '../../kernel/input.ts'
+import type { Audit, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupsLayering } from '../lookups.ts'
+import { groupsLayering } from '../state-queries.ts'
 import type { DocumentChange } from './declare-body.ts'
 import { refuse } from './refusals.ts'
 
-/** Names that a refusal lists; the rest it counts. */
+/** Maximum number of names in an error message. The rest are only counted. */
 export const USERS_NAMED_MAX = 10
 
-/** Refuses to delete a path that groups list: their processes would lose its keys. */
-export function refuseListedSet(view: StateView, path: string, audit: Audit): Routed | undefined {
+/** Rejects the deletion of a path that groups list, because their processes would lose its keys. */
+export function refuseListedSet(view: StateView, path: string, audit: Audit): CommandResult | undefined {
   const groups = groupsLayering(view, path)
     .filter(({ sets }) => sets.includes(path))
     .map(({ name }) => name)
   if (groups.length === 0) return undefined
-  const message = `${path} is listed by ${named(groups, 'group')}, whose processes would lose its keys`
+  const message = `${path} is listed by ${formatNames(groups, 'group')}, whose processes would lose its keys`
   const details = { groups: groups.slice(0, USERS_NAMED_MAX), count: groups.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
@@ -32,41 +32,45 @@ export function nodesIn(view: StateView, group: string): readonly string[] {
 
 const OWNABLE = ['group', 'policy', 'check', 'offer', 'source'] as const
 
-/** Refuses to delete a Namespace that owns documents, even by force: nothing would govern them. */
+/** Rejects the deletion of a Namespace that owns documents, even if forced, because nothing would govern them. */
 export function refuseOwningNamespace(
   view: StateView,
   documents: readonly DocumentChange[],
   audit: Audit,
-): Routed | undefined {
+): CommandResult | undefined {
   const path = documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)?.name
   if (path === undefined) return undefined
   const owned = OWNABLE.flatMap(kind => view.list(kind).map(({ address }): Address => address)).filter(
     address => ownerOf(view, address) === path,
   )
   if (owned.length === 0) return undefined
-  const message = `Namespace ${path} owns ${named(owned, 'document')}: delete them, or change their metadata.namespace`
+  const message = `Namespace ${path} owns ${formatNames(owned, 'document')}: delete them, or change their metadata.namespace`
   return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
 }
 
-/** Refuses to delete a group that nodes are in: their processes would lose all of it. */
-export function refuseGroupWithNodes(view: StateView, group: string, audit: Audit): Routed | undefined {
+/** Rejects the deletion of a group that has nodes, because their processes would lose all configuration. */
+export function refuseGroupWithNodes(
+  view: StateView,
+  group: string,
+  audit: Audit,
+): CommandResult | undefined {
   const nodes = nodesIn(view, group)
   if (nodes.length === 0) return undefined
-  const message = `group ${group} has ${named(nodes, 'node')}, whose processes would lose their configuration`
+  const message = `group ${group} has ${formatNames(nodes, 'node')}, whose processes would lose their configuration`
   const details = { nodes: nodes.slice(0, USERS_NAMED_MAX), count: nodes.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
 
 /**
- * Refuses to delete a namespace when ConfigSets below it are in no other one: every key could read and change them. A
- * deleted one counts, too: what it held stays readable in its history.
+ * Rejects the deletion of the only Namespace above a ConfigSet, because every API key could then read and change the
+ * set. Deleted ConfigSets count too, since their history stays readable.
  */
 export function refuseOnlyNamespace(
   view: StateView,
   path: string,
   audit: Audit,
   foldVersion: number,
-): Routed | undefined {
+): CommandResult | undefined {
   const above = path.slice(0, path.lastIndexOf('/'))
   if (namespacesOf(view, above).length > 0) return undefined
   const opened = view
@@ -79,14 +83,18 @@ export function refuseOnlyNamespace(
     const why = `without Namespace ${path}, every API key could read and change the deployments below it`
     return hasStacks ? refuse('KONOR_ENGINE_IN_USE', why, { path }, audit) : undefined
   }
-  const sets = named(opened, 'ConfigSet')
+  const sets = formatNames(opened, 'ConfigSet')
   const message = `without Namespace ${path}, every API key could read and change ${sets}, and read their history`
   const details = { sets: opened.slice(0, USERS_NAMED_MAX), count: opened.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
 
-/** Refuses to delete a namespace that has machines: they would belong to the next team that is given this path. */
-export function refuseNamespaceOfMachines(view: StateView, path: string, audit: Audit): Routed | undefined {
+/** Rejects the deletion of a Namespace that has nodes, because the next team at this path would own them. */
+export function refuseNamespaceOfMachines(
+  view: StateView,
+  path: string,
+  audit: Audit,
+): CommandResult | undefined {
   const nodes = view
     .list('node')
     .flatMap(one => (!isDone(one) && contextOf(one).bound?.namespace === path ? contextOf(one).name : []))
@@ -98,19 +106,19 @@ export function refuseNamespaceOfMachines(view: StateView, path: string, audit: 
     .flatMap(one => (!isDone(one) && contextOf(one).selector?.namespace === path ? contextOf(one).name : []))
   const users = Object.entries({ node: nodes, token: tokens, group: groups })
     .filter(([, names]) => names.length > 0)
-    .map(([what, names]) => named(names.toSorted(), what))
+    .map(([what, names]) => formatNames(names.toSorted(), what))
   if (users.length === 0) return undefined
   const message = `the nodes of ${path} are used by ${users.join('; ')}: a new Namespace at this path would gain control of them`
   return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
 }
 
-/** A deleted ConfigSet counts, since its history stays. */
+/** Deleted ConfigSets count, because their history is retained. */
 export function hasBelow(view: StateView, kind: 'stack' | 'configset', path: string): boolean {
   return view.get(addressNamed(kind, path)) !== undefined || view.listBelow(`${kind}${path}/`).length > 0
 }
 
-/** `the nodes n1, n2 and 40 more`. */
-function named(names: readonly string[], what: string): string {
+/** Formats a list, such as `the nodes n1, n2 and 40 more`. */
+function formatNames(names: readonly string[], what: string): string {
   const more = names.length - USERS_NAMED_MAX
   const listed = names.slice(0, USERS_NAMED_MAX).join(', ')
   return `the ${what}${names.length === 1 ? '' : 's'} ${listed}${more > 0 ? ` and ${more} more` : ''}`

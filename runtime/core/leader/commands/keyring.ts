@@ -1,15 +1,18 @@
-import type { KeyringPhase } from '../../../../actors/keyring/chart.ts'
+import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { KEYRING } from '../../../../actors/vocabulary/addresses.ts'
-import { type Instruction, spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { contextOf, isIn, valueOf } from '../../kernel/actor-record.ts'
-import type { Route } from '../../kernel/input.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
 
 const FIRST_GENERATION = 1
 
-/** Begins a rotation of gossip's key. One at a time: two new keys at once could leave members without a common one. */
-export const rotateKeyringRoute: Route = (view, input) => {
+/**
+ * Starts a gossip key rotation. Only one runs at a time, because two new keys could leave members without a common
+ * key.
+ */
+export const rotateKeyringCommand: CommandHandler = (view, input) => {
   const record = view.get(KEYRING)
   const generation = record === undefined ? FIRST_GENERATION : contextOf(record).generation
   const audit = { action: 'keyring.rotate', resource: KEYRING, detail: { generation: generation + 1 } }
@@ -23,26 +26,27 @@ export const rotateKeyringRoute: Route = (view, input) => {
     reply: { generation: generation + 1 },
     instructions: [
       ...(record === undefined ? [spawn(KEYRING, {})] : []),
-      tell(KEYRING, { type: 'ROTATE', by: input.by }),
+      send(KEYRING, { type: 'ROTATE', by: input.by }),
     ],
   }
 }
 
-/** Makes the keyring owe a rotation: a node that knows the key is not to use it any more. */
-export function oweRotation(view: StateView): Instruction[] {
-  return [...(view.get(KEYRING) === undefined ? [spawn(KEYRING, {})] : []), tell(KEYRING, { type: 'OWE' })]
+/** Marks a key rotation as pending, to lock out a node that knows the current key. */
+export function scheduleRotation(view: StateView): Instruction[] {
+  return [...(view.get(KEYRING) === undefined ? [spawn(KEYRING, {})] : []), send(KEYRING, { type: 'OWE' })]
 }
 
-/** The leader saw that the phase is through. Said again, or of another phase, it changes nothing. */
-export const advanceKeyringRoute: Route = (view, input) => {
+/** Advances the rotation after the leader sees a phase complete. Ignores duplicates and reports for other phases. */
+export const advanceKeyringCommand: CommandHandler = (view, input) => {
   const { generation, phase, missing } = input.body as unknown as {
     readonly generation: number
     readonly phase: KeyringPhase
     readonly missing: readonly string[]
   }
   const record = view.get(KEYRING)
-  const isOf = record !== undefined && isIn(record, phase) && contextOf(record).generation === generation
-  if (!isOf) return { reply: null, instructions: [] }
+  const isCurrentPhase =
+    record !== undefined && isIn(record, phase) && contextOf(record).generation === generation
+  if (!isCurrentPhase) return { reply: null, instructions: [] }
   return {
     audit: {
       action: 'keyring.advance',
@@ -50,6 +54,6 @@ export const advanceKeyringRoute: Route = (view, input) => {
       detail: { generation, phase, missing: [...missing] },
     },
     reply: null,
-    instructions: [tell(KEYRING, { type: 'HELD', generation, phase, missing: [...missing] })],
+    instructions: [send(KEYRING, { type: 'HELD', generation, phase, missing: [...missing] })],
   }
 }

@@ -1,4 +1,5 @@
-// Machines that labels select belong to a namespace. Its admins add and remove them; its publishers put groups on them.
+// Nodes that are selected by label belong to a Namespace. Its admins add and remove them, and its publishers assign
+// groups to them.
 
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
@@ -8,10 +9,10 @@ import type { Person } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
-/** Namespaces that a refusal offers instead. */
-const OFFERED_MAX = 3
+/** Maximum number of Namespaces that a denial suggests. */
+const SUGGESTIONS_MAX = 3
 
-/** A machine gets the values of every group that selects it, of any team: so only its owners may add one. */
+/** A node receives the values of every group that selects it, from any team, so only the owners may add one. */
 export function checkOwnsMachines(view: StateView, person: Person, machines: NodeLabels | undefined) {
   return machines && check(view, person, machines, 'admin', 'add or remove', '--namespace')
 }
@@ -20,7 +21,7 @@ export function checkSelectsMachines(view: StateView, person: Person, selector: 
   return selector && check(view, person, selector, 'publisher', 'select', 'spec.nodesOf:')
 }
 
-/** The labels that tokens bound to a node, which say whose it is; undefined for a node that has none. */
+/** Returns the node's token labels, which determine its owner, or undefined if it has none. */
 export function boundTo(view: StateView, node: string): NodeLabels | undefined {
   return contextAt(view, nodeAddress(node))?.bound
 }
@@ -30,7 +31,7 @@ function check(
   person: Person,
   { namespace }: NodeLabels,
   needed: 'admin' | 'publisher',
-  deed: string,
+  action: string,
   option: string,
 ): InputRefusal | undefined {
   const may = (path: string): boolean => isAtLeast(roleIn(namespacesOf(view, path), person), needed)
@@ -39,8 +40,8 @@ function check(
     namespace === undefined
       ? 'the cluster: when Namespaces exist, this requires the root key or an operator'
       : `${namespace}: this requires the ${needed} role there`
-  const own = namespacePaths(view).filter(may).slice(0, OFFERED_MAX)
+  const own = namespacePaths(view).filter(may).slice(0, SUGGESTIONS_MAX)
   const instead = own.length === 0 ? '' : `. For your own nodes, use ${option} ${own.join(' or ')}`
-  const message = `${person.principal} may not ${deed} nodes of ${why}${instead}`
+  const message = `${person.principal} may not ${action} nodes of ${why}${instead}`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { path: namespace ?? '/', needed } }
 }

@@ -6,16 +6,16 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, tell } from '../../../../actors/vocabulary/instruction.ts'
-import type { NodeContext } from '../../../../actors/node/chart.ts'
-import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
+import type { NodeContext } from '../../../../actors/node/statechart.ts'
+import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
-import type { Audit, Route } from '../../kernel/input.ts'
+import type { Audit, CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../lookups.ts'
+import { groupNamed } from '../state-queries.ts'
 import { releaseTokens } from './ephemeral.ts'
-import { oweRotation } from './keyring.ts'
+import { scheduleRotation } from './keyring.ts'
 import { notFound, refuse } from './refusals.ts'
 
 interface HelloBody {
@@ -26,8 +26,8 @@ interface HelloBody {
   readonly refusedName?: string
 }
 
-/** A known node's link is up. An unknown or removed key gets nothing. */
-export const helloRoute: Route = (view, input, _, { foldVersion }) => {
+/** Handles a new link from a known node. Rejects an unknown or removed key. */
+export const helloCommand: CommandHandler = (view, input, _, { foldVersion }) => {
   const { key, labels, platform, version, refusedName } = input.body as unknown as HelloBody
   const identity = view.get(identityAddress(key))
   if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this public key')
@@ -37,7 +37,7 @@ export const helloRoute: Route = (view, input, _, { foldVersion }) => {
   return {
     reply: { node, groups },
     instructions: [
-      tell(nodeAddress(node), {
+      send(nodeAddress(node), {
         type: 'HELLO',
         labels,
         platform,
@@ -45,20 +45,20 @@ export const helloRoute: Route = (view, input, _, { foldVersion }) => {
         groups,
         ...(refusedName !== undefined && { refusedName }),
       }),
-      ...(foldVersion < SINCE.waves ? [] : tellRollouts(view, groups)),
+      ...(foldVersion < SINCE.waves ? [] : notifyRollouts(view, groups)),
     ],
   }
 }
 
-/** Its labels may make a node one of those that come first. */
-function tellRollouts(view: StateView, groups: readonly string[]): Instruction[] {
+/** New labels may place the node in an early wave. */
+function notifyRollouts(view: StateView, groups: readonly string[]): Instruction[] {
   return groups.flatMap(group => {
     const revision = groupNamed(view, group)?.candidate?.revision
-    return revision === undefined ? [] : [tell(rolloutAddress(group, revision), { type: 'LABELLED' })]
+    return revision === undefined ? [] : [send(rolloutAddress(group, revision), { type: 'LABELLED' })]
   })
 }
 
-/** The groups that a node is still subscribed to: a deleted one took its subscriptions along. */
+/** Returns the groups that a node still subscribes to. Deleting a group deletes its subscriptions. */
 function groupsOf(view: StateView, node: string, { groups }: NodeContext): string[] {
   return Object.keys(groups).filter(group => {
     const subscription = view.get(subscriptionAddress(group, node))
@@ -66,23 +66,23 @@ function groupsOf(view: StateView, node: string, { groups }: NodeContext): strin
   })
 }
 
-/** What an agent says of its groups; a repeated sequence is ignored by the node. */
-export const reportRoute: Route = (_, input) => {
+/** Forwards an agent's report on its groups. The node actor ignores a repeated sequence number. */
+export const reportCommand: CommandHandler = (_, input) => {
   const { node, seq, groups } = input.body as { node: string; seq: number; groups: CborValue }
-  return { reply: null, instructions: [tell(nodeAddress(node), { type: 'REPORT', report: { seq, groups } })] }
+  return { reply: null, instructions: [send(nodeAddress(node), { type: 'REPORT', report: { seq, groups } })] }
 }
 
-/** Changes of liveness, latest state per node. */
-export const livenessRoute: Route = (_, input) => {
+/** Applies the latest liveness change of each node. */
+export const livenessCommand: CommandHandler = (_, input) => {
   const { changes } = input.body as unknown as { changes: readonly { node: string; to: string }[] }
   return {
     reply: null,
-    instructions: changes.map(({ node, to }) => tell(nodeAddress(node), { type: 'LIVENESS', to })),
+    instructions: changes.map(({ node, to }) => send(nodeAddress(node), { type: 'LIVENESS', to })),
   }
 }
 
-export const drainNodeRoute: Route = nodeRoute('node.drain', 'DRAIN')
-export const undrainNodeRoute: Route = nodeRoute('node.undrain', 'UNDRAIN')
+export const drainNodeCommand: CommandHandler = nodeEventCommand('node.drain', 'DRAIN')
+export const undrainNodeCommand: CommandHandler = nodeEventCommand('node.undrain', 'UNDRAIN')
 
 interface ForgetBody {
   readonly node: string
@@ -92,7 +92,7 @@ interface ForgetBody {
 }
 
 /** Stops waiting for a process that is absent from a node, in one group. */
-export const forgetProcessRoute: Route = (view, input) => {
+export const forgetProcessCommand: CommandHandler = (view, input) => {
   const { node, process, group } = input.body as unknown as ForgetBody
   const detail = { process, ...(group !== undefined && { group }) }
   const audit: Audit = { action: 'node.forget-process', resource: nodeAddress(node), detail }
@@ -133,30 +133,30 @@ function forget(
   const isBaking = progress !== null && known.some(one => one.process === process && one.baking === true)
   const policy = isBaking ? contextAt(view, rolloutAddress(group, progress.revision))?.policy : undefined
   const rules = policy ? bakeRulesOf(policy.options) : undefined
-  return tell(subscriptionAddress(group, node), {
+  return send(subscriptionAddress(group, node), {
     type: 'FORGET',
     process,
     ...(rules && { bakeMs: rules.bakeMs }),
   })
 }
 
-/** Takes a node away. Its key of gossip is the cluster's, so with `rotate` a rotation is owed that shuts it out. */
-export const removeNodeRoute: Route = (view, input, at, position) => {
-  const removed = removeRoute(view, input, at, position)
+/** Removes a node. The gossip key is cluster-wide, so `rotate` schedules a key rotation that locks the node out. */
+export const removeNodeCommand: CommandHandler = (view, input, at, position) => {
+  const removed = baseRemoveCommand(view, input, at, position)
   const { node, rotate } = input.body as { readonly node: string; readonly rotate?: boolean }
   if (!('instructions' in removed)) return removed
-  const rotation = rotate === true ? oweRotation(view) : []
+  const rotation = rotate === true ? scheduleRotation(view) : []
   return { ...removed, instructions: [...removed.instructions, ...releaseTokens(view, [node]), ...rotation] }
 }
 
-const removeRoute: Route = nodeRoute('node.remove', 'REMOVE')
+const baseRemoveCommand: CommandHandler = nodeEventCommand('node.remove', 'REMOVE')
 
-function nodeRoute(action: string, type: string): Route {
+function nodeEventCommand(action: string, type: string): CommandHandler {
   return (view, input) => {
     const { node } = input.body as { node: string }
     const audit: Audit = { action, resource: nodeAddress(node), detail: {} }
     const record = view.get(nodeAddress(node))
     if (record === undefined || isDone(record)) return notFound('node', node, audit)
-    return { audit, instructions: [tell(nodeAddress(node), { type, expectsReply: true })] }
+    return { audit, instructions: [send(nodeAddress(node), { type, expectsReply: true })] }
   }
 }

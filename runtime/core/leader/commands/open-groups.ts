@@ -1,16 +1,17 @@
-// A group is open if any key may add a node to it. These records keep an open group's past from becoming trusted.
+// A group is open if any API key may add a node to it. These records prevent changes made while a group was open from
+// becoming trusted later.
 
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { EVERYONE, memberOf, personOf } from '../../governance/person.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../lookups.ts'
+import { groupNamed } from '../state-queries.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { checkNewMachines } from './group-rights.ts'
 
@@ -23,7 +24,7 @@ export function isOpenGroup(view: StateView, group: string, foldVersion = FOLD_V
   return mayAddNodes(view, memberOf(EVERYONE), group, foldVersion)
 }
 
-/** Any team can make an open group its own by changing it. The group records when that may have happened. */
+/** Any team can claim an open group by changing it. The group records when that may have happened. */
 export function recordClaims(
   view: StateView,
   by: string,
@@ -35,7 +36,7 @@ export function recordClaims(
     .filter(
       group => isChanged(groupNamed(view, group.name), group) && isOpenGroup(view, group.name, foldVersion),
     )
-    .map(({ name }) => tell(groupAddress(name), { type: 'CLAIM' }))
+    .map(({ name }) => send(groupAddress(name), { type: 'CLAIM' }))
 }
 
 /** Records who added a node to an open group. A later token from an operator or for a closed group clears that. */
@@ -50,7 +51,7 @@ export function recordOpenJoin(
   if (!isOpenJoin && !Object.hasOwn(openJoins, group)) return []
   const others = Object.entries(openJoins).filter(([name]) => name !== group && groupNamed(view, name))
   const next = { ...Object.fromEntries(others), ...(isOpenJoin && { [group]: by }) }
-  return [tell(nodeAddress(node), { type: 'OPEN_JOINS', openJoins: next })]
+  return [send(nodeAddress(node), { type: 'OPEN_JOINS', openJoins: next })]
 }
 
 /** Whether roles limit what this principal may do. */

@@ -1,4 +1,5 @@
-// Who may change a Policy, Check, Offer or Source: the publishers of its owning Namespace, if it has one.
+// Access rules for a Policy, Check, Offer or Source. If it has an owning Namespace, only that Namespace's publishers
+// may change it.
 
 import { type Address, addressNamed, documentAddress } from '../../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
@@ -7,14 +8,14 @@ import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
 import { type Person, personOf } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { declaredPolicy, usersOfPolicies } from '../lookups.ts'
+import { declaredPolicy, usersOfPolicies } from '../state-queries.ts'
 import { changesPolicy, type DocumentChange, type PolicyChange } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { checkPaths, firstOf, operatorsOnly } from './role-checks.ts'
 
 type Refused = InputRefusal | undefined
 
-/** The owner decides where there is one. Otherwise `unowned` does. */
+/** Checks the caller's role in the owning Namespace. Falls back to `unowned` if there is no owner. */
 function checkOwner(view: StateView, person: Person, address: Address, unowned: () => Refused): Refused {
   const owner = ownerOf(view, address)
   return owner === undefined ? unowned() : checkPaths(view, person, [owner])
@@ -58,7 +59,7 @@ function checkPolicyOwner(view: StateView, person: Person, name: string): Refuse
   })
 }
 
-/** An offer is code that runners run with the cloud's keys. */
+/** An offer is code that runners execute with cloud credentials. */
 export function checkOffer(view: StateView, person: Person, name: string): Refused {
   const address = addressNamed('offer', name)
   return checkOwner(view, person, address, () => {

@@ -9,7 +9,7 @@ import { checkPaths, firstOf } from './role-checks.ts'
 
 const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])
 
-/** A document must not lend its author rights that they lack at the things it names. */
+/** A document must not grant its author permissions that they lack on the resources that it references. */
 export function checkReferences(
   view: StateView,
   person: Person,
@@ -28,7 +28,7 @@ export function checkReferences(
   })
 }
 
-/** The paths in Namespaces whose roles decide about a declared thing. */
+/** Returns the paths in Namespaces whose roles govern a resource. */
 function governingPaths(view: StateView, address: Address): readonly string[] {
   const [kind, name, owner] = [kindOf(address), restOf(address), ownerOf(view, address)]
   const unowned = kind === 'group' ? groupPaths(view, name) : NAMED_BY_PATH.has(kind) ? [`/${name}`] : []

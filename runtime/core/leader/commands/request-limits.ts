@@ -6,12 +6,12 @@ import { sameIdentityAs } from '../../governance/person.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
-/** Requests that may be open at once. */
+/** Maximum number of open change requests. */
 export const PROPOSALS_OPEN_MAX = 1_000
-/** The share of one person, in a cluster with access control. */
+/** The limit per user, in a cluster with access control. */
 export const PROPOSALS_PER_PERSON_MAX = 100
 
-/** The requests to withdraw so that `by` can open a new one, or the refusal. */
+/** Returns the change requests to withdraw so that `by` can open a new one, or a refusal. */
 export function roomForRequest(
   view: StateView,
   by: string,
@@ -21,17 +21,20 @@ export function roomForRequest(
   if (foldVersion >= SINCE.limitsPerPerson && isGoverned(view)) {
     const isTheirs = sameIdentityAs(view, by)
     const own = open.filter(record => isTheirs(contextOf(record).authors[0] ?? ''))
-    // The new request replaces one of the person's own, so the cluster's total does not grow.
+    // The new request replaces one of the user's own, so the cluster's total does not grow.
     if (own.length >= PROPOSALS_PER_PERSON_MAX)
       return (
         makeRoom(own, PROPOSALS_PER_PERSON_MAX, foldVersion) ??
-        full(' per user', 'PROPOSALS_PER_PERSON_MAX', PROPOSALS_PER_PERSON_MAX)
+        limitRefusal(' per user', 'PROPOSALS_PER_PERSON_MAX', PROPOSALS_PER_PERSON_MAX)
       )
   }
-  return makeRoom(open, PROPOSALS_OPEN_MAX, foldVersion) ?? full('', 'PROPOSALS_OPEN_MAX', PROPOSALS_OPEN_MAX)
+  return (
+    makeRoom(open, PROPOSALS_OPEN_MAX, foldVersion) ??
+    limitRefusal('', 'PROPOSALS_OPEN_MAX', PROPOSALS_OPEN_MAX)
+  )
 }
 
-/** Rejected and stale requests make room, the oldest first. Undefined if there are too few of them. */
+/** Evicts rejected and stale requests, oldest first. Returns undefined if there are too few. */
 function makeRoom(
   open: readonly ActorRecord<'proposal'>[],
   max: number,
@@ -39,14 +42,14 @@ function makeRoom(
 ): readonly Address[] | undefined {
   const needed = open.length - max + 1
   if (needed <= 0) return []
-  if (foldVersion < SINCE.leftRequestsMakeRoom) return undefined
+  if (foldVersion < SINCE.abandonedRequestsEvicted) return undefined
   const abandoned = open
     .filter(record => isIn(record, 'rejected') || isIn(record, 'stale'))
     .sort((a, b) => a.changedSeq - b.changedSeq)
   return abandoned.length < needed ? undefined : abandoned.slice(0, needed).map(({ address }) => address)
 }
 
-function full(whose: string, bound: string, max: number): InputRefusal {
-  const message = `the limit of ${max} open requests${whose} is reached: publish or withdraw some`
+function limitRefusal(scope: string, bound: string, max: number): InputRefusal {
+  const message = `the limit of ${max} open requests${scope} is reached: publish or withdraw some`
   return { code: 'KONOR_ENGINE_QUEUE_FULL', message, details: { bound, max } }
 }

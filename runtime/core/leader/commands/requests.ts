@@ -1,4 +1,4 @@
-import type { Approval, RequestContext, Wording } from '../../../../actors/request/chart.ts'
+import type { Approval, RequestContext, Wording } from '../../../../actors/request/statechart.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -8,7 +8,7 @@ import {
   type Instruction,
   type InputRefusal,
   spawn,
-  tell,
+  send,
 } from '../../../../actors/vocabulary/instruction.ts'
 import { hasOwnership, isStrict } from '../../governance/access.ts'
 import {
@@ -23,43 +23,42 @@ import { noticeTargets } from '../../governance/notify.ts'
 import { type Person, personOf } from '../../governance/person.ts'
 import { requestPaths, reviewPaths } from '../../governance/reader.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
-import type { Audit, Route, Routed } from '../../kernel/input.ts'
+import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import { affectedBy } from './approvals.ts'
 import { changesPolicy, type DeclareBody } from './declare-body.ts'
-import { firstOf, lacks } from './role-checks.ts'
-import { type Idempotency, remember, settledBefore } from './idempotency.ts'
+import { firstOf, requireRole } from './role-checks.ts'
+import { type Idempotency, storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { roomForRequest } from './request-limits.ts'
 import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
 
-/** Notices that may wait for webhooks at once. */
+/** Maximum number of queued webhook notifications (`notice` actors). */
 export const NOTICES_WAITING_MAX = 1_000
 
-/** Of publishing, `declare` is the route; a moved plan makes a request stale. */
+/** Publishing uses the `declare` command instead. `moved` marks a request stale because its plan changed. */
 export type RecordedRequestStep = 'create' | 'edit' | 'submit' | 'approve' | 'reject' | 'withdraw' | 'moved'
 
 export interface RequestStepBody {
   readonly step: RecordedRequestStep
   readonly id: string
-  /** Of `create`, `edit` and `submit`: what is asked for now, prepared against the state of this record. */
+  /** For `create`, `edit` and `submit`: the proposed change, prepared against the state at this record. */
   readonly wording?: Omit<Wording, 'needed'>
   readonly title?: string
   readonly reason?: string
-  /** A repeated step is the same one. */
   readonly idempotency?: Idempotency | null
-  /** The plan that is approved, or that a request had when it was found to be stale. */
+  /** The plan being approved, or the plan that the request had when it became stale. */
   readonly digest?: Digest
 }
 
-export const requestRoute: Route = (view, input, _, position) => {
+export const requestCommand: CommandHandler = (view, input, _, position) => {
   const body = input.body as unknown as RequestStepBody
   const { step, id, wording, reason = null } = body
   const address = requestAddress(id)
   const detail = { ...(reason === null ? {} : { reason }), plan: wording?.plan ?? body.digest ?? null }
   const audit: Audit = { action: `request.${step}`, resource: address, detail }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   const person = personOf(view, input.by)
   const found = view.get(address)
@@ -78,51 +77,63 @@ export const requestRoute: Route = (view, input, _, position) => {
     const room = roomForRequest(view, by, position.foldVersion)
     if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''
-    const born = spawn(address, { id, by, title, ...worded(view, wording) })
+    const created = spawn(address, { id, by, title, ...contentFields(view, wording) })
     const reply = { request: id }
     const { requestEvicted } = storedText({ fold: position.foldVersion })
-    const withdrawn = room.map(one => tell(one, { type: 'WITHDRAW', by: 'system', reason: requestEvicted }))
-    return { audit, reply, instructions: [...remember(view, input, position, reply), born, ...withdrawn] }
+    const withdrawn = room.map(one => send(one, { type: 'WITHDRAW', by: 'system', reason: requestEvicted }))
+    return {
+      audit,
+      reply,
+      instructions: [...storeReceipt(view, input, position, reply), created, ...withdrawn],
+    }
   }
   const event = {
     type: step.toUpperCase(),
     expectsReply: true,
     by,
     reason,
-    ...toldOf(view, [before, wording]),
+    ...notificationFields(view, [before, wording]),
     ...(body.title === undefined ? {} : { title: body.title }),
-    ...worded(view, wording),
+    ...contentFields(view, wording),
     ...(step === 'submit' && position.foldVersion >= SINCE.requestsReviewedAsWritten
       ? { isAsWritten: true }
       : {}),
   }
-  const whenAccepted = remember(view, input, position, { request: id })
+  const whenAccepted = storeReceipt(view, input, position, { request: id })
   if (step !== 'approve' || before === undefined)
-    return { audit, instructions: [tell(address, event)], whenAccepted }
+    return { audit, instructions: [send(address, event)], whenAccepted }
   const digest = before.plan
   if (digest === null || (body.digest !== undefined && body.digest !== digest)) {
     const message = `request ${id} has changed since you reviewed it: konor request show ${id}`
     return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: body.digest ?? null, found: digest }, audit)
   }
-  // Said again, also with another key of the same person, it takes the place of what they said before.
+  // A repeated approval replaces the user's earlier one, even if it uses another of their keys.
   const isTheirs = (one: Approval): boolean => personOf(view, one.by).identity === person.identity
   const others = before.approvals.filter(one => !isTheirs(one))
-  const isEnough = missing(view, before, [...others, { by }]) === undefined
+  const isEnough = findMissingApprovals(view, before, [...others, { by }]) === undefined
   const instead = before.approvals.filter(isTheirs).map(one => one.by)
-  // Since then somebody lost the role, or more have to agree: it stays approved, and others make up for them.
-  const isShort = found !== undefined && isIn(found, 'approved') && missing(view, before, before.approvals)
+  // An approver has since lost the role, or more approvals are required. The request stays approved and collects the
+  // missing ones.
+  const isShort =
+    found !== undefined && isIn(found, 'approved') && findMissingApprovals(view, before, before.approvals)
   const type = isShort && position.foldVersion >= SINCE.approvalsAddedLater ? 'ADD_APPROVAL' : event.type
-  return { audit, instructions: [tell(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
+  return { audit, instructions: [send(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
 }
 
-/** Whether people still look at this plan: a request that was submitted anew, or ended, has not moved with it. */
+/**
+ * Returns true if this plan is still under review. A request that was resubmitted or closed does not become stale with
+ * it.
+ */
 function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest | undefined): boolean {
   if (request === undefined || contextOf(request).plan !== plan) return false
   return isIn(request, 'pending-review') || isIn(request, 'approved')
 }
 
-/** Notices of a step to webhooks. Past a bound no more notices are made: they must not fill the outbox of others. */
-function toldOf(view: StateView, what: readonly (Pick<Wording, 'base' | 'affects'> | undefined)[]) {
+/** Returns the webhook targets for a step. Creates no notifications past the limit, to protect the shared outbox. */
+function notificationFields(
+  view: StateView,
+  what: readonly (Pick<Wording, 'base' | 'affects'> | undefined)[],
+) {
   const paths = what.flatMap(one => (one === undefined ? [] : reviewPaths(view, one)))
   const notify = noticeTargets(view, paths)
   const hasRoom = view.count('notice') + notify.length <= NOTICES_WAITING_MAX
@@ -135,14 +146,14 @@ function contextAt(view: StateView, id: string): RequestContext | undefined {
   return record && contextOf(record)
 }
 
-function worded(view: StateView, wording: RequestStepBody['wording']) {
+function contentFields(view: StateView, wording: RequestStepBody['wording']) {
   if (wording === undefined) return {}
   const needed = Math.max(0, ...reviewPaths(view, wording).map(path => approvalsIn(namespacesOf(view, path))))
   return { ...wording, needed }
 }
 
-/** Refuses everybody but the authors of a request of no path: no namespace says who else may act on it. */
-function whyForAuthors(
+/** Restricts a request without paths to its authors, because no Namespace defines who else may act on it. */
+function requireAuthor(
   view: StateView,
   person: Person,
   { id, authors }: Pick<RequestContext, 'id' | 'authors'>,
@@ -161,7 +172,7 @@ const NEEDED: Readonly<Partial<Record<RecordedRequestStep, Role>>> = {
   reject: 'publisher',
 }
 
-/** Why somebody may not take a step, whatever state the request is in. */
+/** Returns why a user may not perform a step, regardless of the request's state. */
 export function whyNotStep(
   view: StateView,
   person: Person,
@@ -177,7 +188,7 @@ export function whyNotStep(
   if (step === 'withdraw' && isAuthor) return undefined
   const pathsOf = NEEDED[step] === 'publisher' ? reviewPaths : requestPaths
   const isOfNoPath = before !== undefined && pathsOf(view, before).length === 0
-  const kept = isOfNoPath && step !== 'moved' ? whyForAuthors(view, person, before) : undefined
+  const kept = isOfNoPath && step !== 'moved' ? requireAuthor(view, person, before) : undefined
   if (kept !== undefined && foldVersion >= SINCE.pathlessRequestsForAuthors) return kept
   const needed = step === 'withdraw' ? 'admin' : NEEDED[step]
   if (needed === undefined) return undefined
@@ -185,14 +196,14 @@ export function whyNotStep(
   const governed = paths
     .map(path => ({ path, namespaces: namespacesOf(view, path) }))
     .filter(({ namespaces }) => namespaces.length > 0)
-  const refusals = governed.map(({ path, namespaces }) => lacks(namespaces, person, needed, path))
-  // Each part is approved by the people who publish it: one who publishes some of it has a say.
-  const hasSay = needed === 'publisher' && refusals.includes(undefined)
-  return hasSay ? undefined : firstOf(refusals, refusal => refusal)
+  const refusals = governed.map(({ path, namespaces }) => requireRole(namespaces, person, needed, path))
+  // Each path is approved by its own publishers, so a publisher of any one path may approve or reject.
+  const mayReview = needed === 'publisher' && refusals.includes(undefined)
+  return mayReview ? undefined : firstOf(refusals, refusal => refusal)
 }
 
-/** The first path that has not enough approvals by people who publish it. */
-function missing(
+/** Returns the first path that lacks enough approvals from its publishers. */
+function findMissingApprovals(
   view: StateView,
   { authors, ...wording }: Pick<RequestContext, 'base' | 'affects' | 'authors'>,
   approvals: readonly Pick<Approval, 'by'>[],
@@ -209,14 +220,14 @@ function missing(
   return undefined
 }
 
-/** Why a job may not publish the request that it names: roles are looked at again, as they are now. */
+/** Returns why a job may not publish its change request. Checks roles again against the current state. */
 export function whyNotPublish(
   view: StateView,
   by: string,
   body: DeclareBody,
   audit: Audit,
   foldVersion: number,
-): Routed | undefined {
+): CommandResult | undefined {
   if (body.request === undefined) return undefined
   const { id, force } = body.request
   const record = view.get(requestAddress(id))
@@ -227,12 +238,12 @@ export function whyNotPublish(
   }
   const context = contextOf(record)
   const person = personOf(view, by)
-  // A draft is compiled only now if it is published in an emergency, and may change more paths than it named.
+  // A force-published draft is compiled only now, and may change more paths than it listed.
   const declared =
     foldVersion < SINCE.publishChecksAllPaths
       ? []
       : body.sets.map(({ path, base }) => [configSetAddress(path), base])
-  // What it affects is found again: groups and Namespaces may have changed since it was submitted.
+  // Recompute the affected Namespaces, because groups and Namespaces may have changed since submission.
   const affects = hasOwnership(view) ? [...affectedBy(view, body).keys()] : []
   const concerned = { ...context, affects, base: { ...context.base, ...Object.fromEntries(declared) } }
   const needed = force === undefined ? 'publisher' : 'admin'
@@ -247,9 +258,9 @@ export function whyNotPublish(
   return lacking && { refuse: lacking, audit }
 }
 
-/** Why a request that was approved once is not any more. */
+/** Returns a refusal if an approved request no longer has enough valid approvals. */
 export function lacksApprovals(view: StateView, request: RequestContext): InputRefusal | undefined {
-  const lacking = missing(view, request, request.approvals)
+  const lacking = findMissingApprovals(view, request, request.approvals)
   if (lacking === undefined) return undefined
   const { path, found, needed } = lacking
   const message = `request ${request.id} has ${found} of ${needed} approvals from current publishers of ${path}`
@@ -257,8 +268,8 @@ export function lacksApprovals(view: StateView, request: RequestContext): InputR
 }
 
 /**
- * The publisher has to have a role at each path that is concerned. The gate looks at the paths that a new group is to
- * layer; but nobody is admin of no path, so what nobody has approved is for its authors then.
+ * Requires the publisher to have the role at each affected path. `authorizeCommand` checks the layers of a new group.
+ * A request without paths has no admin, so only its authors may publish it without approvals.
  */
 export function whyNotPublishAs(
   view: StateView,
@@ -270,26 +281,26 @@ export function whyNotPublishAs(
   // Publishing without approvals overrules every Namespace that would have to approve.
   const paths = (needed === 'admin' ? reviewPaths : requestPaths)(view, request)
   if (paths.length === 0 && needed === 'admin' && foldVersion >= SINCE.pathlessRequestsForAuthors)
-    return whyForAuthors(view, person, request)
+    return requireAuthor(view, person, request)
   return firstOf(paths, path => {
     const namespaces = namespacesOf(view, path)
-    return namespaces.length === 0 ? undefined : lacks(namespaces, person, needed, path)
+    return namespaces.length === 0 ? undefined : requireRole(namespaces, person, needed, path)
   })
 }
 
-/** The request that a job publishes ends, and open ones that change the same things are stale. */
-export function tellOpenRequests(view: StateView, body: DeclareBody, by: string): readonly Instruction[] {
+/** Closes the change request that a job publishes, and marks open requests for the same resources as stale. */
+export function updateOpenRequests(view: StateView, body: DeclareBody, by: string): readonly Instruction[] {
   const { request, job, sets, groups, policies, documents = [] } = body
   const published =
     request === undefined
       ? []
       : [
-          tell(requestAddress(request.id), {
+          send(requestAddress(request.id), {
             type: request.force === undefined ? 'PUBLISH' : 'FORCE',
             job: job.id,
             by,
             reason: request.force ?? request.reason ?? null,
-            ...toldOf(view, [contextAt(view, request.id)]),
+            ...notificationFields(view, [contextAt(view, request.id)]),
           }),
         ]
   if (view.count('proposal') === view.ended('proposal').length) return published
@@ -305,7 +316,7 @@ export function tellOpenRequests(view: StateView, body: DeclareBody, by: string)
     .flatMap(record => {
       const moved = Object.keys(contextOf(record).base).find(one => changed.has(one))
       const reason = `${moved} was changed by job ${job.id}`
-      return moved === undefined ? [] : [tell(record.address, { type: 'MOVED', by, reason })]
+      return moved === undefined ? [] : [send(record.address, { type: 'MOVED', by, reason })]
     })
   return [...published, ...stale]
 }

@@ -1,4 +1,4 @@
-// The questions that the gate is made of. Each answers with a refusal, or with undefined where it has nothing against.
+// The building blocks of command authorization. Each check returns a refusal, or undefined if allowed.
 
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import {
@@ -13,7 +13,7 @@ import type { Person } from '../../governance/person.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
-/** Decides whether a person may send a command with this body. Undefined means allowed. */
+/** Decides whether a user may send a command with this body. Returns undefined if allowed. */
 export type AccessRule = (
   view: StateView,
   person: Person,
@@ -21,14 +21,14 @@ export type AccessRule = (
   foldVersion: number,
 ) => InputRefusal | undefined
 
-/** For a command whose route authorizes the caller itself. Say how where you use it. */
-export function checkedByRoute(): undefined {
+/** The rule for a command whose handler authorizes the caller. Add a comment that explains how wherever you use it. */
+export function checkedByHandler(): undefined {
   return undefined
 }
 
 export function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
   const namespaces = namespacesOf(view, path)
-  return namespaces.length === 0 ? undefined : lacks(namespaces, person, 'editor', path)
+  return namespaces.length === 0 ? undefined : requireRole(namespaces, person, 'editor', path)
 }
 
 export function checkPaths(
@@ -39,7 +39,7 @@ export function checkPaths(
 ): InputRefusal | undefined {
   return firstOf(paths, path => {
     const namespaces = namespacesOf(view, path)
-    return namespaces.length === 0 ? undefined : lacks(namespaces, person, needed, path)
+    return namespaces.length === 0 ? undefined : requireRole(namespaces, person, needed, path)
   })
 }
 
@@ -52,8 +52,8 @@ export function operatorsOnly(_: StateView, { principal, isOperator }: Person): 
   }
 }
 
-/** The refusal of a person who has less than the role that is needed. */
-export function lacks(
+/** Returns a refusal if the user lacks the required role. */
+export function requireRole(
   namespaces: readonly Namespace[],
   person: Person,
   needed: Role,
@@ -67,10 +67,10 @@ export function lacks(
   }
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
   const has = role === undefined ? 'has no role' : `has the ${role} role`
-  const ask = owner === undefined ? '' : `: ask ${owner}`
+  const hint = owner === undefined ? '' : `: ask ${owner}`
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${ask}`,
+    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${hint}`,
     details: { path, needed, role: role ?? null },
   }
 }

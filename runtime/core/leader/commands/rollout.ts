@@ -6,22 +6,22 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Stamp, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
-import type { Audit, Route, Routed } from '../../kernel/input.ts'
+import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { acceptJob, tooMany } from './declare.ts'
+import { acceptJob, checkOpenJobLimit } from './declare.ts'
 import { rollbackTarget } from './group-rights.ts'
-import { remember, settledBefore } from './idempotency.ts'
+import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 
 /**
- * pause, resume, promote and abort go to the policy that decides; what its state does not take it refuses by
- * name. An abort that the policy would not carry out goes past it: a person gets out of any machine.
+ * Forwards pause, resume, promote and abort to the running policy, which rejects actions that its state does not
+ * allow. An abort bypasses a policy that would not honor it, so a user can always stop a rollout.
  */
-export const controlRoute: Route = (view, input, at, position) => {
+export const controlCommand: CommandHandler = (view, input, at, position) => {
   const { group, action, seen, wave } = input.body as {
     group: string
     action: string
@@ -29,14 +29,14 @@ export const controlRoute: Route = (view, input, at, position) => {
     wave?: number
   }
   const audit: Audit = { action: `rollout.${action}`, resource: groupAddress(group), detail: {} }
-  // A promotion that is sent again must not promote the next wave.
-  const settled = settledBefore(view, input, position)
+  // A retried promotion must not promote the next wave.
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
   const { candidate, committed, holder } = contextOf(record)
   const revision = candidate?.revision ?? committed?.revision
-  const moved = movedSince(record, seen, audit)
+  const moved = checkSeenRevision(record, seen, audit)
   if (moved !== undefined) return moved
   if (!isIn(record, 'rolling') || revision === undefined) {
     const state = valueOf(record)
@@ -48,29 +48,29 @@ export const controlRoute: Route = (view, input, at, position) => {
       ? refuseOtherWave(view, { group, revision, wave }, audit)
       : undefined
   if (otherWave !== undefined) return otherWave
-  const whenAccepted = remember(view, input, position, holder === null ? {} : { job: holder })
+  const whenAccepted = storeReceipt(view, input, position, holder === null ? {} : { job: holder })
   const run = policyRunAddress(group, revision)
   if (
     action === 'abort' &&
     position.foldVersion >= SINCE.abortOverridesPolicy &&
-    !givesUp(view.get(run), at)
+    !honorsAbort(view.get(run), at)
   ) {
-    const undo = tell(groupAddress(group), { type: 'UNDO', reason: 'aborted' })
+    const undo = send(groupAddress(group), { type: 'UNDO', reason: 'aborted' })
     return { audit, reply: null, instructions: [undo], whenAccepted }
   }
   return {
     audit,
-    instructions: [tell(run, { type: action.toUpperCase(), expectsReply: true })],
+    instructions: [send(run, { type: action.toUpperCase(), expectsReply: true })],
     whenAccepted,
   }
 }
 
-/** Two people who both promote the same wave must not release two waves. */
+/** Two users who promote the same wave must not release two waves. */
 function refuseOtherWave(
   view: StateView,
   { group, revision, wave }: { readonly group: string; readonly revision: number; readonly wave: number },
   audit: Audit,
-): Routed | undefined {
+): CommandResult | undefined {
   const found = contextAt(view, rolloutAddress(group, revision))?.cohort?.wave ?? null
   if (found === wave) return undefined
   const where = found === null ? 'has not started a wave' : `is at wave ${found}`
@@ -78,8 +78,8 @@ function refuseOtherWave(
   return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, expected: wave, found }, audit)
 }
 
-/** Whether an abort would end the policy, with taking the candidate back as the first thing that it asks for. */
-function givesUp(run: ActorRecord | undefined, at: Stamp): boolean {
+/** Returns true if an abort would finish the policy and the policy's first message would be a rollback. */
+function honorsAbort(run: ActorRecord | undefined, at: Stamp): boolean {
   if (run === undefined) return false
   try {
     const { snapshot, instructions } = run.machine.step(run.snapshot, { type: 'ABORT' }, at)
@@ -87,17 +87,17 @@ function givesUp(run: ActorRecord | undefined, at: Stamp): boolean {
       snapshot.status === 'done' && instructions.find(one => one.do === 'tell')?.event.type === 'ROLL_BACK'
     )
   } catch {
-    // Its machine goes round without an end there.
+    // The policy's statechart loops forever on this event.
     return false
   }
 }
 
-/** Somebody decides about the revision that they saw: about another one they may decide otherwise. */
-function movedSince(
+/** Rejects the action if the group's revision is no longer the one that the caller reviewed. */
+function checkSeenRevision(
   record: ActorRecord<'group'>,
   seen: number | undefined,
   audit: Audit,
-): Routed | undefined {
+): CommandResult | undefined {
   const { name, candidate, committed } = contextOf(record)
   const found = candidate?.revision ?? committed?.revision ?? 0
   if (seen === undefined || seen === found) return undefined
@@ -105,8 +105,11 @@ function movedSince(
   return refuse('KONOR_ENGINE_VERSION_MOVED', message, { group: name, expected: seen, found }, audit)
 }
 
-/** A rollback is accepted and begun in one record; it waits for no lock, since it may undo what holds it. */
-export const rollbackRoute: Route = (view, input, _, position) => {
+/**
+ * Accepts and starts a rollback in one record. It waits for no lock, because it may roll back the lock holder's
+ * change.
+ */
+export const rollbackCommand: CommandHandler = (view, input, _, position) => {
   const { job, group, to, seen } = input.body as unknown as {
     job: JobInput
     group: string
@@ -118,11 +121,11 @@ export const rollbackRoute: Route = (view, input, _, position) => {
     resource: groupAddress(group),
     detail: { job: job.id, to },
   }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
-  const moved = movedSince(record, seen, audit)
+  const moved = checkSeenRevision(record, seen, audit)
   if (moved !== undefined) return moved
   const target = rollbackTarget(contextOf(record), to)
   const isRolling = isIn(record, 'rolling')
@@ -131,15 +134,15 @@ export const rollbackRoute: Route = (view, input, _, position) => {
     const message = `group ${group} has no earlier revision to roll back to`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
-  // The way back is open however much is under way: only older records were refused for that.
-  const full = position.foldVersion < SINCE.rollbackAlwaysFits ? tooMany(view, audit) : undefined
+  // The open job limit never blocks a rollback, except in older records.
+  const full = position.foldVersion < SINCE.rollbackAlwaysFits ? checkOpenJobLimit(view, audit) : undefined
   if (full !== undefined) return full
   const restore = to === null || target === undefined ? null : contentOf(target)
   return {
     audit,
     reply: { job: job.id },
     instructions: [
-      ...remember(view, input, position, { job: job.id }),
+      ...storeReceipt(view, input, position, { job: job.id }),
       ...acceptJob(view, { ...job, restore }),
     ],
   }
@@ -156,15 +159,15 @@ function contentOf({
   return { revision, digest, sizeBytes, sets, pins, ...(adopted && { adopted }) } as unknown as CborValue
 }
 
-export const cancelRoute: Route = (view, input, _, position) => {
+export const cancelCommand: CommandHandler = (view, input, _, position) => {
   const { job, mode } = input.body as { job: string; mode: string }
   const audit: Audit = { action: 'job.cancel', resource: jobAddress(job), detail: { mode } }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   if (view.get(jobAddress(job)) === undefined) return notFound('job', job, audit)
   return {
     audit,
-    instructions: [tell(jobAddress(job), { type: 'CANCEL', mode, expectsReply: true })],
-    whenAccepted: remember(view, input, position, { job }),
+    instructions: [send(jobAddress(job), { type: 'CANCEL', mode, expectsReply: true })],
+    whenAccepted: storeReceipt(view, input, position, { job }),
   }
 }

@@ -1,7 +1,7 @@
-// Nodes come to groups and go by labels in the record that changed a selector, or the labels of a node.
+// Nodes join and leave groups by label, in the same record that changes a selector or a node's labels.
 
 import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type InputRefusal, type Instruction, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type InputRefusal, type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import {
   BOUND_LABELS_MAX,
   boundAfter,
@@ -12,14 +12,17 @@ import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
-import { freezeOf, groupNamed } from '../lookups.ts'
-import { groupsSelecting, heldBy, type NodeMoves, nodesSelected, reselecting } from '../selection.ts'
+import { freezeOf, groupNamed } from '../state-queries.ts'
+import { groupsSelecting, joinedVia, type NodeMoves, nodesSelected, reselecting } from '../selection.ts'
 import type { DeclareBody } from './declare-body.ts'
 
-/** Nodes that one apply may add to groups and take from them; in a larger fleet, as many as there are nodes. */
+/** Maximum number of group joins and leaves in one apply. In a larger fleet, the limit is the node count. */
 export const NODE_MOVES_MAX = 5_000
 
-/** Why groups cannot have these selectors now. A selector acts at once, so a warning would come too late. */
+/**
+ * Returns why the groups cannot have these selectors now. A selector takes effect immediately, so a warning would be
+ * too late.
+ */
 export function whyNotSelect(
   view: StateView,
   { groups, documents = [] }: DeclareBody,
@@ -29,7 +32,7 @@ export function whyNotSelect(
     if (selector === undefined) continue
     const { namespace } = selector
     const isDeclaredHere = documents.some(({ kind, name }) => kind === 'namespace' && name === namespace)
-    // A team that is given this path later would get the values of the group.
+    // A team that later gets this path would receive the group's values.
     if (namespace !== undefined && !isDeclaredHere && namespacesOf(view, namespace)[0]?.path !== namespace) {
       const message = `group ${group} selects nodes of ${namespace}, which is not a Namespace: declare it, or correct spec.nodesOf`
       return { code: 'KONOR_ENGINE_INVALID', message, details: { group, path: namespace } }
@@ -41,7 +44,8 @@ export function whyNotSelect(
         'correct the labels, or join the new nodes first. To remove all selected nodes on purpose, omit spec.nodes'
       return { code: 'KONOR_ENGINE_INVALID', message, details: { group, count: lost } }
     }
-    // New nodes get what runs, before any rollout takes a path out of it, and also when that rollout fails.
+    // New nodes receive the running revision before any rollout removes a path from it, and also if that rollout
+    // fails.
     const { committed, candidate } = groupNamed(view, group) ?? {}
     const path = [...(committed?.sets ?? []), ...(candidate?.sets ?? [])].find(one => !sets.includes(one))
     if (path !== undefined) {
@@ -52,7 +56,7 @@ export function whyNotSelect(
   return undefined
 }
 
-/** Why the nodes cannot move like this now. */
+/** Returns why these node moves are not allowed now. */
 export function whyNotMove(view: StateView, moves: readonly NodeMoves[]): InputRefusal | undefined {
   if (moves.length === 0) return undefined
   const running = moves.find(({ group }) => (groupNamed(view, group)?.committed ?? null) !== null)
@@ -71,21 +75,22 @@ export function whyNotMove(view: StateView, moves: readonly NodeMoves[]): InputR
     for (const node of joining) gains.set(node, (gains.get(node) ?? 0) + 1)
     for (const node of leaving) gains.set(node, (gains.get(node) ?? 0) - 1)
   }
-  return [...gains].map(([node, gain]) => whyNoRoom(view, node, gain)).find(why => why !== undefined)
+  return [...gains].map(([node, gain]) => checkGroupLimit(view, node, gain)).find(why => why !== undefined)
 }
 
 export function moveNodes(view: StateView, moves: readonly NodeMoves[]): Instruction[] {
   return moves.flatMap(({ group, joining, leaving }) => [
     ...joining.map(node => select(view, group, node)),
-    ...leaving.map(node => tell(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
-    // A node that is cut off from central does not hear of its loss, and would go on getting values from its peers.
-    ...(leaving.length === 0 ? [] : [tell(groupAddress(group), { type: 'REKEY' })]),
+    ...leaving.map(node => send(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
+    // A node that is partitioned from central does not learn of its removal. Rekey so that it cannot get values from
+    // its peers.
+    ...(leaving.length === 0 ? [] : [send(groupAddress(group), { type: 'REKEY' })]),
   ])
 }
 
 /**
- * Binds the labels of a token to a node, which need not be there yet, and moves it to the groups that take it then.
- * `own` is the group that the same token adds: that one is the route's.
+ * Binds a token's labels to a node, which may not exist yet, and moves the node to the groups that now select it.
+ * `own` is the group that the token itself adds, which `redeemCommand` handles.
  */
 export function bindLabels(
   view: StateView,
@@ -93,7 +98,7 @@ export function bindLabels(
   token: NodeLabels,
   own: string | undefined,
 ): InputRefusal | Instruction[] {
-  const before = livingNode(view, node)?.bound
+  const before = liveNode(view, node)?.bound
   if (before !== undefined && before.namespace !== token.namespace) {
     const [has, wants] = [before, token].map(({ namespace }) => namespace ?? 'the cluster')
     const message = `node ${node} belongs to ${has}, but the token is for nodes of ${wants}: remove the node first`
@@ -104,21 +109,24 @@ export function bindLabels(
     const message = `with this token ${node} would have more than ${BOUND_LABELS_MAX} labels from tokens`
     return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'BOUND_LABELS_MAX' } }
   }
-  const taking = groupsSelecting(view, bound)
-  const joining = taking.filter(group => group !== own && heldBy(view, group, node) === undefined)
+  const selecting = groupsSelecting(view, bound)
+  const joining = selecting.filter(group => group !== own && joinedVia(view, group, node) === undefined)
   const leaving = groupsSelecting(view, before).filter(
-    group => group !== own && !taking.includes(group) && heldBy(view, group, node) === 'labels',
+    group => group !== own && !selecting.includes(group) && joinedVia(view, group, node) === 'labels',
   )
   return (
-    whyNoRoom(view, node, joining.length - leaving.length + Number(own !== undefined)) ?? [
-      tell(nodeAddress(node), { type: 'BIND', bound }),
+    checkGroupLimit(view, node, joining.length - leaving.length + Number(own !== undefined)) ?? [
+      send(nodeAddress(node), { type: 'BIND', bound }),
       ...joining.map(group => select(view, group, node)),
-      ...leaving.map(group => tell(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
+      ...leaving.map(group => send(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
     ]
   )
 }
 
-/** Unlike a node that redeems a token, a selected one may be away or draining: its subscription begins like that. */
+/**
+ * Unlike a node that redeems a token, a selected node may be offline or draining. Its subscription starts in that
+ * state.
+ */
 function select(view: StateView, group: string, node: string): Instruction {
   const record = view.get(nodeAddress(node))
   const state = record === undefined || isDone(record) ? {} : valueOf(record)
@@ -127,12 +135,12 @@ function select(view: StateView, group: string, node: string): Instruction {
     offline: liveness === 'offline' || liveness === 'left',
     draining: lifecycle === 'draining',
   }
-  return tell(nodeAddress(node), { type: 'JOIN_GROUP', group, selected })
+  return send(nodeAddress(node), { type: 'JOIN_GROUP', group, selected })
 }
 
-/** A welcome names all groups of a node: with more of them its agent could not link any more. */
-function whyNoRoom(view: StateView, node: string, gain: number): InputRefusal | undefined {
-  const named = Object.keys(livingNode(view, node)?.groups ?? {})
+/** The welcome message lists all of a node's groups, so an agent with too many could not connect. */
+function checkGroupLimit(view: StateView, node: string, gain: number): InputRefusal | undefined {
+  const named = Object.keys(liveNode(view, node)?.groups ?? {})
   if (gain <= 0 || named.length + gain <= LINK_GROUPS_MAX) return undefined
   const count = named.filter(group => view.get(subscriptionAddress(group, node)) !== undefined).length + gain
   if (count <= LINK_GROUPS_MAX) return undefined
@@ -140,7 +148,7 @@ function whyNoRoom(view: StateView, node: string, gain: number): InputRefusal | 
   return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'LINK_GROUPS_MAX', node } }
 }
 
-function livingNode(view: StateView, node: string) {
+function liveNode(view: StateView, node: string) {
   const record = view.get(nodeAddress(node))
   return record === undefined || isDone(record) ? undefined : contextOf(record)
 }

@@ -1,17 +1,20 @@
-// A token is a delegated right. It is valid only while its group exists and its creator still has that right.
+// A token is a delegated permission. It is valid only while its group exists and its creator still has that
+// permission.
 
-import type { TokenContext } from '../../../../actors/token/chart.ts'
+import type { TokenContext } from '../../../../actors/token/statechart.ts'
 import { type Address, hasKind, restOf } from '../../../../actors/vocabulary/address.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { isGoverned } from '../../governance/access.ts'
-import { isFirstKey, isPerson, personOf } from '../../governance/person.ts'
+import { isRootKey, isPerson, personOf } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../lookups.ts'
+import { groupNamed } from '../state-queries.ts'
 import { whyNotCaller } from './caller-status.ts'
-import { checkNewToken } from './steering-rights.ts'
+import { checkNewToken } from './control-rights.ts'
 
-/** Why a token has lost its basis. Undefined while it has one, and in a cluster without access control. */
+/**
+ * Returns why a token is no longer valid. Returns undefined if it is valid, or if the cluster has no access control.
+ */
 export function whyTokenInvalid(
   view: StateView,
   token: TokenContext,
@@ -35,10 +38,12 @@ export function hasItsGroup(view: StateView, { group, createdSeq = 0 }: TokenCon
   return found !== undefined && (found.createdSeq ?? 0) <= createdSeq
 }
 
-/** False if the creator's key was revoked and then dropped from the state, or replaced by a key with its name. */
+/**
+ * Returns false if the creator's key was revoked and dropped from the state, or replaced by a key with the same name.
+ */
 function hasItsKey(view: StateView, { by, keySerial, createdAtMs }: TokenContext): boolean {
   const address = by as Address
-  if (!hasKind(address, 'key') || isFirstKey(view, restOf(address))) return true
+  if (!hasKind(address, 'key') || isRootKey(view, restOf(address))) return true
   const key = contextAt(view, address)
   if (key === undefined) return false
   // Tokens of earlier releases have no serial.

@@ -6,42 +6,42 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import { type Address, hasKind } from '../../../../actors/vocabulary/address.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, type Stamp, tell } from '../../../../actors/vocabulary/instruction.ts'
-import { grantOf, type TokenContext } from '../../../../actors/token/chart.ts'
+import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
+import { grantOf, type TokenContext } from '../../../../actors/token/statechart.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { personOf, sameIdentityAs } from '../../governance/person.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
-import type { Audit, Route, Routed } from '../../kernel/input.ts'
+import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { groupNamed } from '../lookups.ts'
-import { heldBy } from '../selection.ts'
-import { remember, settledBefore } from './idempotency.ts'
+import { groupNamed } from '../state-queries.ts'
+import { joinedVia } from '../selection.ts'
+import { storeReceipt, replayedResult } from './idempotency.ts'
 import { recordOpenJoin } from './open-groups.ts'
 import { notFound, refuse } from './refusals.ts'
 import { bindLabels } from './selectors.ts'
 import { whyTokenInvalid } from './token-validity.ts'
 
-/** Tokens that may be in force at once. */
+/** Maximum number of active tokens. */
 export const TOKENS_MAX = 10_000
-/** The share of one person who is no operator, in a cluster with access control. */
+/** The limit per user, except operators, in a cluster with access control. */
 export const TOKENS_PER_PERSON_MAX = 1_000
 /**
- * Tokens that are used up or ran out, and are kept once there are `TOKENS_MAX` in all: the agent that came last with
- * one may have lost its answer and come again.
+ * Number of used-up or expired tokens to retain once the total reaches `TOKENS_MAX`. The last agent to redeem one may
+ * have lost the response and may retry.
  */
 export const TOKENS_SPENT_KEPT_MAX = 1_000
 
-export const createTokenRoute: Route = (view, input, at, position) => {
+export const createTokenCommand: CommandHandler = (view, input, at, position) => {
   const token = input.body as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs' | 'by'>
   const { id, group, uses, expiresAtMs, secretDigest } = token
-  const life = lifeOf(token)
+  const life = ephemeralField(token)
   const audit: Audit = {
     action: 'token.create',
     resource: tokenAddress(id),
     detail: { ...grantOf(token), uses, expiresAtMs, ...life },
   }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   if (group !== undefined && groupNamed(view, group) === undefined) return notFound('group', group, audit)
   const namespace = token.binds?.namespace
@@ -54,7 +54,7 @@ export const createTokenRoute: Route = (view, input, at, position) => {
   }
   const alive = view.count('token') - view.ended('token').length
   const spent =
-    alive < TOKENS_MAX || position.foldVersion < SINCE.spentTokensMakeRoom ? [] : spentTokens(view, at)
+    alive < TOKENS_MAX || position.foldVersion < SINCE.spentTokensEvicted ? [] : spentTokens(view, at)
   if (alive - spent.length >= TOKENS_MAX) {
     const message = `the limit of ${TOKENS_MAX} active tokens is reached: revoke some`
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'TOKENS_MAX', max: TOKENS_MAX }, audit)
@@ -64,7 +64,7 @@ export const createTokenRoute: Route = (view, input, at, position) => {
     reply: { token: id },
     instructions: [
       ...spent.slice(0, -TOKENS_SPENT_KEPT_MAX).map(address => ({ do: 'stop', address }) as const),
-      ...remember(view, input, position, { token: id }),
+      ...storeReceipt(view, input, position, { token: id }),
       spawn(tokenAddress(id), {
         id,
         ...grantOf(token),
@@ -100,12 +100,12 @@ function isSpent(record: ActorRecord<'token'>, at: Stamp): boolean {
   return (isIn(record, 'exhausted') && ephemeral !== true) || expiresAtMs < at.wallMs
 }
 
-/** Nothing for an ordinary token, whose records stay as they always were. */
-function lifeOf({ ephemeral }: Pick<TokenContext, 'ephemeral'>): Pick<TokenContext, 'ephemeral'> {
+/** Returns no fields for an ordinary token, so that its records keep their original format. */
+function ephemeralField({ ephemeral }: Pick<TokenContext, 'ephemeral'>): Pick<TokenContext, 'ephemeral'> {
   return ephemeral === true ? { ephemeral } : {}
 }
 
-/** Tokens that let nobody new in any more, those that were used last at the end. */
+/** Returns the tokens that can admit no new nodes, least recently used first. */
 function spentTokens(view: StateView, at: Stamp): readonly Address[] {
   return view
     .list('token')
@@ -114,11 +114,11 @@ function spentTokens(view: StateView, at: Stamp): readonly Address[] {
     .map(({ address }) => address)
 }
 
-export const revokeTokenRoute: Route = (view, input) => {
+export const revokeTokenCommand: CommandHandler = (view, input) => {
   const { id } = input.body as { id: string }
   const audit: Audit = { action: 'token.revoke', resource: tokenAddress(id), detail: {} }
   if (view.get(tokenAddress(id)) === undefined) return notFound('token', id, audit)
-  return { audit, instructions: [tell(tokenAddress(id), { type: 'REVOKE', expectsReply: true })] }
+  return { audit, instructions: [send(tokenAddress(id), { type: 'REVOKE', expectsReply: true })] }
 }
 
 const UNKNOWN =
@@ -132,10 +132,10 @@ interface RedeemBody {
 }
 
 /**
- * Redeems a token for a key: a new node, or a further group or labels for the node of that key. Idempotent per
- * (token, key): the same key again gets the same answer, also when no use is left.
+ * Redeems a token for a node key. Creates a node, or adds a group or labels to the key's existing node. Idempotent per
+ * (token, key), even when no uses are left.
  */
-export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
+export const redeemCommand: CommandHandler = (view, input, at, { foldVersion }) => {
   const body = input.body as unknown as RedeemBody
   const audit: Audit = {
     action: 'token.redeem',
@@ -144,7 +144,7 @@ export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
   }
   const record = view.get(tokenAddress(body.token))
   const token = record === undefined ? undefined : contextOf(record)
-  // One refusal for an unknown id and a wrong secret: only the holder of a token learns what became of it.
+  // An unknown ID and a wrong secret get the same error, so only a token's holder can learn its state.
   if (record === undefined || token === undefined || token.secretDigest !== body.secretDigest)
     return refused('unknown', UNKNOWN, audit)
   if (isIn(record, 'revoked')) return refused('revoked', 'the token was revoked', audit)
@@ -160,8 +160,8 @@ export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
   const known = view.get(identityAddress(body.key))
   const node = known === undefined ? body.name : contextOf(known).node
   const existing = view.get(nodeAddress(node))
-  const lives = existing !== undefined && !isDone(existing)
-  if (known === undefined && lives) {
+  const isLive = existing !== undefined && !isDone(existing)
+  if (known === undefined && isLive) {
     const message = `another node is named ${node}: start this agent with another name, or remove that node`
     return refuse('KONOR_ENGINE_NAME_TAKEN', message, { node }, audit)
   }
@@ -174,8 +174,8 @@ export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
     reply: { node, ...(group !== undefined && { group }) },
     instructions: [
       ...(known === undefined ? [spawn(identityAddress(body.key), { key: body.key, node })] : []),
-      ...(lives ? [] : [spawn(nodeAddress(node), { name: node, key: body.key, ...lifeOf(token) })]),
-      tell(tokenAddress(body.token), { type: 'REDEEM', key: body.key }),
+      ...(isLive ? [] : [spawn(nodeAddress(node), { name: node, key: body.key, ...ephemeralField(token) })]),
+      send(tokenAddress(body.token), { type: 'REDEEM', key: body.key }),
       ...(group === undefined ? [] : addGroup(view, group, node)),
       ...(group === undefined ? [] : recordOpenJoin(view, { node, group, by: token.by }, foldVersion)),
       ...binding,
@@ -184,16 +184,16 @@ export const redeemRoute: Route = (view, input, at, { foldVersion }) => {
 }
 
 function addGroup(view: StateView, group: string, node: string): Instruction[] {
-  const held = heldBy(view, group, node)
-  // It may have been in a group of this name that was deleted since: then it joins anew.
-  if (held === undefined) return [tell(nodeAddress(node), { type: 'JOIN_GROUP', group })]
-  return held === 'labels' ? [tell(subscriptionAddress(group, node), { type: 'REDEEMED' })] : []
+  const held = joinedVia(view, group, node)
+  // The node may have been in a deleted group with this name. In that case it joins again.
+  if (held === undefined) return [send(nodeAddress(node), { type: 'JOIN_GROUP', group })]
+  return held === 'labels' ? [send(subscriptionAddress(group, node), { type: 'REDEEMED' })] : []
 }
 
 function refused(
   reason: 'unknown' | 'revoked' | 'exhausted' | 'expired' | 'invalid',
   message: string,
   audit: Audit,
-): Routed {
+): CommandResult {
   return refuse('KONOR_ENGINE_TOKEN_REFUSED', `${message}. Ask an admin for a new one`, { reason }, audit)
 }

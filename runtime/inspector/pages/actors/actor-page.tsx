@@ -1,23 +1,23 @@
-import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
 import type { ActorAtView } from '../../../core/contract/actor-views.ts'
 import type { EventView, Page } from '../../../core/contract/views.ts'
-import { activePaths } from '../../../core/drawing/chart-graph.ts'
+import { activePaths } from '../../../core/drawing/statechart-graph.ts'
 import { useList } from '../../app/list.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
 import { useMoment } from '../../data/moment.ts'
-import { readBack } from '../../data/read-back.ts'
+import { readNewestFirst } from '../../data/read-newest-first.ts'
 import { type Resource, useResource } from '../../data/resource.ts'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
-import { seqOf } from '../../parts/words.ts'
+import { seqOf } from '../../parts/format-text.ts'
 import { Messages } from './messages.tsx'
 import { Timeline } from './timeline.tsx'
-import { TwoMoments } from './two-moments.tsx'
+import { ActorComparison } from './actor-comparison.tsx'
 
-/** Events that a timeline begins with. */
+/** Number of events that a timeline loads initially. */
 const EVENTS_MAX = 100
 
-/** An actor with its chart, what it knows, and what it did: all on one cursor over the journal. */
+/** Shows an actor's statechart, context and events, all at one cursor position in the journal. */
 export function ActorPage({ address }: { readonly address: string }) {
   const path = `/actors/${address.split('/').map(encodeURIComponent).join('/')}`
   const { seq } = useMoment()
@@ -34,7 +34,7 @@ export function ActorPage({ address }: { readonly address: string }) {
               State: <strong>{found.state}</strong>
               {found.ended ? ' (ended)' : ''}. Last changed in record {found.changedSeq}.
             </p>
-            <TwoMoments path={path} actor={found} events={events.data ?? []} />
+            <ActorComparison path={path} actor={found} events={events.data ?? []} />
             <Messages key={seq} seq={found.changedSeq} own={address} />
             <Panel title="Statechart">
               <Statechart
@@ -54,18 +54,22 @@ export function ActorPage({ address }: { readonly address: string }) {
 }
 
 /**
- * What the actor did of late, and what it did around the moment that the page shows, the newest first. Of an actor that
- * has been still for long the latest records tell nothing: then the one counts that changed it last.
+ * Returns the actor's recent events and those around the displayed record, newest first. For an actor that has long
+ * been idle, it uses the record that last changed the actor.
  */
 function useEvents(path: string, changedSeq: number | undefined): Resource<readonly EventView[]> {
   const { seq = changedSeq } = useMoment()
-  const late = useList<EventView>(path, { isOfAllTimes: true, read: readBack(EVENTS_MAX) }, EVENTS_MAX)
-  const { items = [], next = null } = late.data ?? {}
+  const recent = useList<EventView>(
+    path,
+    { isOfAllTimes: true, read: readNewestFirst(EVENTS_MAX) },
+    EVENTS_MAX,
+  )
+  const { items = [], next = null } = recent.data ?? {}
   const last = items.at(-1)
   const isOlder = seq !== undefined && next !== null && (last === undefined || seq < seqOf(last.id))
   const then = useResource<Page<EventView>>(isOlder ? `${path}?limit=${EVENTS_MAX}&at=${seq}` : undefined, {
     isAtItsOwnTime: true,
-    read: readBack(EVENTS_MAX),
+    read: readNewestFirst(EVENTS_MAX),
   })
-  return { ...late, data: late.data && [...items, ...(then.data?.items ?? [])] }
+  return { ...recent, data: recent.data && [...items, ...(then.data?.items ?? [])] }
 }

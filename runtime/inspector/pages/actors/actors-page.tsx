@@ -2,12 +2,12 @@ import { explainKind } from '../../../../actors/vocabulary/address.ts'
 import type { ActorView } from '../../../core/contract/actor-views.ts'
 import type { RecordsView, RecordView } from '../../../core/contract/record-views.ts'
 import { useAll } from '../../app/list.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { momentOf, useMoment } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { addressHref, clockTime } from '../../parts/words.ts'
+import { addressHref, clockTime } from '../../parts/format-text.ts'
 import { Messages } from './messages.tsx'
 
 const KINDS = [
@@ -28,7 +28,7 @@ const KINDS = [
   'cluster',
 ]
 
-/** Records that are offered to be played. */
+/** Number of records offered for playback. */
 const RECORDS_MAX = 100
 
 export function ActorsPage() {
@@ -38,14 +38,16 @@ export function ActorsPage() {
   return (
     <>
       <Heading title="Actors" />
-      <LateRecords />
+      <RecentRecords />
       <h2>By kind</h2>
       <p class="fields">
         <label>
           Kind{' '}
           <select
             value={kind}
-            onChange={event => go(withQuery(route, { kind: event.currentTarget.value }), { replace: true })}
+            onChange={event =>
+              navigate(withQuery(route, { kind: event.currentTarget.value }), { replace: true })
+            }
           >
             {[...new Set([...KINDS, kind])].map(one => (
               <option key={one} value={one}>
@@ -77,8 +79,10 @@ export function ActorsPage() {
   )
 }
 
-/** The record `?record=` is played; without that, the last one with an event, since most others are reports of nodes. */
-function LateRecords() {
+/**
+ * Plays the record in `?record=`. Defaults to the latest record with an event, because most others are node reports.
+ */
+function RecentRecords() {
   const route = useRoute()
   const { seq } = useMoment()
   const chosen = momentOf(route.query.get('record')).seq
@@ -88,14 +92,16 @@ function LateRecords() {
   })
   const records = (data?.items ?? []).filter(one => one.seq <= (seq ?? Infinity)).toReversed()
   const shown = chosen ?? seq ?? (records.find(({ events }) => events.length > 0) ?? records[0])?.seq
-  // A reader with rights for a part of the cluster gets no records, and still has the list.
+  // A user with access to only part of the cluster gets no records, but still sees the list.
   if (shown === undefined) return null
   const choice = (
     <label class="record-choice">
       Record{' '}
       <select
         value={shown}
-        onChange={event => go(withQuery(route, { record: event.currentTarget.value }), { replace: true })}
+        onChange={event =>
+          navigate(withQuery(route, { record: event.currentTarget.value }), { replace: true })
+        }
       >
         {!records.some(one => one.seq === shown) && <option>{shown}</option>}
         {records.map(one => (

@@ -1,34 +1,34 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
-import type { DrawnState } from '../../../core/drawing/chart-drawing.ts'
-import { type GraphNode, LETTER, LINE } from '../../../core/drawing/chart-graph.ts'
-import { Arrowheads, Words } from '../../statechart/chart-picture.tsx'
+import type { DrawnState } from '../../../core/drawing/statechart-drawing.ts'
+import { type GraphNode, CHAR_WIDTH, LINE } from '../../../core/drawing/statechart-graph.ts'
+import { Arrowheads, LabelText } from '../../statechart/statechart-picture.tsx'
 import { keepInView, usePlaced } from '../../statechart/statechart.tsx'
-import { addressHref } from '../../parts/words.ts'
-import type { Party, Telling } from './fold-messages.ts'
+import { addressHref } from '../../parts/format-text.ts'
+import type { Party, MessageStep } from './fold-messages.ts'
 
-/** The sender of what an input asks for itself. */
+/** The sender of the messages that come directly from an input. */
 export const ROUTER = 'router'
 const NAME_LENGTH_MAX = 20
-/** Events that are named on one arrow; the list beside the graph has all. */
+/** Maximum number of event names on one arrow. The list next to the graph has all of them. */
 const EVENTS_NAMED_MAX = 3
 
 interface MessageGraphProps {
   readonly parties: readonly Party[]
-  readonly tellings: readonly Telling[]
-  /** The telling that is under way. */
+  readonly steps: readonly MessageStep[]
+  /** Index of the current step. */
   readonly at: number
   readonly seq: number
   readonly own: string | undefined
 }
 
-/** Actors as boxes, and an arrow where one told another. What is still to come is faint. */
-export function MessageGraph({ parties, tellings, at, seq, own }: MessageGraphProps) {
-  const drawn = usePlaced(useMemo(() => graphOf(parties, tellings), [tellings]))
+/** Draws actors as boxes and messages as arrows. Later steps are dimmed. */
+export function MessageGraph({ parties, steps, at, seq, own }: MessageGraphProps) {
+  const drawn = usePlaced(useMemo(() => graphOf(parties, steps), [steps]))
   const frame = useRef<HTMLDivElement>(null)
   useEffect(() => keepInView(frame.current), [drawn, at])
   if (drawn === 'failed') return <p role="alert">The message graph could not be drawn.</p>
-  const told = tellings.slice(0, at + 1)
-  const now = told.at(-1)
+  const played = steps.slice(0, at + 1)
+  const now = played.at(-1)
   const underWay = drawn?.transitions.find(({ id }) => now && id === arrowId(now))
   return (
     <div class="chart-frame" ref={frame}>
@@ -44,7 +44,7 @@ export function MessageGraph({ parties, tellings, at, seq, own }: MessageGraphPr
         >
           <Arrowheads />
           {drawn.transitions.map(({ id, path }) => (
-            <path key={id} class={told.some(one => arrowId(one) === id) ? 'way usual' : 'way'} d={path} />
+            <path key={id} class={played.some(one => arrowId(one) === id) ? 'way usual' : 'way'} d={path} />
           ))}
           {underWay && <path key={at} class="way raised under-way" d={underWay.path} pathLength={1} />}
           {drawn.states.map(box => (
@@ -55,8 +55,8 @@ export function MessageGraph({ parties, tellings, at, seq, own }: MessageGraphPr
                 parties.find(({ id }) => id === box.id),
                 seq,
               )}
-              looks={[
-                told.some(({ from, to }) => from.id === box.id || to.id === box.id) && 'usual',
+              classes={[
+                played.some(({ from, to }) => from.id === box.id || to.id === box.id) && 'usual',
                 box.id === now?.from.id && 'near',
                 box.id === now?.to.id && 'lit',
                 box.id === ROUTER && 'any',
@@ -65,7 +65,7 @@ export function MessageGraph({ parties, tellings, at, seq, own }: MessageGraphPr
             />
           ))}
           {drawn.transitions.map(({ id, plates, lines }) => (
-            <Words key={id} plate={plates[0]} lines={lines} isRaised={id === underWay?.id} />
+            <LabelText key={id} plate={plates[0]} lines={lines} isRaised={id === underWay?.id} />
           ))}
         </svg>
       )}
@@ -76,12 +76,12 @@ export function MessageGraph({ parties, tellings, at, seq, own }: MessageGraphPr
 interface BoxProps {
   readonly box: DrawnState
   readonly href: string | undefined
-  readonly looks: readonly (string | false)[]
+  readonly classes: readonly (string | false)[]
 }
 
-function Box({ box: { id, borders, title, notes }, href, looks }: BoxProps) {
+function Box({ box: { id, borders, title, notes }, href, classes }: BoxProps) {
   const shape = (
-    <g class={['state', ...looks].filter(Boolean).join(' ')}>
+    <g class={['state', ...classes].filter(Boolean).join(' ')}>
       <title>{id}</title>
       {borders.map(border => (
         <rect key={border.rx} {...border} />
@@ -89,13 +89,13 @@ function Box({ box: { id, borders, title, notes }, href, looks }: BoxProps) {
       <text class="name" x={title.x} y={title.y}>
         {title.text}
       </text>
-      <Words plate={undefined} lines={notes} />
+      <LabelText plate={undefined} lines={notes} />
     </g>
   )
   return href === undefined ? shape : <a href={href}>{shape}</a>
 }
 
-/** An actor leads to its page as it was after the record, and many lead to the list of their kind. */
+/** A single actor links to its page at this record. A merged party links to the list of its kind. */
 function hrefOf(party: Party | undefined, seq: number): string | undefined {
   if (party === undefined || party.id === ROUTER) return undefined
   return party.addresses.length > 1
@@ -103,16 +103,16 @@ function hrefOf(party: Party | undefined, seq: number): string | undefined {
     : `${addressHref(party.id)}?at=${seq}`
 }
 
-function arrowId({ from, to }: Telling): string {
+function arrowId({ from, to }: MessageStep): string {
   return `${from.id}>${to.id}`
 }
 
-function graphOf(parties: readonly Party[], tellings: readonly Telling[]): GraphNode {
-  const edges = [...new Map(tellings.map(one => [arrowId(one), one]))].map(([id, { from, to }]) => {
-    const events = [...new Set(tellings.filter(one => arrowId(one) === id).map(({ event }) => event))]
+function graphOf(parties: readonly Party[], steps: readonly MessageStep[]): GraphNode {
+  const edges = [...new Map(steps.map(one => [arrowId(one), one]))].map(([id, { from, to }]) => {
+    const events = [...new Set(steps.filter(one => arrowId(one) === id).map(({ event }) => event))]
     const lines = events.length > EVENTS_NAMED_MAX ? [...events.slice(0, EVENTS_NAMED_MAX - 1), '…'] : events
-    // Names of events are in capitals, which are wider.
-    const width = Math.max(...lines.map(line => line.length)) * LETTER * 1.2 + 8
+    // Event names are in capitals, which are wider.
+    const width = Math.max(...lines.map(line => line.length)) * CHAR_WIDTH * 1.2 + 8
     const label = {
       text: lines.join('\n'),
       width,
@@ -124,7 +124,7 @@ function graphOf(parties: readonly Party[], tellings: readonly Telling[]): Graph
   const layoutOptions = {
     'elk.algorithm': 'layered',
     'elk.direction': 'DOWN',
-    // Parties are in the order in which they were first told something: only answers point up.
+    // Parties are ordered by their first message, so only replies point up.
     'elk.layered.cycleBreaking.strategy': 'MODEL_ORDER',
     'elk.layered.nodePlacement.strategy': 'NETWORK_SIMPLEX',
     'elk.layered.spacing.nodeNodeBetweenLayers': '18',
@@ -137,10 +137,10 @@ function boxOf({ id, kind, addresses }: Party): GraphNode {
   const isMany = addresses.length > 1
   const text = id === ROUTER ? 'input' : isMany ? `${addresses.length} × ${kind}` : kind
   const name = isMany ? '' : id.slice(kind.length + 1)
-  // Names of one kind differ at their ends.
+  // Truncate the start, because names of one kind differ at the end.
   const note = name.length > NAME_LENGTH_MAX ? `…${name.slice(1 - NAME_LENGTH_MAX)}` : name
   const notes = note === '' ? [] : [note]
-  const width = Math.max(96, text.length * LETTER * 1.25 + 24, note.length * LETTER * 1.1 + 16)
+  const width = Math.max(96, text.length * CHAR_WIDTH * 1.25 + 24, note.length * CHAR_WIDTH * 1.1 + 16)
   const height = 34 + notes.length * LINE
   return { id, notes, width, height, labels: [{ text, width, height: LINE }], ...(isMany && { mark: 'end' }) }
 }

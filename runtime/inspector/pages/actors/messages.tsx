@@ -5,20 +5,20 @@ import { StepList, Stepper } from '../../statechart/stepper.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Time } from '../../parts/time.tsx'
-import { plural } from '../../parts/words.ts'
-import { foldMessages, type Party, type Telling } from './fold-messages.ts'
+import { plural } from '../../parts/format-text.ts'
+import { foldMessages, type Party, type MessageStep } from './fold-messages.ts'
 import { MessageGraph, ROUTER } from './message-graph.tsx'
 
 interface MessagesProps {
   readonly seq: number
-  /** The actor that the page is about. */
+  /** The actor whose page this is. */
   readonly own?: string
   readonly aside?: ComponentChildren
 }
 
-/** Who told whom while a record was folded, one message after the other. */
+/** Steps through the messages that actors exchanged while a record was folded. */
 export function Messages({ seq, own, aside }: MessagesProps) {
-  // A busy actor must not take away the record that somebody is stepping through.
+  // Pin the record that the user is stepping through, so that a busy actor does not replace it.
   const [held, setHeld] = useState<{ readonly seq: number; readonly at: number }>()
   const shown = held?.seq ?? seq
   const record = useResource<RecordDetailView>(`/records/${shown}`, { isAtItsOwnTime: true })
@@ -31,23 +31,23 @@ export function Messages({ seq, own, aside }: MessagesProps) {
     <Panel title="Messages" aside={newer || aside}>
       <Loaded of={record}>
         {found => (
-          <Played record={found} own={own} at={held?.at ?? 0} onStep={at => setHeld({ seq: shown, at })} />
+          <Playback record={found} own={own} at={held?.at ?? 0} onStep={at => setHeld({ seq: shown, at })} />
         )}
       </Loaded>
     </Panel>
   )
 }
 
-interface PlayedProps {
+interface PlaybackProps {
   readonly record: RecordDetailView
   readonly own: string | undefined
   readonly at: number
   readonly onStep: (at: number) => void
 }
 
-function Played({ record, own, at, onStep }: PlayedProps) {
+function Playback({ record, own, at, onStep }: PlaybackProps) {
   const { seq, messages, moreMessages, inputs } = record
-  const { parties, tellings } = useMemo(() => foldMessages(messages, own), [messages, own])
+  const { parties, steps } = useMemo(() => foldMessages(messages, own), [messages, own])
   const causes = [...new Set(inputs.map(({ route, by }) => `${route} from ${by}`))]
   const head = (
     <p>
@@ -62,22 +62,22 @@ function Played({ record, own, at, onStep }: PlayedProps) {
       </span>
     </p>
   )
-  if (tellings.length === 0) return head
+  if (steps.length === 0) return head
   return (
     <div class="chart-desk">
       <div class="chart-stage">
-        <MessageGraph parties={parties} tellings={tellings} at={at} seq={seq} own={own} />
+        <MessageGraph parties={parties} steps={steps} at={at} seq={seq} own={own} />
       </div>
       <div class="chart-side">
         {head}
-        <Stepper noun="step" count={tellings.length} at={at} onStep={onStep} />
-        <StepList label="messages" lines={tellings.map(lineOf)} at={at} onStep={onStep} />
+        <Stepper noun="step" count={steps.length} at={at} onStep={onStep} />
+        <StepList label="messages" lines={steps.map(lineOf)} at={at} onStep={onStep} />
       </div>
     </div>
   )
 }
 
-function lineOf({ from, to, event, count }: Telling): string {
+function lineOf({ from, to, event, count }: MessageStep): string {
   return `${nameOf(from)} → ${nameOf(to)}: ${event}${count > 1 ? `, ${count} times` : ''}`
 }
 

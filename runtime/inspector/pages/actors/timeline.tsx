@@ -1,18 +1,18 @@
 import type { EventView } from '../../../core/contract/views.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { useMoment } from '../../data/moment.ts'
-import { clockTime, seqOf } from '../../parts/words.ts'
+import { clockTime, seqOf } from '../../parts/format-text.ts'
 
-/** Events that are listed below the line, around the one that the page shows. */
+/** Number of events listed around the displayed one. */
 const LISTED = 30
 
 interface TimelineProps {
   readonly events: readonly EventView[]
-  /** The record that changed the actor last, as the page shows it. */
+  /** The record that last changed the actor, as of the page's point in time. */
   readonly changedSeq: number | undefined
 }
 
-/** What the actor did, on a line. The cursor chooses the record that the whole page shows. */
+/** Shows an actor's events on a slider. The slider selects the record that the whole page shows. */
 export function Timeline({ events, changedSeq }: TimelineProps) {
   const route = useRoute()
   const { seq } = useMoment()
@@ -39,7 +39,7 @@ export function Timeline({ events, changedSeq }: TimelineProps) {
           value={chosen}
           aria-label="Journal record to view"
           aria-valuetext={seq === undefined ? 'now' : `record ${seq}`}
-          onInput={event => go(at(records[Number(event.currentTarget.value)]), { replace: true })}
+          onInput={event => navigate(at(records[Number(event.currentTarget.value)]), { replace: true })}
         />
       )}
       <p class="fields">

@@ -7,9 +7,9 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, LongTable, Table } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { commitText } from '../../parts/words.ts'
+import { commitText } from '../../parts/format-text.ts'
 
-/** Servers tell of their applications without an event in the journal. */
+/** Always poll, because application reports produce no journal event. */
 const ALWAYS = { isMoving: () => true } as const
 
 const columns: readonly Column<AppView>[] = [
@@ -22,7 +22,7 @@ const columns: readonly Column<AppView>[] = [
   { title: 'Reason', cell: ({ reason }) => reason },
 ]
 
-/** Applications from Git on all servers. */
+/** Lists the applications from Git on all nodes. */
 export function AppsPage() {
   return (
     <>
@@ -53,7 +53,7 @@ function AppsList() {
   )
 }
 
-/** One application on one server, by `NODE/APP`. */
+/** Shows one application, named `NODE/APP`. */
 export function AppPage({ name }: { readonly name: string }) {
   return (
     <>

@@ -1,22 +1,22 @@
 import { useState } from 'preact/hooks'
 import type { AuditView, Page } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
-import { readBack } from '../../data/read-back.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { readNewestFirst } from '../../data/read-newest-first.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Age } from '../../parts/time.tsx'
-import { addressHref, capital, localText } from '../../parts/words.ts'
+import { addressHref, capital, localText } from '../../parts/format-text.ts'
 
 const FILTERS = { actor: 'key/admin', resource: 'group/payments-prod', action: 'apply' } as const
 const TIMES = ['from', 'to'] as const
-/** Where an older page begins, as the page before it said. */
+/** Query parameter with the cursor of an older page. */
 const CURSOR = 'cursor'
 const ENTRIES_MAX = 100
 
-/** Who did what, refusals too. */
+/** The audit log, including denied requests. */
 export function AuditPage() {
   const route = useRoute()
   const { query } = route
@@ -27,11 +27,11 @@ export function AuditPage() {
   const path = given.length === 0 ? '/audit' : `/audit?${given.join('&')}`
   const audit = useList<AuditView>(
     path,
-    { read: readBack(ENTRIES_MAX), isAtItsOwnTime: query.has(CURSOR) },
+    { read: readNewestFirst(ENTRIES_MAX), isAtItsOwnTime: query.has(CURSOR) },
     ENTRIES_MAX,
   )
   const choose = (name: string, value: string | null): void =>
-    go(withQuery(route, { [name]: value, [CURSOR]: null }), { replace: true })
+    navigate(withQuery(route, { [name]: value, [CURSOR]: null }), { replace: true })
   return (
     <>
       <Heading
@@ -103,14 +103,14 @@ function Entries({ items, next }: Page<AuditView>) {
 
 interface TimeFieldProps {
   readonly label: string
-  /** ISO 8601, as the API has it; null for none. */
+  /** ISO 8601, as in the API. Null if unset. */
   readonly value: string | null
   readonly choose: (value: string | null) => void
 }
 
-/** A moment as people know it here; the address and the API have it in UTC, so that a link means the same elsewhere. */
+/** Edits a time in the local zone. The URL and the API use UTC, so that a link means the same everywhere. */
 function TimeField({ label, value, choose }: TimeFieldProps) {
-  // While a year is typed, each of its digits makes a whole time: it counts when the field is left, or with Enter.
+  // Each typed digit of a year forms a valid time, so commit the value only on blur or Enter.
   const [typed, setTyped] = useState<string>()
   const finish = (): void => {
     if (typed === undefined) return

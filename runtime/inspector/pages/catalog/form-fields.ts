@@ -3,7 +3,7 @@ import { valueOf } from '../config/typed-value.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** One field of an offer's form. Whether its value fits is for central to say. */
+/** One field of an offer's form. Central validates its value. */
 export interface Field {
   readonly name: string
   readonly title: string
@@ -11,14 +11,14 @@ export interface Field {
   readonly kind: 'choice' | 'text' | 'number' | 'JSON' | 'reference'
   readonly choices: readonly unknown[]
   readonly isRequired: boolean
-  /** What central fills in when the field is left empty. */
+  /** The default that central uses if the field is empty. */
   readonly fallback: unknown
 }
 
-/** Keywords of a form that allow no fields but those of `properties`. */
+/** Schema keywords that allow no fields other than those in `properties`. */
 const PLAIN = new Set(['$schema', '$defs', 'type', 'title', 'description', 'properties', 'required'])
 
-/** `chosen`: what a deployment has already. A value that the field could not show is edited as JSON. */
+/** `chosen` holds a deployment's current values. A value that the field cannot display is edited as JSON. */
 export function fieldsOf(form: Json, chosen: Json): readonly Field[] {
   const required = Array.isArray(form['required']) ? form['required'] : []
   return Object.entries(mapOf(form['properties'])).map(([name, given]) => {
@@ -46,7 +46,7 @@ function kindOf(type: unknown, choices: readonly unknown[], value: unknown): Fie
   return type === 'string' && (isNew || (typeof value === 'string' && /^.+$/.test(value))) ? 'text' : 'JSON'
 }
 
-/** `PATH#OUTPUT`, where the whole value is a reference. */
+/** Returns `PATH#OUTPUT` if the whole value is a reference. */
 export function referredIn(value: unknown): string | undefined {
   return isReference(value) ? textIn(value[OUTPUT_KEY]) : undefined
 }
@@ -55,22 +55,22 @@ export function referenceTo(text: string): Json {
   return { [OUTPUT_KEY]: text }
 }
 
-/** What is chosen beside the fields; undefined where there is nothing, and the form has no room for it. */
-export function furtherOf(form: Json, chosen: Json): Json | undefined {
+/** Returns the values that have no field. Undefined if there are none and the form allows none. */
+export function extraValuesOf(form: Json, chosen: Json): Json | undefined {
   const known = mapOf(form['properties'])
   const further = Object.entries(chosen).filter(([name]) => !Object.hasOwn(known, name))
   const isOpen = Object.entries(form).some(([word, value]) => !PLAIN.has(word) && value !== false)
   return isOpen || further.length > 0 ? Object.fromEntries(further) : undefined
 }
 
-/** What stands in a field for a value; empty for none. */
+/** Returns a field's text for a value, or an empty string for no value. */
 export function textOf({ kind }: Field, value: unknown): string {
   if (value === undefined) return ''
   if (kind === 'reference') return referredIn(value) ?? ''
   return kind === 'text' && typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** The value of what is typed, or what is wrong with it. An empty field has none. */
+/** Parses a field's text into a value or an error. An empty field has no value. */
 export function readField({ kind }: Field, text: string): ReturnType<typeof valueOf> {
   if (kind === 'text' ? text === '' : text.trim() === '') return { value: undefined }
   if (kind === 'reference') return { value: referenceTo(text.trim()) }

@@ -2,10 +2,10 @@ import type { ComponentChildren } from 'preact'
 import { useId } from 'preact/hooks'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
-import { valueText } from '../../parts/words.ts'
+import { valueText } from '../../parts/format-text.ts'
 import { type Field, textOf } from './form-fields.ts'
 
-interface Tied {
+interface AriaProps {
   readonly id: string
   readonly 'aria-describedby': string
   readonly 'aria-invalid': boolean
@@ -16,13 +16,13 @@ interface LabelledProps {
   readonly title: string
   readonly about?: ComponentChildren
   readonly isRequired?: boolean
-  /** Stands beside the name. */
+  /** Shown next to the label. */
   readonly aside?: ComponentChildren
   readonly faults: readonly string[]
-  readonly children: (tied: Tied) => ComponentChildren
+  readonly children: (aria: AriaProps) => ComponentChildren
 }
 
-/** A control with its name, its explanation and what is wrong with it, tied together for screen readers. */
+/** A control with its label, description and errors, linked by ARIA attributes. */
 export function Labelled({ title, about, isRequired = false, aside, faults, children }: LabelledProps) {
   const id = useId()
   return (
@@ -54,7 +54,7 @@ interface FieldInputProps {
   readonly text: string
   readonly faults: readonly string[]
   readonly edit: (text: string) => void
-  /** Turns it into a field for a reference, or back. Left out where it takes none. */
+  /** Switches between a value and a reference. Omitted if the field accepts no reference. */
   readonly refer?: (isReferring: boolean) => void
 }
 
@@ -84,19 +84,19 @@ export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps
   const typed = { value: text, placeholder, onInput, autocomplete: 'off', spellcheck: false }
   return (
     <Labelled {...{ title, about, isRequired, aside, faults }}>
-      {tied => {
-        if (kind === 'JSON') return <textarea {...tied} {...typed} rows={3} />
+      {aria => {
+        if (kind === 'JSON') return <textarea {...aria} {...typed} rows={3} />
         if (kind !== 'choice')
           return (
             <input
-              {...tied}
+              {...aria}
               {...typed}
               autocapitalize="off"
               class={kind === 'number' ? 'short' : undefined}
             />
           )
         return (
-          <select {...tied} value={text} onInput={onInput}>
+          <select {...aria} value={text} onInput={onInput}>
             <option value="">{placeholder ?? 'not set'}</option>
             {choices.map(choice => (
               <option key={textOf(field, choice)} value={textOf(field, choice)}>

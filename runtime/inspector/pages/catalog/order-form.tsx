@@ -3,31 +3,39 @@ import type { DeploymentView, OfferView } from '../../../core/contract/deploymen
 import type { Problem } from '../../data/api.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
-import { type Field, fieldsOf, furtherOf, referenceTo } from './form-fields.ts'
+import { type Field, fieldsOf, extraValuesOf, referenceTo } from './form-fields.ts'
 import { FieldInput, GroupsInput, Labelled } from './inputs.tsx'
 import { OrderReview } from './order-review.tsx'
-import { type Draft, draftOf, FURTHER, orderCommand, orderOf, placeOf, pointerTo } from './order.ts'
+import {
+  type Draft,
+  draftOf,
+  VALUES_POINTER,
+  orderCommand,
+  orderOf,
+  fieldPointerOf,
+  pointerTo,
+} from './order.ts'
 
 const PATH = '/metadata/path'
 const GROUPS = '/spec/for'
 const PREFIX = '/spec/prefix'
-/** What the fields of the order itself have in common. */
+/** Shared defaults for the built-in fields, which are not part of the offer's form. */
 const OWN = { name: '', kind: 'text', choices: [], isRequired: false, fallback: undefined } as const
 
 interface OrderFormProps {
   readonly offer: OfferView
-  /** The deployment that is changed, as it was when the form was opened. */
+  /** The deployment being edited, as it was when the form opened. */
   readonly before?: DeploymentView
 }
 
-/** The form of an offer: empty for a new order, filled in for a change. */
+/** An offer's form: empty for a new deployment, and prefilled for an update. */
 export function OrderForm({ offer: newest, before }: OrderFormProps) {
-  // A field must not turn into another one while somebody types.
+  // Freeze the offer, so that fields do not change while the user types.
   const [offer] = useState(newest)
-  // What a field holds at first says which kind of field it is.
+  // A field's initial value determines its kind.
   const [samples, setSamples] = useState<Readonly<Record<string, unknown>>>(before?.with ?? {})
   const fields = fieldsOf(offer.form, samples)
-  const further = furtherOf(offer.form, before?.with ?? {})
+  const further = extraValuesOf(offer.form, before?.with ?? {})
   const [first] = useState(() => draftOf(offer.form, fields, before))
   const [draft, setDraft] = useState(first)
   const [refusal, setRefusal] = useState<Problem>()
@@ -40,14 +48,14 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
   const command = isReadable ? orderCommand(order, fields, before) : undefined
   const places = [
     ...fields.map(({ name }) => pointerTo(name)),
-    ...(further === undefined ? [] : [FURTHER]),
+    ...(further === undefined ? [] : [VALUES_POINTER]),
     ...(before === undefined ? [PATH] : []),
     GROUPS,
     PREFIX,
   ]
   const faults = [...unreadable, ...(refusal?.faults ?? [])]
   const faultsAt = (place: string): readonly string[] =>
-    faults.filter(fault => placeOf(fault, places) === place).map(({ message }) => message)
+    faults.filter(fault => fieldPointerOf(fault, places) === place).map(({ message }) => message)
   const change = (part: Partial<Draft>): void => setDraft(now => ({ ...now, ...part }))
   const refer = (name: string, isReferring: boolean): void => {
     setSamples({ ...samples, [name]: isReferring ? referenceTo('') : undefined })
@@ -123,7 +131,7 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, re
             about: 'An object with the values that have no field above.',
           }}
           text={draft.further}
-          faults={faultsAt(FURTHER)}
+          faults={faultsAt(VALUES_POINTER)}
           edit={further => change({ further })}
         />
       )}
@@ -147,9 +155,9 @@ type VersionInputProps = Pick<InputsProps, 'offer' | 'draft' | 'change'> & { rea
 function VersionInput({ offer, before, draft, change }: VersionInputProps) {
   return (
     <Labelled title="Offer version" faults={[]} about={`The fields below are from version ${offer.version}.`}>
-      {tied => (
+      {aria => (
         <select
-          {...tied}
+          {...aria}
           value={draft.version}
           onInput={event => change({ version: Number(event.currentTarget.value) })}
         >
@@ -161,9 +169,9 @@ function VersionInput({ offer, before, draft, change }: VersionInputProps) {
   )
 }
 
-/** What stands at its field is not said twice. */
+/** Omits errors that are already shown at their field. */
 function Refusal({ problem, places }: { readonly problem: Problem; readonly places: readonly string[] }) {
-  const others = problem.faults.filter(fault => placeOf(fault, places) === undefined)
+  const others = problem.faults.filter(fault => fieldPointerOf(fault, places) === undefined)
   const isAtFields = others.length < problem.faults.length
   const message = isAtFields
     ? 'Central rejected this deployment. Correct the marked fields.'

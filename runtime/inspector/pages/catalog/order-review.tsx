@@ -4,17 +4,20 @@ import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { DiffView } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
-import { go } from '../../app/route.ts'
+import { navigate } from '../../app/route.ts'
 import { getJson, Problem, problemOf, send } from '../../data/api.ts'
 import { createStore } from '../../data/store.ts'
-import { Action, Copyable, useHindrance } from '../../parts/action.tsx'
+import { Action, Copyable, useBlocker } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { deploymentHref, namesText } from '../../parts/words.ts'
+import { deploymentHref, namesText } from '../../parts/format-text.ts'
 import { EnginePlan } from '../deployments/engine-plan.tsx'
 import type { Order } from './order.ts'
 import { QuotasAt } from './quotas.tsx'
 
-/** The job of the last order from this page. Its warnings come with the answer alone, and the next page shows them. */
+/**
+ * The job of the last deployment submitted from this page. Only the response has its warnings, and the next page shows
+ * them.
+ */
 export const lastOrdered = createStore<JobView | undefined>(undefined)
 
 interface OrderReviewProps {
@@ -23,29 +26,29 @@ interface OrderReviewProps {
   readonly before: DeploymentView | undefined
   readonly isReadable: boolean
   readonly refuse: (problem: Problem | undefined) => void
-  /** What central said against the order. */
+  /** Central's errors for the deployment. */
   readonly children: ComponentChildren
 }
 
-/** The plan of an order, the button that sends it, and the same order for a shell and for Git. */
+/** Shows a deployment's plan, the deploy button, and the equivalent CLI command and manifest. */
 export function OrderReview({ order, command, before, isReadable, refuse, children }: OrderReviewProps) {
   const { path } = order.metadata
   const { uses, for: groups = [] } = order.spec
-  // Of those at a path or below it, the one at the path comes first.
+  // In the list of deployments at or below a path, an exact match comes first.
   const first = useList<DeploymentView>(`/deployments?below=${encodeURIComponent(path || '/')}`, {}, 1)
-  const there = first.data?.items.find(one => one.path === path)
+  const existing = first.data?.items.find(one => one.path === path)
   const [agreed, setAgreed] = useState(before)
-  const isOther = there !== undefined && there.updatedAt !== agreed?.updatedAt
+  const isOther = existing !== undefined && existing.updatedAt !== agreed?.updatedAt
   const incomplete = path === '' ? 'the path is empty' : isReadable ? undefined : 'a field is invalid'
   const taken =
     before === undefined ? `${path} already exists` : 'the deployment changed while you were editing'
   const preview = usePreview(order, refuse)
-  const noPlan = useHindrance(incomplete)
+  const noPlan = useBlocker(incomplete)
   const place = async (): Promise<void> => {
     try {
-      await refuseUnseen(path, agreed)
+      await refuseConcurrentChange(path, agreed)
       lastOrdered.set(await send<JobView>('POST', '/apply', { body: order }))
-      go(deploymentHref(path))
+      navigate(deploymentHref(path))
       window.scrollTo(0, 0)
     } catch (thrown) {
       refuse(problemOf(thrown))
@@ -53,17 +56,17 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
   }
   return (
     <section aria-label="Review and deploy">
-      {isOther && <InTheWay there={there} agree={before && (() => setAgreed(there))} />}
+      {isOther && <ConflictNotice existing={existing} agree={before && (() => setAgreed(existing))} />}
       {before === undefined && <QuotasAt {...{ path, uses }} />}
       {children}
       <div class="actions">
         <button
           type="button"
-          aria-disabled={noPlan !== undefined || preview.isAsking}
+          aria-disabled={noPlan !== undefined || preview.isLoading}
           title={noPlan}
           onClick={() =>
             noPlan === undefined
-              ? preview.ask()
+              ? preview.requestPlan()
               : refuse(new Problem(0, { title: `Cannot create a plan: ${noPlan}.` }))
           }
         >
@@ -79,7 +82,7 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
         />
       </div>
       <div role="status">
-        {preview.isAsking && <p class="quiet">Planning…</p>}
+        {preview.isLoading && <p class="quiet">Planning…</p>}
         {preview.diff !== undefined && <Preview diff={preview.diff} isChange={before !== undefined} />}
       </div>
       {command !== undefined && (
@@ -105,25 +108,26 @@ function DeployEffect({ groups }: { readonly groups: readonly string[] }) {
   )
 }
 
-interface InTheWayProps {
-  readonly there: DeploymentView
-  /** Left out for a new order, which never takes the place of another. */
+interface ConflictNoticeProps {
+  readonly existing: DeploymentView
+  /** Omitted for a new deployment, which never overwrites another. */
   readonly agree: (() => void) | undefined
 }
 
-function InTheWay({ there, agree }: InTheWayProps) {
+function ConflictNotice({ existing, agree }: ConflictNoticeProps) {
   if (agree === undefined)
     return (
       <p class="note warn" role="status">
-        {there.by} has already deployed {there.uses} at {there.path}. Choose another path, or{' '}
-        <a href={`${deploymentHref(there.path)}?change=1`}>edit that deployment</a>.
+        {existing.by} has already deployed {existing.uses} at {existing.path}. Choose another path, or{' '}
+        <a href={`${deploymentHref(existing.path)}?change=1`}>edit that deployment</a>.
       </p>
     )
   return (
     <div class="note warn" role="status">
       <p>
-        While you were editing, {there.by} changed the inputs to <code>{JSON.stringify(there.with)}</code>{' '}
-        (groups: {namesText(there.for) || 'none'}). Your edit would overwrite that change.
+        While you were editing, {existing.by} changed the inputs to{' '}
+        <code>{JSON.stringify(existing.with)}</code> (groups: {namesText(existing.for) || 'none'}). Your edit
+        would overwrite that change.
       </p>
       <button type="button" onClick={agree}>
         Overwrite
@@ -132,10 +136,10 @@ function InTheWay({ there, agree }: InTheWayProps) {
   )
 }
 
-/** What the page shows may be seconds old. */
-async function refuseUnseen(path: string, agreed: DeploymentView | undefined): Promise<void> {
+/** Re-checks for a concurrent change, because the page may be seconds old. */
+async function refuseConcurrentChange(path: string, agreed: DeploymentView | undefined): Promise<void> {
   const now = await getJson<DeploymentView>(deploymentHref(path)).catch((thrown: unknown) => {
-    // A path that is none is refused by the order itself, at its field.
+    // The apply itself rejects an invalid path, with an error at that field.
     if (thrown instanceof Problem && (thrown.status === 404 || thrown.status === 400)) return undefined
     throw thrown
   })
@@ -145,25 +149,25 @@ async function refuseUnseen(path: string, agreed: DeploymentView | undefined): P
     })
 }
 
-/** A plan is shown only beside the order that it was made for. */
+/** A plan is shown only for the exact manifest that it was created for. */
 function usePreview(order: Order, refuse: OrderReviewProps['refuse']) {
   const of = JSON.stringify(order)
-  const [asked, setAsked] = useState<{ readonly of: string; readonly diff?: DiffView }>()
-  const isAsking = asked?.of === of && asked.diff === undefined
-  const ask = async (): Promise<void> => {
-    if (isAsking) return
-    const question = { of }
-    setAsked(question)
+  const [requested, setRequested] = useState<{ readonly of: string; readonly diff?: DiffView }>()
+  const isLoading = requested?.of === of && requested.diff === undefined
+  const requestPlan = async (): Promise<void> => {
+    if (isLoading) return
+    const request = { of }
+    setRequested(request)
     refuse(undefined)
     try {
       const diff = await send<DiffView>('POST', '/diff', { body: order })
-      setAsked(now => (now === question ? { of, diff } : now))
+      setRequested(now => (now === request ? { of, diff } : now))
     } catch (thrown) {
-      setAsked(now => (now === question ? undefined : now))
+      setRequested(now => (now === request ? undefined : now))
       refuse(problemOf(thrown))
     }
   }
-  return { ask, isAsking, diff: asked?.of === of ? asked.diff : undefined }
+  return { requestPlan, isLoading, diff: requested?.of === of ? requested.diff : undefined }
 }
 
 function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChange: boolean }) {
@@ -195,7 +199,7 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
 
 function AsYaml({ order }: { readonly order: Order }) {
   const [yaml, setYaml] = useState<{ stringify(value: unknown): string }>()
-  // Loaded here, since no other page needs its 30 kB. Until then it is JSON, which is YAML too.
+  // Load the 30 kB YAML library lazily. Until then, show JSON, which is also valid YAML.
   useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
   return (
     <>

@@ -12,7 +12,7 @@ const properties = {
 }
 const VALUES = ['16', 16, 0, '', ' ', 'two\nlines', false, null, [1], { a: 'b' }, { $output: '/net#id' }]
 
-test('a form that is filled in and left alone orders what was ordered, whatever its fields are by now', t => {
+test("an unedited prefilled form reproduces the deployment, even if the form's fields have changed", t => {
   for (const name of [...Object.keys(properties), 'dropped'])
     for (const value of VALUES) {
       const kept = { version: 3, with: { [name]: value }, for: ['shop'], share: ['devs'], prefix: 'db-' }
@@ -31,7 +31,7 @@ test('a form that is filled in and left alone orders what was ordered, whatever 
     }
 })
 
-test('a command is shown only where it orders the same, and takes away what the form took away', t => {
+test('a command is shown only if it is equivalent, and it clears the fields that the form cleared', t => {
   const before = {
     path: '/db',
     with: {},

@@ -1,33 +1,37 @@
-import { type DeploymentView, isAsOrdered, type OfferView } from '../../../core/contract/deployment-views.ts'
+import {
+  type DeploymentView,
+  isInDesiredState,
+  type OfferView,
+} from '../../../core/contract/deployment-views.ts'
 import type { Fault } from '../../data/api.ts'
-import { isInexact, isPlainKey, isReadOtherwise, isShort, quoted } from '../config/change-commands.ts'
-import { type Field, furtherOf, isMap, readField, referredIn, textOf } from './form-fields.ts'
+import { isInexact, isPlainKey, isParsedByCli, isShort, quoted } from '../config/change-commands.ts'
+import { type Field, extraValuesOf, isMap, readField, referredIn, textOf } from './form-fields.ts'
 
-/** What stands in the form of an order. */
+/** The contents of a deployment form. */
 export interface Draft {
   readonly path: string
-  /** By the name of the field. */
+  /** Keyed by field name. */
   readonly texts: ReadonlyMap<string, string>
-  /** A JSON object of values that have no field. */
+  /** A JSON object of the values that have no field. */
   readonly further: string
   readonly groups: readonly string[]
   readonly prefix: string
-  /** Of the offer; left out for a new order, which gets the newest. */
+  /** The offer version. Omitted for a new deployment, which gets the latest. */
   readonly version?: number
 }
 
 export type Order = ReturnType<typeof orderOf>['order']
 
-export const FURTHER = '/spec/with'
+export const VALUES_POINTER = '/spec/with'
 
 export function pointerTo(name: string): string {
-  return `${FURTHER}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
+  return `${VALUES_POINTER}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
 }
 
-/** An empty form, or one that is filled in with what `before` has. */
+/** Returns an empty draft, or one with the values of `before`. */
 export function draftOf(form: OfferView['form'], fields: readonly Field[], before?: DeploymentView): Draft {
   const chosen = new Map(Object.entries(before?.with ?? {}))
-  const further = furtherOf(form, before?.with ?? {}) ?? {}
+  const further = extraValuesOf(form, before?.with ?? {}) ?? {}
   return {
     path: before?.path ?? '',
     texts: new Map(fields.map(field => [field.name, textOf(field, chosen.get(field.name))])),
@@ -38,7 +42,9 @@ export function draftOf(form: OfferView['form'], fields: readonly Field[], befor
   }
 }
 
-/** The document that a draft stands for, and what of it cannot be read. What has no field stays as in `before`. */
+/**
+ * Converts a draft to a manifest and a list of parse errors. Settings without a field keep their values from `before`.
+ */
 export function orderOf(uses: string, fields: readonly Field[], draft: Draft, before?: DeploymentView) {
   const { path, groups, prefix, version } = draft
   const unreadable: Fault[] = []
@@ -48,13 +54,13 @@ export function orderOf(uses: string, fields: readonly Field[], draft: Draft, be
     return 'wrong' in read || read.value === undefined ? [] : [[field.name, read.value] as const]
   })
   const further = objectIn(draft.further)
-  if (further === undefined) unreadable.push({ pointer: FURTHER, message: 'expected a JSON object' })
+  if (further === undefined) unreadable.push({ pointer: VALUES_POINTER, message: 'expected a JSON object' })
   const chosen = { ...further, ...Object.fromEntries(values) }
   const { labels = {}, share = [], upgrade } = before ?? {}
-  // An order that names no version gets the one that runs, which only a ready deployment is known to show.
+  // A manifest without a version gets the running one. Only a ready deployment is known to show that version.
   const isRunning =
     before !== undefined &&
-    isAsOrdered(before.state) &&
+    isInDesiredState(before.state) &&
     before.held === undefined &&
     version === before.version
   const order = {
@@ -84,8 +90,8 @@ function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {
 }
 
 /**
- * The same order on the command line; undefined where a value would be read as another one there. `konor deploy` keeps
- * the labels, teams, groups and prefix of `before` unless it is given others.
+ * Returns the equivalent CLI command, or undefined if the CLI would parse a value differently. `konor deploy` retains
+ * the labels, teams, groups and prefix of `before` unless they are passed.
  */
 export function orderCommand(
   { metadata, spec }: Order,
@@ -97,7 +103,7 @@ export function orderCommand(
     const { kind, choices = [] } = fields.find(field => field.name === name) ?? {}
     if (!isPlainKey(name) || name.includes('=')) return false
     if (typeof value !== 'string') return !isInexact(value) && !choices.includes(JSON.stringify(value))
-    return kind === 'text' || kind === 'choice' || !isReadOtherwise(value)
+    return kind === 'text' || kind === 'choice' || !isParsedByCli(value)
   }
   if (!entries.every(isExact)) return undefined
   const groups = spec.for?.join(',') ?? ''
@@ -117,10 +123,13 @@ export function orderCommand(
   return isShort(words) ? words.join(' ') : undefined
 }
 
-/** Of the pointers of the form's fields, the one at which a fault stands; undefined for a fault of the whole. */
-export function placeOf({ pointer = '', message }: Fault, places: readonly string[]): string | undefined {
-  // A field that is missing is a fault of the object around it, which names the field.
+/** Returns the pointer of the field that an error belongs to, or undefined for an error in the whole form. */
+export function fieldPointerOf(
+  { pointer = '', message }: Fault,
+  places: readonly string[],
+): string | undefined {
+  // A missing field is reported on its parent object, with the field's name in the message.
   const missing = /^expected the field "(.*)"$/.exec(message)?.[1]
-  const at = pointer === FURTHER && missing !== undefined ? pointerTo(missing) : pointer
+  const at = pointer === VALUES_POINTER && missing !== undefined ? pointerTo(missing) : pointer
   return places.filter(place => `${at}/`.startsWith(`${place}/`)).toSorted((a, b) => b.length - a.length)[0]
 }

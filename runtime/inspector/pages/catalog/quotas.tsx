@@ -35,7 +35,7 @@ const columns: readonly Column<Limit>[] = [
   { title: 'Used', cell: limit => <Used of={limit} /> },
 ]
 
-/** For the catalog: all quotas that the reader may see. */
+/** Lists all quotas that the user may read, for the catalog page. */
 export function Quotas() {
   const { limits, isAll } = useLimits()
   if (limits.length === 0) return null
@@ -57,7 +57,7 @@ function wordsOf({ path, of }: Limit): string {
   return `${path} ${of}`
 }
 
-/** Beside a new order: the quotas that it would count against. Whether it fits is for central to say. */
+/** Lists the quotas that a new deployment would count against. Central enforces them. */
 export function QuotasAt({ path, uses }: { readonly path: string; readonly uses: string }) {
   const limits = useLimits().limits.filter(
     limit => `${path}/`.startsWith(`${limit.path}/`) && [ALL, uses].includes(limit.of),

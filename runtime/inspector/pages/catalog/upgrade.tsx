@@ -1,19 +1,19 @@
 import {
   OPEN_UPGRADE_STATES,
   type UpgradeAction,
-  upgradeTail,
+  upgradeActionPath,
   type UpgradeView,
 } from '../../../core/contract/upgrade-views.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { displayName } from '../../../core/contract/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { deploymentHref, offerHref } from '../../parts/words.ts'
+import { deploymentHref, offerHref } from '../../parts/format-text.ts'
 
 interface Of {
   readonly of: UpgradeView
@@ -33,7 +33,9 @@ const EFFECTS: Readonly<Record<UpgradeAction, (of: UpgradeView) => string>> = {
   undo: ({ version }) => `All deployments that were upgraded to version ${version} roll back. ${GATE}`,
 }
 
-/** The upgrade of an offer's deployments; nothing where none has begun and none is behind. */
+/**
+ * Shows the upgrade of an offer's deployments. Renders nothing if no upgrade has started and no deployment is behind.
+ */
 export function Upgrade({ offer }: { readonly offer: string }) {
   const upgrade = useResource<UpgradeView>(`${offerHref(offer)}/rollout`, {
     isMoving: ({ state, needsPerson }) => OPEN_UPGRADE_STATES.includes(state) && !needsPerson,
@@ -51,7 +53,7 @@ export function Upgrade({ offer }: { readonly offer: string }) {
         {found => (
           <>
             <Summary of={found} />
-            <Steering of={found} />
+            <UpgradeActions of={found} />
             {found.waves.length > 0 && <Waves of={found} />}
             {found.deployments.length > 0 && <Behind of={found} />}
           </>
@@ -74,10 +76,10 @@ function Summary({ of: { state, version, reason, until, counts } }: Of) {
   )
 }
 
-/** Each answer names the upgrade and the wave that were shown: central refuses it when they are others by then. */
-function Steering({ of }: Of) {
+/** Each action names the displayed upgrade and wave. Central rejects it if they have changed since. */
+function UpgradeActions({ of }: Of) {
   const { offer, actions, number, wave, policy } = of
-  const hindrance = useHindranceAt(`upgrade/${offer}`)
+  const blocker = useBlockerAt(`upgrade/${offer}`)
   const unnamed =
     policy === undefined
       ? `the offer has no upgrade policy. Run konor rollout start offer/${offer} --policy NAME`
@@ -90,11 +92,11 @@ function Steering({ of }: Of) {
           verb={verb === 'undo' ? 'roll back' : verb}
           object={`offer/${offer}`}
           isGrave={verb === 'abort' || verb === 'undo'}
-          unless={hindrance ?? unnamed}
+          unless={blocker ?? unnamed}
           command={`konor rollout ${verb} offer/${offer}`}
           effect={EFFECTS[verb](of)}
           act={() =>
-            send('POST', `${offerHref(offer)}/${upgradeTail(verb)}`, {
+            send('POST', `${offerHref(offer)}/${upgradeActionPath(verb)}`, {
               body: { number, ...(verb === 'promote' && { wave }) },
             })
           }

@@ -4,14 +4,14 @@ import test from 'ava'
 import { typedEntries } from '../../../cli/typed-entries.ts'
 import { changeCommands } from './change-commands.ts'
 
-/** What `konor` would get from a shell. */
+/** Returns the arguments that a shell would pass to `konor`. */
 async function wordsOf(command: string): Promise<readonly string[]> {
   const script = `konor() { printf '%s\\0' "$@"; }; ${command}`
   const { stdout } = await promisify(execFile)('sh', ['-c', script])
   return stdout.split('\0').slice(0, -1)
 }
 
-test('the command that the page offers sets what the page shows', async t => {
+test('the suggested command sets the values that the page shows', async t => {
   const changes = [
     { text: "it's $HOME, `x` and\ntwo lines", count: 5, list: [1, 'a b'], none: null, on: false },
     { port: '8080', flag: 'true', file: '@home', version: '1.10', long: 'x'.repeat(300) },
@@ -30,7 +30,7 @@ test('the command that the page offers sets what the page shows', async t => {
   t.deepEqual((await wordsOf(request)).slice(3), ['--remove', 'a key', '--remove', 'b', '--submit'])
 })
 
-test('where one command cannot do it, the page offers none', t => {
+test('suggests no command if a single one cannot make the change', t => {
   const none = [{ port: '8080', count: 5 }, { text: 'x'.repeat(600) }, { id: 2 ** 60 }, { '-a': 1 }]
   for (const set of none) t.deepEqual(changeCommands('/shop', { set, remove: [] }), {})
   t.deepEqual(changeCommands('/shop', { set: { a: 1 }, remove: ['b'] }), {
@@ -38,14 +38,14 @@ test('where one command cannot do it, the page offers none', t => {
   })
 })
 
-test('both commands carry the reason', t => {
+test('both commands include the reason', t => {
   t.deepEqual(changeCommands('/shop', { set: { a: 1 }, remove: [] }, undefined, 'a sale'), {
     apply: "konor config set /shop a=1 --message 'a sale'",
     request: "konor request create /shop a=1 --title 'a sale' --submit",
   })
 })
 
-test('both commands say which version the change starts from', t => {
+test('both commands include the base version', t => {
   t.deepEqual(changeCommands('/shop', { set: { a: 1 }, remove: [] }, 3), {
     apply: 'konor config set /shop a=1 --from 3',
     request: 'konor request create /shop a=1 --from 3 --submit',

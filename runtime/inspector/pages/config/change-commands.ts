@@ -1,4 +1,4 @@
-/** Beyond it nobody reads a command, and a terminal may not take it. */
+/** A longer command is unreadable, and a terminal may not accept it. */
 const LENGTH_MAX = 500
 
 export interface Change {
@@ -7,14 +7,14 @@ export interface Change {
 }
 
 export interface ChangeCommands {
-  /** Left out where one command cannot do the same. */
+  /** Omitted if no single command is equivalent. */
   readonly apply?: string
   readonly request?: string
 }
 
 /**
- * A change of a ConfigSet on the command line, exactly: run in a shell it sets the same values. Where that takes more
- * than one command, or a very long one, there is none: half of a change, or another one, is worse than typing it.
+ * Returns shell commands that make exactly this change to a ConfigSet. Omits a command that would be very long or need
+ * several invocations, because a partial or different change is worse than none.
  */
 export function changeCommands(
   path: string,
@@ -26,12 +26,12 @@ export function changeCommands(
   if (pairs === undefined || [...Object.keys(set), ...remove].some(key => !isPlainKey(key))) return {}
   const removing = remove.map(quoted)
   const start = from === undefined ? [] : [`--from ${from}`]
-  const told = (flag: string): readonly string[] => (why === '' ? [] : [`${flag} ${quoted(why)}`])
+  const reasonFlag = (flag: string): readonly string[] => (why === '' ? [] : [`${flag} ${quoted(why)}`])
   const words = {
-    set: ['konor config set', path, ...pairs, ...start, ...told('--message')],
-    rm: ['konor config rm', path, ...removing, ...start, ...told('--message')],
+    set: ['konor config set', path, ...pairs, ...start, ...reasonFlag('--message')],
+    rm: ['konor config rm', path, ...removing, ...start, ...reasonFlag('--message')],
   }
-  // Both together would be two jobs, and two rollouts.
+  // Using both `set` and `rm` would create two jobs and two rollouts.
   const apply = remove.length === 0 ? words.set : pairs.length === 0 ? words.rm : undefined
   const request = [
     'konor request create',
@@ -39,7 +39,7 @@ export function changeCommands(
     ...pairs,
     ...removing.map(key => `--remove ${key}`),
     ...start,
-    ...told('--title'),
+    ...reasonFlag('--title'),
     '--submit',
   ]
   return {
@@ -48,11 +48,14 @@ export function changeCommands(
   }
 }
 
-/** `KEY=VALUE` for each; `--string` goes for all of them, so numbers and texts that look like some cannot be mixed. */
+/**
+ * Returns a `KEY=VALUE` argument per entry. `--string` applies to all of them, so numbers cannot be mixed with strings
+ * that look like numbers.
+ */
 function pairsOf(set: Change['set']): readonly string[] | undefined {
   const entries = Object.entries(set)
   const texts = entries.filter(([, value]) => typeof value === 'string')
-  const isAsText = texts.some(([, value]) => isReadOtherwise(value as string))
+  const isAsText = texts.some(([, value]) => isParsedByCli(value as string))
   if ((isAsText && texts.length < entries.length) || entries.some(([, value]) => isInexact(value)))
     return undefined
   const pairs = entries.map(([key, value]) =>
@@ -61,8 +64,8 @@ function pairsOf(set: Change['set']): readonly string[] | undefined {
   return isAsText ? ['--string', ...pairs] : pairs
 }
 
-/** The command line takes JSON for what it says, and `@FILE` for the text of a file. */
-export function isReadOtherwise(text: string): boolean {
+/** Whether the CLI would parse this string as JSON or as `@FILE`. */
+export function isParsedByCli(text: string): boolean {
   if (text.startsWith('@')) return true
   try {
     JSON.parse(text)
@@ -72,12 +75,12 @@ export function isReadOtherwise(text: string): boolean {
   }
 }
 
-/** Such a number the command line leaves as text, since it may be an id. */
+/** The CLI keeps such a number as a string, because it may be an ID. */
 export function isInexact(value: unknown): boolean {
   return Number.isInteger(value) && !Number.isSafeInteger(value)
 }
 
-/** With `-` in front the key would be an option, and a backslash behind it would belong to the `=`. */
+/** A leading `-` would make the key an option, and a trailing backslash would escape the `=`. */
 export function isPlainKey(key: string): boolean {
   return !key.startsWith('-') && !key.endsWith('\\')
 }

@@ -1,12 +1,12 @@
 import { Fragment } from 'preact'
 import { useAll } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
-import { useKeptNames } from '../../data/kept.ts'
+import { useStoredDraftNames } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { pathHref } from '../../parts/words.ts'
+import { pathHref } from '../../parts/format-text.ts'
 import { EntryEditor } from './entry-editor.tsx'
 import { History, KeyHistory } from './history.tsx'
 import { draftName } from './use-edits.ts'
@@ -20,7 +20,7 @@ interface SetRow {
 
 export function ConfigListPage() {
   const sets = useAll<SetRow>('/config/')
-  const drafts = useKeptNames()
+  const drafts = useStoredDraftNames()
   return (
     <>
       <Heading

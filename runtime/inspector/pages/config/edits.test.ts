@@ -1,33 +1,33 @@
 import test from 'ava'
-import { begunFrom, changedSince, changesOf, madeOf } from './edits.ts'
+import { rebasedBaseline, changedSince, changesOf, effectiveEdits } from './edits.ts'
 
-test('a secret is changed by what is typed, not by opening its field', t => {
+test('typing changes a secret, but opening its field does not', t => {
   const items = [
     { key: 'token', value: { $sealed: `1.${'k'.repeat(11)}.${'b'.repeat(40)}` } },
     { key: 'name', value: 'shop' },
   ]
   const empty = { type: 'text', text: '' } as const
   const typed = { type: 'text', text: 'another' } as const
-  t.deepEqual(madeOf({ token: empty }, items), {})
-  t.deepEqual(madeOf({ token: typed }, items), { token: typed })
+  t.deepEqual(effectiveEdits({ token: empty }, items), {})
+  t.deepEqual(effectiveEdits({ token: typed }, items), { token: typed })
   const [change] = changesOf({ token: typed }, items)
   t.is(change?.resealed, false, 'it is shown as another value, not as one that was sealed anew')
-  t.deepEqual(madeOf({ token: null, name: empty, added: empty }, items), {
+  t.deepEqual(effectiveEdits({ token: null, name: empty, added: empty }, items), {
     token: null,
     name: empty,
     added: empty,
   })
 })
 
-test('an edit knows what others did to its keys since it began', t => {
-  const begun = { same: { a: 1 }, moved: 1, gone: 'x', added: undefined, never: undefined }
+test('detects concurrent changes to the edited keys', t => {
+  const baseline = { same: { a: 1 }, moved: 1, gone: 'x', added: undefined, never: undefined }
   const items = [
     { key: 'same', value: { a: 1 } },
     { key: 'moved', value: 2 },
     { key: 'added', value: 3 },
     { key: 'other', value: 4 },
   ]
-  t.deepEqual(changedSince(begun, items), [
+  t.deepEqual(changedSince(baseline, items), [
     { key: 'moved', op: 'changed', before: 1, after: 2 },
     { key: 'gone', op: 'removed', before: 'x' },
     { key: 'added', op: 'added', after: 3 },
@@ -35,11 +35,11 @@ test('an edit knows what others did to its keys since it began', t => {
   t.deepEqual(changesOf({ gone: null, moved: { type: 'number', text: '2' } }, items), [])
 })
 
-test('choosing another version to start from is no change by others, and hides none', t => {
+test('choosing another base version neither counts as a concurrent change nor hides one', t => {
   const items = (values: object) => Object.entries(values).map(([key, value]) => ({ key, value }))
   const shown = items({ a: 2, theirs: 5 })
   const chosen = items({ a: 1, theirs: 5, back: 1 })
-  const begun = begunFrom({ a: 2, theirs: 4, back: undefined }, shown, chosen)
-  t.deepEqual(begun, { a: 1, theirs: 4, back: 1 })
-  t.deepEqual(changedSince(begun, chosen), [{ key: 'theirs', op: 'changed', before: 4, after: 5 }])
+  const baseline = rebasedBaseline({ a: 2, theirs: 4, back: undefined }, shown, chosen)
+  t.deepEqual(baseline, { a: 1, theirs: 4, back: 1 })
+  t.deepEqual(changedSince(baseline, chosen), [{ key: 'theirs', op: 'changed', before: 4, after: 5 }])
 })

@@ -3,24 +3,24 @@ import { useMoment } from '../../data/moment.ts'
 import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsent } from '../../data/unsent.ts'
-import { Value } from '../../parts/covered.tsx'
+import { Value } from '../../parts/redacted.tsx'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { getJson, Problem } from '../../data/api.ts'
-import { byName, keyHref, namesText, valueText } from '../../parts/words.ts'
+import { byName, keyHref, namesText, valueText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
-import { madeOf } from './edits.ts'
+import { effectiveEdits } from './edits.ts'
 import { Review } from './review.tsx'
 import { type IsSecret, useSecrets } from './secrets.ts'
-import { StartChoice, useStart } from './start.tsx'
+import { BaseVersionChoice, useBaseVersion } from './base-version.tsx'
 import { isTypedSecret, type TypedText, typedTextOf } from './typed-value.ts'
 import { useEdits } from './use-edits.ts'
 import { ValueField } from './value-field.tsx'
 
-/** Keys and values, to be changed together: nothing is sent before somebody has seen what it reaches. */
+/** Edits several keys together. Nothing is sent before the user has reviewed the impact. */
 export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
-  const start = useStart(declared)
+  const start = useBaseVersion(declared)
   const { set } = start
   const isSecret = useSecrets(set)
   const editing = useEdits(start, isSecret)
@@ -29,7 +29,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const added = Object.keys(edits).filter(key => !known.includes(key))
   const canEdit = useCanEdit()
   const isReader = useStore(session)?.role === 'viewer'
-  const made = madeOf(edits, set.items)
+  const made = effectiveEdits(edits, set.items)
   useUnsent(Object.keys(made).length > 0)
   return (
     <Panel title="Values" aside={isReader && <span class="quiet">Your API key is read-only.</span>}>
@@ -44,7 +44,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
           )}
         </p>
       )}
-      <StartChoice start={start} declared={declared.version} />
+      <BaseVersionChoice start={start} declared={declared.version} />
       <ul class="entries">
         {set.items
           .toSorted((a, b) => byName(a.key, b.key))
@@ -112,7 +112,7 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
       <li class={text === null ? 'removed' : undefined}>
         <code>{name}</code>
         {isSealed(value) ? (
-          // Another text is another secret: what was revealed goes with the old one.
+          // New ciphertext is a new secret, so the key discards the revealed value.
           <SealedEntry key={value.$sealed} path={path} name={name} version={version} />
         ) : (
           <Value name={name} value={value} lengthMax={1_000} />
@@ -153,7 +153,7 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
       <ValueField
         name={name}
         text={text}
-        isSecret={isSecret(name) || looksSecret(name, value) || isTypedSecret(name, text)}
+        isSecret={isSecret(name) || isLikelySecret(name, value) || isTypedSecret(name, text)}
         edit={next => edit(name, next)}
       />
       <button type="button" onClick={() => edit(name, undefined)}>
@@ -188,7 +188,10 @@ interface SealedEntryProps {
   readonly version: number
 }
 
-/** A sealed value: somebody who may see it asks for it, and the audit says so. It is forgotten with the page, and when it changes. */
+/**
+ * A sealed value that an authorized user can reveal. Each reveal is audited. The plaintext is discarded when the page
+ * closes or the value changes.
+ */
 function SealedEntry({ path, name, version }: SealedEntryProps) {
   const [value, setValue] = useState<{ readonly value: unknown }>()
   const [problem, setProblem] = useState<Problem>()

@@ -5,11 +5,11 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { pathHref, plural } from '../../parts/words.ts'
+import { pathHref, plural } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
 
 const VERSIONS_MAX = 20
-/** Of one key: the last change is what people ask for, and the values of the page wait below. */
+/** Versions shown for one key. Users mostly want the last change, and the page's values are below this list. */
 const OF_KEY_MAX = 5
 
 export function History({ path }: { readonly path: string }) {
@@ -24,11 +24,11 @@ export function History({ path }: { readonly path: string }) {
 interface KeyHistoryProps {
   readonly path: string
   readonly name: string
-  /** Groups that run another version than the newest. */
+  /** Groups that run a version other than the newest. */
   readonly running: SetPage['running']
 }
 
-/** Who gave a key its value, when and why, and who did before. */
+/** Shows who changed a key, when and why. */
 export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
   const history = useList<HistoryView>(`/history${path}?key=${encodeURIComponent(name)}`, {}, OF_KEY_MAX)
   return (
@@ -60,7 +60,7 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
   )
 }
 
-/** An undo declares nothing, so it is in no list of versions. */
+/** A group's undo creates no version, so it does not appear in the list of versions. */
 function RunsOlder({ group, version }: { readonly group: string; readonly version: number }) {
   const href = `/groups/${encodeURIComponent(group)}`
   const { committed, candidate } = useResource<GroupView>(href).data ?? {}

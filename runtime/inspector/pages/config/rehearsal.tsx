@@ -14,7 +14,7 @@ interface RehearsalProps {
 
 const SEEDS = 20
 
-/** The change on a simulated copy of this cluster, under faults: nothing real moves. */
+/** Rehearses the change on a simulated copy of this cluster, under faults. The real cluster is not affected. */
 export function Rehearsal({ set, change }: RehearsalProps) {
   const [id, setId] = useState<string>()
   const [problem, setProblem] = useState<Problem>()

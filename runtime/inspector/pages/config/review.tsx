@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks'
 import { MESSAGE_LENGTH_MAX } from '../../../core/contract/rest-terms.ts'
 import type { EntryDiff } from '../../../core/contract/views.ts'
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
-import { go } from '../../app/route.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
+import { navigate } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { namesText, plural } from '../../parts/words.ts'
+import { namesText, plural } from '../../parts/format-text.ts'
 import { useReach } from '../groups/reach.ts'
 import { type Change, changeCommands } from './change-commands.ts'
 import { changesOf, type Edits } from './edits.ts'
@@ -15,31 +15,31 @@ import { Rehearsal } from './rehearsal.tsx'
 import type { IsSecret } from './secrets.ts'
 import { valueOf } from './typed-value.ts'
 import type { Editing } from './use-edits.ts'
-import type { Start } from './start.tsx'
+import type { BaseVersion } from './base-version.tsx'
 
 interface ReviewProps {
-  readonly start: Start
+  readonly start: BaseVersion
   readonly edits: Edits
   readonly editing: Editing
   readonly isSecret: IsSecret
   readonly approvals: number
 }
 
-/** What would change, whom it reaches, and a rehearsal, before anything is sent. */
+/** Shows the changes, their impact and a rehearsal before anything is sent. */
 export function Review({ start, edits, editing, isSecret, approvals }: ReviewProps) {
   const { set, from } = start
   const { forget: done, acceptMeanwhile } = editing
   const reach = useReach(({ sets }) => sets.includes(set.path))
   const changes = changesOf(edits, set.items)
   const wrong = Object.entries(edits).find(([, text]) => text !== null && 'wrong' in valueOf(text))
-  const denied = useHindranceAt(`configset${set.path}`)
-  // To type the value that somebody else has set meanwhile undoes nothing.
+  const denied = useBlockerAt(`configset${set.path}`)
+  // Typing the same value that another user has just set overwrites nothing.
   const meanwhile = editing.meanwhile.filter(({ key }) => changes.some(one => one.key === key))
   const others = `${namesText(meanwhile.map(({ key }) => key))} changed while you were editing`
   const unreadable = wrong && `the value of ${wrong[0]} is invalid`
   const unless = denied ?? start.unless ?? unreadable ?? (meanwhile.length > 0 ? others : undefined)
   const open = changes
-    .filter(({ key, after }) => !isSecret(key) && looksSecret(key, after))
+    .filter(({ key, after }) => !isSecret(key) && isLikelySecret(key, after))
     .map(({ key }) => key)
   const [isSealing, setSealing] = useState(false)
   const [message, setMessage] = useState('')
@@ -48,20 +48,20 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
     remove: changes.filter(({ op }) => op === 'removed').map(({ key }) => key),
     ...(isSealing && open.length > 0 && { seal: open }),
   }
-  // A secret would stand in the history of a shell, and in the list of processes.
+  // A secret would appear in the shell history and the process list.
   const hasSecret = open.length > 0 || changes.some(({ key, after }) => after !== undefined && isSecret(key))
   const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim())
   return (
     <section class="review">
       <h3>Review changes</h3>
       <EntryChanges changes={changes} isSecret={isSecret} />
-      <Meanwhile changes={meanwhile} isSecret={isSecret} accept={acceptMeanwhile} />
+      <ConcurrentChanges changes={meanwhile} isSecret={isSecret} accept={acceptMeanwhile} />
       {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
       <p>{reach.text}</p>
       {approvals > 0 && (
         <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
       )}
-      <Why message={message} setMessage={setMessage} />
+      <MessageField message={message} setMessage={setMessage} />
       <div class="actions">
         <Action
           verb="apply"
@@ -79,7 +79,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
             done()
           }}
         />
-        <RequestIt
+        <RequestAction
           start={start}
           change={body}
           count={changes.length}
@@ -117,7 +117,7 @@ function SealChoice({ open, isSealing, setSealing }: SealChoiceProps) {
   )
 }
 
-function Why({
+function MessageField({
   message,
   setMessage,
 }: {
@@ -137,8 +137,8 @@ function Why({
   )
 }
 
-interface RequestItProps {
-  readonly start: Start
+interface RequestActionProps {
+  readonly start: BaseVersion
   readonly change: Change
   readonly count: number
   readonly title: string
@@ -147,8 +147,16 @@ interface RequestItProps {
   readonly done: () => void
 }
 
-function RequestIt({ start: { set, from }, change, count, title, unless, command, done }: RequestItProps) {
-  const asked = { path: set.path, ...change, ...(from !== undefined && { from }) }
+function RequestAction({
+  start: { set, from },
+  change,
+  count,
+  title,
+  unless,
+  command,
+  done,
+}: RequestActionProps) {
+  const requested = { path: set.path, ...change, ...(from !== undefined && { from }) }
   return (
     <Action
       verb="request"
@@ -158,23 +166,23 @@ function RequestIt({ start: { set, from }, change, count, title, unless, command
       command={command}
       act={async () => {
         const { id } = await send<{ readonly id: string }>('POST', '/requests', {
-          body: { changes: [asked], submit: true, ...(title !== '' && { title }) },
+          body: { changes: [requested], submit: true, ...(title !== '' && { title }) },
         })
         done()
-        go(`/requests/${id}`)
+        navigate(`/requests/${id}`)
       }}
     />
   )
 }
 
-interface MeanwhileProps {
+interface ConcurrentChangesProps {
   readonly changes: readonly EntryDiff[]
   readonly isSecret: IsSecret
   readonly accept: () => void
 }
 
-/** What somebody else did to the same keys, and a question. */
-function Meanwhile({ changes, isSecret, accept }: MeanwhileProps) {
+/** Shows concurrent changes to the same keys and prompts before overwriting them. */
+function ConcurrentChanges({ changes, isSecret, accept }: ConcurrentChangesProps) {
   if (changes.length === 0) return null
   return (
     <div class="note warn" role="status">

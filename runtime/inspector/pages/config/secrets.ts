@@ -4,10 +4,10 @@ import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { useResource } from '../../data/resource.ts'
 import type { SetPage } from './set-page.ts'
 
-/** Whether central keeps the value of a key sealed, or will from its next change on. */
+/** Whether central stores a key's value sealed, or will from its next change. */
 export type IsSecret = (key: string) => boolean
 
-/** As long as the page cannot know, each value is taken for a secret. */
+/** Treats every value as a secret until the schema is known. */
 export function useSecrets({ items, rules }: SetPage): IsSecret {
   const schemaPath = rules?.schema
   const found = useResource<{ readonly schema: Schema }>(schemaPath && `/schemas${schemaPath}`)
@@ -15,7 +15,7 @@ export function useSecrets({ items, rules }: SetPage): IsSecret {
   return key => {
     if (sealed.has(key)) return true
     if (schemaPath === undefined) return false
-    // Central, too, does without a schema that somebody deleted.
+    // Central also ignores a deleted schema.
     if (found.data === undefined) return found.problem?.status !== 404
     try {
       return notesOf(found.data.schema, key).isEncrypted

@@ -1,13 +1,13 @@
 import type { PathView } from '../../../core/contract/views.ts'
 import type { Change } from './change-commands.ts'
 
-/** A path as REST answers it: its keys, page by page. */
+/** The API's paginated view of a path and its keys. */
 export interface SetPage extends Omit<PathView, 'entries'> {
   readonly items: readonly { readonly key: string; readonly value: unknown }[]
   readonly next: string | null
 }
 
-/** The path after a change, as a manifest. All of its keys must be on the page. */
+/** Returns the manifest of the path after a change. All of its keys must be loaded. */
 export function documentOf({ path, labels, items }: SetPage, { set, remove }: Change): object {
   const kept = items.filter(({ key }) => !remove.includes(key)).map(({ key, value }) => [key, value])
   const entries = { ...Object.fromEntries(kept), ...set }

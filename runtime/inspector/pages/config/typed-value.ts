@@ -1,6 +1,6 @@
-import { isSecretName, looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isSecretName, isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 
-/** A value while somebody types it: its text, and what the text stands for. */
+/** A value being typed: its text and its type. */
 export interface TypedText {
   readonly type: ValueType
   readonly text: string
@@ -16,14 +16,16 @@ export function typedTextOf(value: unknown): TypedText {
   return { type: 'JSON', text: JSON.stringify(value, null, 2) }
 }
 
-/** Whether it looks like a secret, or will: from its first character on nobody else reads it. */
+/** Whether the value looks like a secret or will, so that it is hidden from the first character. */
 export function isTypedSecret(name: string, { type, text }: TypedText): boolean {
   const read = valueOf({ type, text })
-  if (type === 'JSON' && 'value' in read && looksSecret(name, read.value)) return true
-  return (type === 'text' && isSecretName(name)) || looksSecret(name, type === 'number' ? Number(text) : text)
+  if (type === 'JSON' && 'value' in read && isLikelySecret(name, read.value)) return true
+  return (
+    (type === 'text' && isSecretName(name)) || isLikelySecret(name, type === 'number' ? Number(text) : text)
+  )
 }
 
-/** The value, or what is wrong with the text. */
+/** Parses the text into a value or an error. */
 export function valueOf({ type, text }: TypedText): { readonly value: unknown } | { readonly wrong: string } {
   if (type === 'text') return { value: text }
   if (type === 'true or false')

@@ -1,62 +1,62 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { EntryDiff } from '../../../core/contract/views.ts'
-import { useKept } from '../../data/kept.ts'
+import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { useMoment } from '../../data/moment.ts'
-import { begunFrom, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'
+import { rebasedBaseline, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'
 import type { IsSecret } from './secrets.ts'
 import type { TypedText } from './typed-value.ts'
-import type { Start } from './start.tsx'
+import type { BaseVersion } from './base-version.tsx'
 
 export interface Editing {
   readonly edits: Edits
   readonly dropped: Draft['dropped']
-  /** What others changed of the same keys meanwhile. */
+  /** Concurrent changes to the edited keys. */
   readonly meanwhile: readonly EntryDiff[]
-  /** Undefined takes the edit of a key back. */
+  /** Undefined discards the key's edit. */
   edit(key: string, text: TypedText | null | undefined): void
-  /** Goes on from the values that are there now. */
+  /** Accepts the current values as the baseline. */
   acceptMeanwhile(): void
   forget(): void
 }
 
 const NONE: Draft = { edits: {}, begun: {}, dropped: [] }
 
-/** The name under which the edits of a ConfigSet are kept. */
+/** Returns the name of a ConfigSet's stored draft. */
 export function draftName(path: string): string {
   return `edits${path}`
 }
 
-/** What somebody types, each key with the value that they saw when they began. It stays while they look elsewhere. */
-export function useEdits({ set: { path, items }, from, isThere }: Start, isSecret: IsSecret): Editing {
-  const [kept = NONE, keep] = useKept<Draft>(draftName(path))
+/** Tracks the user's edits, each with the value that the user saw at its start. The edits survive navigation. */
+export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, isSecret: IsSecret): Editing {
+  const [kept = NONE, keep] = useStoredDraft<Draft>(draftName(path))
   const { edits, begun: stored, dropped } = useMoment().seq === undefined ? kept : NONE
-  // JSON leaves out that a key was not there.
-  const begun = Object.fromEntries(
+  // JSON omits undefined, which marks a key that did not exist.
+  const baseline = Object.fromEntries(
     Object.keys(edits).map(key => [key, Object.hasOwn(stored, key) ? stored[key] : undefined]),
   )
   const set = (next: Pick<Draft, 'edits' | 'begun'>): void => {
     const draft = { ...next, dropped: dropped.filter(key => !Object.hasOwn(next.edits, key)) }
     keep(Object.keys(next.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
   }
-  // What stood there before somebody chose another version.
+  // The entries shown before the user chose another base version.
   const shown = useRef({ from, items })
   useLayoutEffect(() => {
-    if (!isThere) return
+    if (!isLoaded) return
     const { from: fromBefore, items: before } = shown.current
     shown.current = { from, items }
     if (from === undefined || from === fromBefore || Object.keys(edits).length === 0) return
-    set({ edits, begun: begunFrom(begun, before, items) })
-  }, [from, items, isThere])
+    set({ edits, begun: rebasedBaseline(baseline, before, items) })
+  }, [from, items, isLoaded])
   const nowAt = (key: string): unknown => items.find(one => one.key === key)?.value
   return {
     edits,
     dropped,
-    meanwhile: isThere ? changedSince(begun, items) : [],
+    meanwhile: isLoaded ? changedSince(baseline, items) : [],
     edit(key, text) {
       const { [key]: _, ...others } = edits
-      const { [key]: seen, ...seenOfOthers } = begun
+      const { [key]: seen, ...seenOfOthers } = baseline
       if (text === undefined) return set({ edits: others, begun: seenOfOthers })
-      const before = Object.hasOwn(begun, key) ? seen : nowAt(key)
+      const before = Object.hasOwn(baseline, key) ? seen : nowAt(key)
       set({ edits: { ...others, [key]: text }, begun: { ...seenOfOthers, [key]: before } })
     },
     acceptMeanwhile: () =>

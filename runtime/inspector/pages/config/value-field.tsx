@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type TypedText, VALUE_TYPES, type ValueType, valueOf } from './typed-value.ts'
 
-/** A longer text is scrolled. */
+/** Longer text scrolls. */
 const ROWS_MAX = 20
 
 interface ValueFieldProps {
@@ -12,14 +12,15 @@ interface ValueFieldProps {
 }
 
 /**
- * Where a value is typed. A secret is covered until somebody wants to see it. It may have many lines, as keys do, which
- * no password field takes; and a browser neither keeps it for going back, nor checks its spelling, which some do elsewhere.
+ * The input for a value. A secret is masked until the user shows it. This is a textarea, because secrets such as keys
+ * have several lines, which a password field does not accept. Autocomplete is off so that the browser does not restore
+ * the text, and spell checking is off because some browsers do it remotely.
  */
 export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
   const [isShown, setShown] = useState(false)
-  const isCovered = isSecret && !isShown
+  const isMasked = isSecret && !isShown
   const field = useRef<HTMLTextAreaElement>(null)
-  // The button that opened it is gone, and with it the place of somebody who uses the keyboard.
+  // The button that opened this field is gone, so restore the keyboard focus.
   useEffect(() => field.current?.focus(), [])
   const read = valueOf(text)
   const isWrong = 'wrong' in read
@@ -47,15 +48,15 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
         ref={field}
         aria-label={`Value of ${name}`}
         aria-invalid={isWrong}
-        class={isCovered ? 'covered' : undefined}
+        class={isMasked ? 'covered' : undefined}
         autocomplete="off"
         spellcheck={!isSecret}
         rows={Math.min(ROWS_MAX, Math.max(text.type === 'JSON' ? 6 : 1, text.text.split('\n').length))}
         value={text.text}
         onInput={event => edit({ ...text, text: event.currentTarget.value })}
       />
-      {/* What the parser of JSON says has a part of the text in it. */}
-      {isWrong && <span class="wrong">{isCovered ? `expected ${text.type}` : read.wrong}</span>}
+      {/* JSON parser errors quote the text. */}
+      {isWrong && <span class="wrong">{isMasked ? `expected ${text.type}` : read.wrong}</span>}
     </span>
   )
 }

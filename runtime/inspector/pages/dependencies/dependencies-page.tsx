@@ -4,14 +4,17 @@ import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, LongTable } from '../../parts/table.tsx'
-import { deploymentHref, plural } from '../../parts/words.ts'
+import { deploymentHref, plural } from '../../parts/format-text.ts'
 import { DeploymentStatus, isUnderWay } from '../deployments/deployment-status.tsx'
 import { dependenciesHref, Links } from '../deployments/references.tsx'
 import { DependencyGraph } from './dependency-graph.tsx'
 
 const NAMED_MAX = 20
 
-/** All deployments that refer to each other; with a path, what that one needs and what a change of it would touch. */
+/**
+ * Shows the deployments that reference each other. With a path, shows that deployment's dependencies and the impact of
+ * changing it.
+ */
 export function DependenciesPage({ path }: { readonly path?: string }) {
   const query = path === undefined ? '' : `?path=${encodeURIComponent(path)}`
   const graph = useResource<DependenciesView>(`/dependencies${query}`, {

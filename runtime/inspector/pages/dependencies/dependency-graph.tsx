@@ -1,15 +1,15 @@
 import { type ComponentChild, h } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { DependenciesView } from '../../../core/contract/platform-views.ts'
-import type { Placed } from '../../../core/drawing/chart-drawing.ts'
+import type { Placed } from '../../../core/drawing/statechart-drawing.ts'
 import { offerOf, pictureOf } from '../../../core/drawing/dependency-picture.ts'
-import { type Box, folderOf } from '../../../core/drawing/fold-dependencies.ts'
+import { type Box, folderOf } from '../../../core/drawing/collapse-dependencies.ts'
 import type { Shape } from '../../../core/drawing/shapes.ts'
 import { withQuery } from '../../app/route.ts'
 import { placeInWorker } from '../../statechart/statechart.tsx'
-import { deploymentHref } from '../../parts/words.ts'
+import { deploymentHref } from '../../parts/format-text.ts'
 
-/** Smaller than this its letters cannot be read: a wider picture scrolls. */
+/** Text is unreadable below this scale, so a wider graph scrolls. */
 const SCALE_MIN = 0.85
 
 interface DependencyGraphProps {
@@ -17,9 +17,9 @@ interface DependencyGraphProps {
   readonly asked: string | undefined
 }
 
-/** The picture of `konor get dependencies -o svg`, with links. */
-export function DependencyGraph({ view, asked }: DependencyGraphProps) {
-  const picture = useMemo(() => pictureOf(view, asked), [view, asked])
+/** The graph of `konor get dependencies -o svg`, with links. */
+export function DependencyGraph({ view, asked: selected }: DependencyGraphProps) {
+  const picture = useMemo(() => pictureOf(view, selected), [view, selected])
   const key = JSON.stringify(picture.graph)
   const [laid, setLaid] = useState<{ readonly key: string; readonly placed?: Placed }>()
   useEffect(() => {
@@ -32,7 +32,7 @@ export function DependencyGraph({ view, asked }: DependencyGraphProps) {
       isGone = true
     }
   }, [key])
-  // The picture before stays while the next one is laid out.
+  // Keep the previous graph while the next one is laid out.
   const shown = useRef<Shape | undefined>(undefined)
   if (laid?.key === key) shown.current = laid.placed && picture.shapes(laid.placed, hrefOf)
   const svg = shown.current

@@ -3,7 +3,7 @@ import { Panel } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 
-/** Where the manifests of a deployment are, and what Argo CD said of them. */
+/** Shows where a deployment's manifests are, and the status that Argo CD reported. */
 export function Delivery({ of }: { readonly of: DeliveryView }) {
   const { source, url, branch, folder, commit, argocd, unwatched } = of
   return (

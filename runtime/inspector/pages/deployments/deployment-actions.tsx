@@ -3,13 +3,13 @@ import type {
   DeploymentView,
   EnginePlanView,
 } from '../../../core/contract/deployment-views.ts'
-import { go } from '../../app/route.ts'
+import { navigate } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
-import { deploymentHref } from '../../parts/words.ts'
+import { deploymentHref } from '../../parts/format-text.ts'
 import { countsText, Losses, Notes, Resources } from './engine-plan.tsx'
 
-const STEERING = {
+const ACTIONS = {
   abort: {
     tail: 'rollout/abort',
     effect:
@@ -29,11 +29,11 @@ const STEERING = {
 
 interface DeploymentActionsProps {
   readonly deployment: DeploymentView
-  /** The plan that the page shows. */
+  /** The displayed plan. */
   readonly plan: EnginePlanView | undefined
 }
 
-/** A button for each action that central allows now, with the verbs of `konor rollout`. */
+/** One button for each action that central currently allows, named after the `konor rollout` commands. */
 export function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
   const { path, actions, unknown } = deployment
   const url = deploymentHref(path)
@@ -51,16 +51,16 @@ export function DeploymentActions({ deployment, plan }: DeploymentActionsProps) 
             command={`konor rollout ${verb} ${path}`}
             effect={
               <>
-                {verb === 'retry' && unknown !== undefined && <LookedAt changes={unknown} />}
-                <p>{STEERING[verb].effect}</p>
+                {verb === 'retry' && unknown !== undefined && <UnknownChanges changes={unknown} />}
+                <p>{ACTIONS[verb].effect}</p>
               </>
             }
-            act={() => send('POST', `${url}/${STEERING[verb].tail}`)}
+            act={() => send('POST', `${url}/${ACTIONS[verb].tail}`)}
           />
         ),
       )}
       <OnlyNow>
-        <button type="button" onClick={() => go(`${url}?change=1`)}>
+        <button type="button" onClick={() => navigate(`${url}?change=1`)}>
           Edit
         </button>
       </OnlyNow>
@@ -76,7 +76,7 @@ export function DeploymentActions({ deployment, plan }: DeploymentActionsProps) 
   )
 }
 
-/** It names the plan that was read: central refuses when the plan is another by then. */
+/** Sends the digest of the displayed plan. Central rejects the approval if the plan has changed since. */
 function Promote({ deployment: { path, unknown, planDigest }, plan }: DeploymentActionsProps) {
   const isUnread = unknown === undefined && plan === undefined
   const isGrave =
@@ -101,7 +101,7 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
           )
         ) : (
           <>
-            <LookedAt changes={unknown} />
+            <UnknownChanges changes={unknown} />
             <p>The runner creates a new plan, which may repeat these changes.</p>
           </>
         )
@@ -111,7 +111,7 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
   )
 }
 
-function LookedAt({ changes }: { readonly changes: NonNullable<DeploymentView['unknown']> }) {
+function UnknownChanges({ changes }: { readonly changes: NonNullable<DeploymentView['unknown']> }) {
   return (
     <div class="note bad">
       <p>

@@ -8,22 +8,22 @@ import {
   type OfferView,
 } from '../../../core/contract/deployment-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { useStore } from '../../data/store.ts'
-import { Value } from '../../parts/covered.tsx'
+import { Value } from '../../parts/redacted.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { addressHref, capital, deploymentHref, offerHref, pathHref } from '../../parts/words.ts'
+import { addressHref, capital, deploymentHref, offerHref, pathHref } from '../../parts/format-text.ts'
 import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
 import { Delivery } from './delivery.tsx'
 import { DeploymentActions } from './deployment-actions.tsx'
-import { DeploymentStatus, isUnderWay, sentenceOf } from './deployment-status.tsx'
+import { DeploymentStatus, isUnderWay, nextStepText } from './deployment-status.tsx'
 import { OfferVersion } from './deployments-page.tsx'
 import { EnginePlan, Resources } from './engine-plan.tsx'
 import { dependenciesHref, hasReference, References, Referring } from './references.tsx'
@@ -95,18 +95,18 @@ function Change({ of }: Of) {
 
 function Details({ of }: Of) {
   const { path, state, planDigest, diagnostics = [], unknown, job } = of
-  const asked = useResource<EnginePlanView>(planDigest && `/engine-plans${path}`)
-  // The two answers come apart: a plan is shown, and promoted, only beside the state that it belongs to.
-  const plan = asked.data?.digest === planDigest ? asked.data : undefined
+  const fetchedPlan = useResource<EnginePlanView>(planDigest && `/engine-plans${path}`)
+  // The two responses arrive separately. Show and promote a plan only with the state that it belongs to.
+  const plan = fetchedPlan.data?.digest === planDigest ? fetchedPlan.data : undefined
   const ordered = useStore(lastOrdered)
   const tone = isUnderWay(of) ? 'busy' : DEPLOYMENT_TONES[state] === 'bad' ? 'bad' : 'warn'
   return (
     <>
       <Facts of={of} />
       <div role="status">
-        {sentenceOf(of) !== '' && (
+        {nextStepText(of) !== '' && (
           <p class={`note ${tone}`}>
-            <Reason text={sentenceOf(of)} />
+            <Reason text={nextStepText(of)} />
           </p>
         )}
       </div>
@@ -125,7 +125,7 @@ function Details({ of }: Of) {
       )}
       {planDigest !== undefined && of.actions.includes('abort') && (
         <Panel title="Plan" aside={<code>{planDigest.slice(0, 12)}</code>}>
-          <Loaded of={{ ...asked, data: plan }}>{found => <EnginePlan plan={found} />}</Loaded>
+          <Loaded of={{ ...fetchedPlan, data: plan }}>{found => <EnginePlan plan={found} />}</Loaded>
         </Panel>
       )}
       {of.delivery !== undefined && <Delivery of={of.delivery} />}
@@ -254,7 +254,7 @@ function Values({ caption, values, empty }: ValuesProps) {
         {
           title: 'Value',
           cell: ([name, value]) =>
-            hasReference(value) && !looksSecret(name, value) ? (
+            hasReference(value) && !isLikelySecret(name, value) ? (
               <Referring value={value} />
             ) : (
               <Value {...{ name, value }} />

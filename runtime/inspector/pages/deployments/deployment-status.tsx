@@ -4,11 +4,11 @@ import {
   type DeploymentView,
 } from '../../../core/contract/deployment-views.ts'
 import { Status } from '../../parts/status.tsx'
-import { capital } from '../../parts/words.ts'
+import { capital } from '../../parts/format-text.ts'
 
 type State = Pick<DeploymentView, 'state' | 'held' | 'unlooked'>
 
-/** A runner takes work and loses its link without an event about the deployment. */
+/** Runners accept work and disconnect without any event about the deployment. */
 export function isUnderWay({ state }: State): boolean {
   return DEPLOYMENT_TONES[state] === 'busy'
 }
@@ -31,7 +31,7 @@ export function DeploymentStatus({ of: { state, held, unlooked } }: { readonly o
   )
 }
 
-/** Central's sentence on what has to happen next; empty where nothing has to. */
-export function sentenceOf({ waitsFor, held = '' }: DeploymentView): string {
+/** Returns central's description of what must happen next, or an empty string. */
+export function nextStepText({ waitsFor, held = '' }: DeploymentView): string {
   return waitsFor === undefined ? capital(held) : `Waiting for ${waitsFor}`
 }

@@ -6,16 +6,16 @@ import {
   type OfferView,
 } from '../../../core/contract/deployment-views.ts'
 import { useAll } from '../../app/list.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
-import { ContinueDeployment } from '../../parts/steer.tsx'
+import { ContinueDeployment } from '../../parts/control-button.tsx'
 import { type Column, Table, useAddressText } from '../../parts/table.tsx'
-import { deploymentHref, namesText, offerHref } from '../../parts/words.ts'
-import { DeploymentStatus, isAnyUnderWay, sentenceOf, totalOf } from './deployment-status.tsx'
+import { deploymentHref, namesText, offerHref } from '../../parts/format-text.ts'
+import { DeploymentStatus, isAnyUnderWay, nextStepText, totalOf } from './deployment-status.tsx'
 
-/** The parameters of the address, and what central calls them. */
+/** Maps URL parameters to API parameters. */
 const FILTERS = {
   find: 'search',
   state: 'state',
@@ -26,7 +26,7 @@ const FILTERS = {
 } as const
 const TICKS = { behind: 'Outdated offer version', shared: 'Shared by other teams' } as const
 const PAGE_ROWS = 50
-/** With another filter the list begins anew. */
+/** Changing a filter resets the cursor. */
 const FROM_THE_START = { cursor: null } as const
 
 export function OfferVersion({ of }: { readonly of: DeploymentView }) {
@@ -53,23 +53,23 @@ const columns: readonly Column<DeploymentView>[] = [
     title: 'Reason',
     cell: one => (
       <>
-        <Reason text={sentenceOf(one)} />
+        <Reason text={nextStepText(one)} />
         <ContinueDeployment of={one} />
       </>
     ),
   },
 ]
 
-/** Central filters, counts and sorts: the page holds the rows that it shows, however many there are. */
+/** Central filters, counts and sorts, so the page holds only the displayed rows. */
 export function DeploymentsPage() {
   const { query } = useRoute()
-  const asked = new URLSearchParams({ sort: 'trouble', limit: String(PAGE_ROWS) })
+  const apiQuery = new URLSearchParams({ sort: 'trouble', limit: String(PAGE_ROWS) })
   for (const [own, name] of Object.entries({ ...FILTERS, cursor: 'cursor' })) {
     const value = query.get(own)?.trim()
-    if (value) asked.set(name, own === 'below' && !value.startsWith('/') ? `/${value}` : value)
+    if (value) apiQuery.set(name, own === 'below' && !value.startsWith('/') ? `/${value}` : value)
   }
-  const deployments = useResource<DeploymentsView>(`/deployments?${asked}`, { isOpen: isAnyUnderWay })
-  // The rows of the filter before stay until the next ones are there, so that the page does not jump.
+  const deployments = useResource<DeploymentsView>(`/deployments?${apiQuery}`, { isOpen: isAnyUnderWay })
+  // Keep the previous rows until the new ones load, to avoid layout shift.
   const last = useRef(deployments)
   if (deployments.data !== undefined || deployments.problem !== undefined) last.current = deployments
   const isFiltered = Object.keys(FILTERS).some(name => query.has(name))
@@ -99,7 +99,7 @@ export function DeploymentsPage() {
                 rows={found.items}
                 columns={columns}
               />
-              <Turning next={found.next} />
+              <Pagination next={found.next} />
             </>
           )}
         </Loaded>
@@ -115,7 +115,7 @@ function Filters() {
   const uses = route.query.get('uses') ?? ''
   const offers = useAll<OfferView>('/catalog').data?.items.map(({ name }) => name) ?? []
   const choose = (name: string, value: string): void =>
-    go(withQuery(route, { ...FROM_THE_START, [name]: value }), { replace: true })
+    navigate(withQuery(route, { ...FROM_THE_START, [name]: value }), { replace: true })
   return (
     <p class="fields">
       <label>
@@ -162,7 +162,7 @@ function Filters() {
   )
 }
 
-/** How many there are in each state; each number leads to them. */
+/** Shows the count per state. Each count links to the filtered list. */
 function Counts({ of }: { readonly of: DeploymentsView }) {
   const route = useRoute()
   const chosen = route.query.get('state')?.split(',') ?? []
@@ -182,7 +182,7 @@ function Counts({ of }: { readonly of: DeploymentsView }) {
   )
 }
 
-function Turning({ next }: { readonly next: string | null }) {
+function Pagination({ next }: { readonly next: string | null }) {
   const route = useRoute()
   return (
     <p class="fields">

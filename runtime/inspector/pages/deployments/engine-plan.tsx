@@ -1,15 +1,15 @@
 import {
   CHANGE_ACTIONS,
-  isLoss,
+  isDestructive,
   noteText,
   type ResourceChange,
 } from '../../../../actors/vocabulary/engine-plan.ts'
 import type { EnginePlanView } from '../../../core/contract/deployment-views.ts'
-import { plural } from '../../parts/words.ts'
+import { plural } from '../../parts/format-text.ts'
 
-/** An engine's plan: what would be lost, the other changes, and its own text. */
+/** Shows an engine plan: destructive changes, other changes and the engine's output. */
 export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
-  const others = plan.changes.filter(change => !isLoss(change))
+  const others = plan.changes.filter(change => !isDestructive(change))
   return (
     <>
       <p>{countsText(plan)}</p>
@@ -46,7 +46,7 @@ export function Losses({ plan: { changes, counts } }: { readonly plan: EnginePla
           {count === 1 ? 'its' : 'their'} data:
         </strong>
       </p>
-      <Resources changes={changes.filter(isLoss)} count={count} />
+      <Resources changes={changes.filter(isDestructive)} count={count} />
     </div>
   )
 }
@@ -66,7 +66,7 @@ export function Notes({ plan: { notes = [] } }: { readonly plan: EnginePlanView 
 
 interface ResourcesProps {
   readonly changes: readonly ResourceChange[]
-  /** How many there are, where central names the first ones alone. */
+  /** The total count, if central lists only the first changes. */
   readonly count?: number
 }
 

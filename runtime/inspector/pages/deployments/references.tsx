@@ -1,7 +1,7 @@
 import { Fragment } from 'preact'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import { Panel } from '../../parts/panel.tsx'
-import { deploymentHref } from '../../parts/words.ts'
+import { deploymentHref } from '../../parts/format-text.ts'
 
 const NAMED_MAX = 10
 
@@ -15,7 +15,7 @@ interface LinksProps {
   readonly countMax: number
 }
 
-/** Names in a row, each a link; of very many, the first. */
+/** A comma-separated list of links, truncated if it is long. */
 export function Links({ names, hrefOf, countMax }: LinksProps) {
   return (
     <span class="reason">
@@ -30,7 +30,7 @@ export function Links({ names, hrefOf, countMax }: LinksProps) {
   )
 }
 
-/** What a deployment needs, what uses it, and the way to what a change would touch. */
+/** Shows a deployment's dependencies and dependents, and links to the impact of a change. */
 export function References({ of: { path, needs, usedBy, share } }: { readonly of: DeploymentView }) {
   const links = (names: readonly string[]) => (
     <Links {...{ names }} hrefOf={deploymentHref} countMax={NAMED_MAX} />
@@ -44,14 +44,14 @@ export function References({ of: { path, needs, usedBy, share } }: { readonly of
   )
 }
 
-/** A reference as JSON writes it. A text that looks like one has its quotes escaped, and is not found. */
+/** Matches a reference in JSON. A string that looks like one has escaped quotes and does not match. */
 const REFERENCE = /\{"\$output":"(\/[^"#\\]+#[^"\\]+)"\}/
 
 export function hasReference(value: unknown): boolean {
   return REFERENCE.test(JSON.stringify(value) ?? '')
 }
 
-/** A chosen value in which each reference, however deep, is a link to the deployment that gives it. */
+/** Renders an input value. Each reference, at any depth, links to its deployment. */
 export function Referring({ value }: { readonly value: unknown }) {
   return (
     <code class="value">

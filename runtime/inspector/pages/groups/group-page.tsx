@@ -1,25 +1,25 @@
 import type { EffectiveView, GroupNodeView, GroupView } from '../../../core/contract/views.ts'
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { troubleOf } from '../../../core/kinds/group/spread.ts'
-import { isAwaited, standingOf, urgencyOf } from '../../../core/contract/standing.ts'
-import { Value } from '../../parts/covered.tsx'
+import { isAwaited, nodeStatusOf, urgencyOf } from '../../../core/contract/node-status.ts'
+import { Value } from '../../parts/redacted.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
-import { addressHref, byName, keyHref, pathHref, valueText } from '../../parts/words.ts'
+import { addressHref, byName, keyHref, pathHref, valueText } from '../../parts/format-text.ts'
 import { NodeMap } from '../nodes/node-map.tsx'
-import { NodeButton, NodeWhy } from '../nodes/node-why.tsx'
-import { LOOKS, StandingTag } from '../nodes/standings.tsx'
-import { Course } from './course.tsx'
+import { NodeButton, NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
+import { STATUS_STYLES, NodeStatusTag } from '../nodes/node-statuses.tsx'
+import { RolloutTimeline } from './rollout-timeline.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { Revisions } from './revisions.tsx'
-import { stateWord } from './rollout-card.tsx'
-import { RolloutNow } from './rollout-now.tsx'
-import { Truths } from './truths.tsx'
+import { stateLabel } from './rollout-card.tsx'
+import { CurrentRollout } from './current-rollout.tsx'
+import { ConfigStatus } from './config-status.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
   const path = `/groups/${encodeURIComponent(name)}`
@@ -27,7 +27,7 @@ export function GroupPage({ name }: { readonly name: string }) {
   return (
     <>
       <Heading title={name} kind="group" aside={<a href={addressHref(`group/${name}`)}>State and history</a>}>
-        {group.data !== undefined && <Status is={stateWord(group.data)} />}
+        {group.data !== undefined && <Status is={stateLabel(group.data)} />}
       </Heading>
       <Loaded of={group}>
         {found => (
@@ -38,13 +38,13 @@ export function GroupPage({ name }: { readonly name: string }) {
             {found.rollout === undefined && found.frozen !== undefined && (
               <p class="note warn">{found.frozen}</p>
             )}
-            <RolloutNow group={found} />
+            <CurrentRollout group={found} />
             {found.rollout !== undefined &&
               found.reason !== undefined &&
               found.reason !== found.rollout.reason && <p class="note warn">{found.reason}</p>}
-            <ChosenCourse group={found} />
+            <SelectedTimeline group={found} />
             <GroupNodes path={path} group={found} />
-            <Truths group={found} />
+            <ConfigStatus group={found} />
             <p>
               ConfigSets:{' '}
               {found.sets.map((set, index) => (
@@ -57,7 +57,7 @@ export function GroupPage({ name }: { readonly name: string }) {
             </p>
             <Revisions path={path} group={found} />
             <Effective path={path} />
-            <NodeWhy group={name} />
+            <NodeDetailsPanel group={name} />
           </>
         )}
       </Loaded>
@@ -65,8 +65,15 @@ export function GroupPage({ name }: { readonly name: string }) {
   )
 }
 
-/** The rollout that the address names; else the one under way, the one that went back, or the last. */
-function ChosenCourse({ group: { name, candidate, wentBack, committed } }: { readonly group: GroupView }) {
+/**
+ * Shows the rollout that the URL names. Defaults to the running one, then the rolled-back one, then the last committed
+ * one.
+ */
+function SelectedTimeline({
+  group: { name, candidate, wentBack, committed },
+}: {
+  readonly group: GroupView
+}) {
   const route = useRoute()
   const newest = candidate?.revision ?? wentBack?.revision ?? committed?.revision
   const revision = Number(route.query.get('rollout')) || newest
@@ -74,7 +81,7 @@ function ChosenCourse({ group: { name, candidate, wentBack, committed } }: { rea
   const back = revision !== newest && (
     <a href={withQuery(route, { rollout: null })}>Back to revision {newest}</a>
   )
-  return <Course group={name} revision={revision} aside={back} />
+  return <RolloutTimeline group={name} revision={revision} aside={back} />
 }
 
 function GroupNodes({ path, group }: { readonly path: string; readonly group: GroupView }) {
@@ -82,7 +89,7 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
   const isMoving = isRolling(group) && group.rollout?.needsPerson !== true
   const nodes = useAll<GroupNodeView>(`${path}/nodes?awaited=true`, {
     isMoving: () => isMoving,
-    // A program that ends, or comes back, is no event.
+    // A process exit or restart produces no event.
     isOpen: () => true,
   })
   return (
@@ -104,8 +111,12 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
               keyOf={({ node }) => node}
               rows={items
                 .filter(one => isAwaited(one, revision))
-                .toSorted((a, b) => urgencyOf(standingOf(a, revision)) - urgencyOf(standingOf(b, revision)))}
-              wordsOf={one => `${one.node} ${LOOKS[standingOf(one, revision)].words} ${whyOf(one)}`}
+                .toSorted(
+                  (a, b) => urgencyOf(nodeStatusOf(a, revision)) - urgencyOf(nodeStatusOf(b, revision)),
+                )}
+              wordsOf={one =>
+                `${one.node} ${STATUS_STYLES[nodeStatusOf(one, revision)].words} ${reasonOf(one)}`
+              }
               isAll={next === null}
               prefix="node-"
               columns={[
@@ -113,10 +124,10 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
                   title: 'Node',
                   cell: ({ node }) => <NodeButton node={node}>{node}</NodeButton>,
                 },
-                { title: 'State', cell: one => <StandingTag is={standingOf(one, revision)} /> },
+                { title: 'State', cell: one => <NodeStatusTag is={nodeStatusOf(one, revision)} /> },
                 { title: 'Revision', cell: ({ active }) => active ?? 'none', isNumber: true },
                 { title: 'Processes', cell: ({ processes }) => programNames(processes) },
-                { title: 'Reason', cell: whyOf },
+                { title: 'Reason', cell: reasonOf },
                 { title: 'Since', cell: ({ since }) => <Age at={since} /> },
               ]}
             />
@@ -131,7 +142,7 @@ function programNames(processes: GroupNodeView['processes']): string {
   return [...new Set(processes.map(({ process }) => process))].join(', ') || 'none'
 }
 
-function whyOf({ progress, fallback, processes }: GroupNodeView): string {
+function reasonOf({ progress, fallback, processes }: GroupNodeView): string {
   return progress?.reason ?? troubleOf(processes) ?? fallback?.reason ?? ''
 }
 
@@ -154,7 +165,7 @@ function Effective({ path }: { readonly path: string }) {
             keyOf={([key]) => key}
             rows={Object.entries(entries).toSorted(([a], [b]) => byName(a, b))}
             wordsOf={([key, value]) =>
-              `${key} ${looksSecret(key, value) ? '' : valueText(value)} ${from[key]}`
+              `${key} ${isLikelySecret(key, value) ? '' : valueText(value)} ${from[key]}`
             }
             isAll
             prefix="value-"

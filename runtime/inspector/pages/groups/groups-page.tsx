@@ -6,7 +6,7 @@ import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { isOpen, isRolling } from './is-open.ts'
-import { stateWord } from './rollout-card.tsx'
+import { stateLabel } from './rollout-card.tsx'
 
 export function GroupsPage() {
   const groups = useAll<GroupView>('/groups', {
@@ -42,7 +42,7 @@ export function GroupsPage() {
                 title: 'State',
                 cell: group => (
                   <span>
-                    <Status is={stateWord(group)} detail={group.reason} />{' '}
+                    <Status is={stateLabel(group)} detail={group.reason} />{' '}
                     {group.held.length > 0 && <Status is="held" />}
                   </span>
                 ),

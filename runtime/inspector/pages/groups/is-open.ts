@@ -5,7 +5,7 @@ export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'
 }
 
-/** Whether nodes may still come to what their group has: slow ones apply a revision after it is committed. */
+/** Whether nodes may still be converging. Slow nodes apply a revision after it is committed. */
 export function isOpen({ state, counts }: GroupView): boolean {
   return state === 'paused' || !isSpread({ counts })
 }

@@ -1,17 +1,17 @@
 import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
-import { plural } from '../../parts/words.ts'
+import { plural } from '../../parts/format-text.ts'
 
-/** Groups that are named; the others are counted. */
+/** Maximum number of groups named. The rest are only counted. */
 const NAMED_MAX = 20
 
 export interface Reach {
   readonly groups: readonly GroupView[]
-  /** For people, who agree to it. */
+  /** A description for the confirmation dialog. */
   readonly text: string
 }
 
-/** Whom a change reaches. Nothing is claimed before every group is known. */
+/** Returns the groups that a change affects. Reports nothing until all groups have loaded. */
 export function useReach(isReached: (group: GroupView) => boolean): Reach {
   const { data, problem } = useAll<GroupView>('/groups')
   if (data === undefined || data.next !== null) {

@@ -1,7 +1,7 @@
 import type { DiffView } from '../../../core/contract/reads.ts'
 import type { GroupView, JobView, RevisionView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -10,12 +10,12 @@ import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { Undo } from './undo.tsx'
 
-/** What the group had, when and why not any more, and any two of them beside one another; the address remembers which. */
+/** Lists a group's revisions with their outcomes, and compares any two. The URL stores the selection. */
 export function Revisions({ path, group }: { readonly path: string; readonly group: GroupView }) {
   const revisions = useList<RevisionView>(`${path}/revisions`)
   const route = useRoute()
   const jobs = useJobs(group.name)
-  const whyOf = ({ job = '', outcome = 'committed' }: RevisionView): string =>
+  const reasonOf = ({ job = '', outcome = 'committed' }: RevisionView): string =>
     outcome === 'committed' ? '' : (jobs.get(job)?.groups.find(one => one.group === group.name)?.reason ?? '')
   // An automatic rollback belongs to the job whose change it reverts.
   const changeOf = ({ job = '', kind = '', restores }: RevisionView): string =>
@@ -31,7 +31,7 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
               empty="No revisions yet."
               keyOf={({ revision }) => String(revision)}
               rows={items}
-              wordsOf={one => [one.revision, one.outcome, changeOf(one), one.by, whyOf(one)].join(' ')}
+              wordsOf={one => [one.revision, one.outcome, changeOf(one), one.by, reasonOf(one)].join(' ')}
               isAll={next === null}
               prefix="revision-"
               columns={[
@@ -52,7 +52,7 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
                   cell: one => (one.job ? <a href={`/jobs/${one.job}`}>{changeOf(one)}</a> : changeOf(one)),
                 },
                 { title: 'Outcome', cell: ({ outcome = 'pending' }) => <Status is={outcome} /> },
-                { title: 'Reason', cell: one => whyOf(one) !== one.outcome && whyOf(one) },
+                { title: 'Reason', cell: one => reasonOf(one) !== one.outcome && reasonOf(one) },
                 { title: 'By', cell: ({ by }) => by },
                 { title: 'When', cell: ({ at }) => <Age at={at} /> },
               ]}
@@ -64,7 +64,7 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
   )
 }
 
-/** The group's recent jobs, by id. They have the summary of each revision and the reason for a rollback. */
+/** Returns the group's recent jobs by ID. They have each revision's summary and the reason for a rollback. */
 function useJobs(group: string): ReadonlyMap<string, JobView> {
   const { data } = useList<JobView>(`/jobs?group=${encodeURIComponent(group)}`)
   return new Map(data?.items.map(job => [job.id, job]))
@@ -83,7 +83,7 @@ function Comparison({ path, group, among }: ComparisonProps) {
   const others = among.map(({ revision }) => revision).filter(revision => revision !== to)
   const before = others.find(revision => revision < to) ?? others[0]
   const from = Number(query.get('from') ?? before)
-  // What was taken back is bad: nobody should go there by mistake.
+  // Offer a rollback only to committed revisions, so that users do not restore a bad one by mistake.
   const earlier = among.find(({ revision }) => revision === from)
   const isGood = earlier?.outcome === 'committed'
   const isOther = earlier?.digest !== (group.candidate ?? group.committed)?.digest
@@ -120,7 +120,9 @@ function RevisionChoice({ label, name, chosen, among }: ChoiceProps) {
       {label}{' '}
       <select
         value={String(chosen)}
-        onChange={event => go(withQuery(route, { [name]: event.currentTarget.value }), { replace: true })}
+        onChange={event =>
+          navigate(withQuery(route, { [name]: event.currentTarget.value }), { replace: true })
+        }
       >
         {among.map(({ revision }) => (
           <option key={revision} value={revision}>

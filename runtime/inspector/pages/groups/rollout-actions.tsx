@@ -1,39 +1,42 @@
 import type { GroupView } from '../../../core/contract/views.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { send, type Write } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
-import { abortText, promotionOf, Steer } from '../../parts/steer.tsx'
-import { plural } from '../../parts/words.ts'
+import { abortText, promotionOf, ControlButton } from '../../parts/control-button.tsx'
+import { plural } from '../../parts/format-text.ts'
 import { Undo } from './undo.tsx'
 
-/** What a person can do about a group now: the same verbs as `konor rollout`, each for the revision that was seen. */
+/**
+ * The actions that a user can take on a group, named after the `konor rollout` commands. Each applies only to the
+ * displayed revision.
+ */
 export function RolloutActions({ group }: { readonly group: GroupView }) {
   const { name, state, candidate, committed, rollout, counts, held } = group
   const revision = candidate?.revision ?? committed?.revision
   const has = rollout?.wave?.nodes ?? counts.live
-  const steer =
+  const control =
     (verb: string, write: Write = {}) =>
     () =>
-      // A group whose first rollout was refused has no revision that anybody could have seen.
+      // A group whose first rollout was rejected has no revision to match.
       send('POST', `/groups/${encodeURIComponent(name)}/rollout/${verb}`, {
         ...write,
         ifMatch: revision?.toString(),
       })
   const isUnderWay = candidate !== undefined
-  const denied = useHindranceAt(`group/${name}`)
+  const denied = useBlockerAt(`group/${name}`)
   const none = denied ?? (isUnderWay ? undefined : 'no rollout is in progress')
   const common = (verb: string) => ({ verb, object: name, command: `konor rollout ${verb} ${name}` })
   return (
     <div class="actions">
-      {canKeepRunning(group) && <Steer verb="keep" of={name} />}
+      {canKeepRunning(group) && <ControlButton verb="keep" of={name} />}
       {state === 'paused' ? (
         <span class="goes-on">
           <Action
             {...common('resume')}
             unless={denied}
             effect={`The rollout of revision ${revision} continues. It has reached up to ${plural(has, 'node')}.`}
-            act={steer('resume')}
+            act={control('resume')}
           />
         </span>
       ) : (
@@ -41,7 +44,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           {...common('pause')}
           unless={none}
           effect={`No more nodes receive revision ${revision}. It has reached up to ${plural(has, 'node')}, and it stays there.`}
-          act={steer('pause')}
+          act={control('pause')}
         />
       )}
       <span class={state === 'paused' || group.frozen !== undefined ? undefined : 'goes-on'}>
@@ -49,7 +52,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           {...common('promote')}
           unless={none}
           effect={`The rollout of revision ${revision} advances to its next step.`}
-          act={steer('promote', promotionOf(rollout))}
+          act={control('promote', promotionOf(rollout))}
         />
       </span>
       <Action
@@ -57,7 +60,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
         isGrave
         unless={none}
         effect={abortText(revision, committed?.revision, plural(has, 'node'))}
-        act={steer('abort')}
+        act={control('abort')}
       />
       <Undo group={group} />
       {(held.length > 0 || state === 'degraded') && !isUnderWay && (
@@ -65,7 +68,7 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
           {...common('retry')}
           unless={denied}
           effect={<Retried group={group} />}
-          act={steer('retry')}
+          act={control('retry')}
         />
       )}
     </div>

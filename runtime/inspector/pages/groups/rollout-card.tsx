@@ -1,19 +1,19 @@
-import { type Standing, standingOf } from '../../../core/contract/standing.ts'
+import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { countedNodes, spreadOf } from '../../../core/kinds/group/spread.ts'
 import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
-import { ContinueRollout } from '../../parts/steer.tsx'
+import { ContinueRollout } from '../../parts/control-button.tsx'
 import { useNow } from '../../parts/time.tsx'
-import { clockTime, namesText, plural, span } from '../../parts/words.ts'
+import { clockTime, namesText, plural, span } from '../../parts/format-text.ts'
 
 interface RolloutCardProps {
   readonly group: GroupView
-  /** For the group's own page, which has a heading and the buttons. */
+  /** Omits the heading and buttons, which the group's own page already has. */
   readonly isBare?: boolean
 }
 
-/** A rollout at a glance: how far it is, what it waits for, and until when. */
+/** Summarizes a rollout: its progress, what it waits for, and its next deadline. */
 export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
   const { name, rollout, counts } = group
   if (rollout === undefined) return null
@@ -31,7 +31,7 @@ export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
           <span class="quiet">
             revision {revision}, policy {policy}
           </span>
-          <Status is={stateWord(group)} />
+          <Status is={stateLabel(group)} />
         </header>
       )}
       <Progress applied={applied} reached={reached} all={counted} failed={failed} />
@@ -66,24 +66,24 @@ function fraction(count: number, of: number): string {
   return `${count.toLocaleString()}/${of.toLocaleString()}`
 }
 
-/** Nodes that are fetched, and how many of them are named. */
+/** Number of nodes fetched, and how many of them are named. */
 const [AWAITED_MAX, NAMED_MAX] = [50, 3]
-const IN_PROGRESS: ReadonlySet<Standing> = new Set(['offered', 'stored', 'has it'])
+const IN_PROGRESS: ReadonlySet<NodeRolloutStatus> = new Set(['offered', 'stored', 'has it'])
 
-/** The nodes that the rollout has reached and that have not applied the revision yet. */
+/** Names the nodes that the rollout has reached and that have not applied the revision yet. */
 function WaitingFor({ group, revision }: { readonly group: string; readonly revision: number }) {
   const path = `/groups/${encodeURIComponent(group)}/nodes?awaited=true`
   const { items = [], next = null } =
     useList<GroupNodeView>(path, { isMoving: () => true }, AWAITED_MAX).data ?? {}
-  const names = items.filter(one => IN_PROGRESS.has(standingOf(one, revision))).map(({ node }) => node)
+  const names = items.filter(one => IN_PROGRESS.has(nodeStatusOf(one, revision))).map(({ node }) => node)
   if (names.length === 0) return null
   const text =
     next === null ? namesText(names, NAMED_MAX) : `${names.slice(0, NAMED_MAX).join(', ')} and others`
   return <span>waiting for {text}</span>
 }
 
-/** A rollout that waits for a person is not called rolling. */
-export function stateWord({ state, rollout }: GroupView): string {
+/** A rollout that waits for a user is not labeled as rolling. */
+export function stateLabel({ state, rollout }: GroupView): string {
   return rollout?.needsPerson && state === 'rolling' ? 'waits for a person' : state
 }
 
@@ -94,7 +94,7 @@ interface ProgressProps {
   readonly failed: number
 }
 
-/** All nodes as a bar: those that have applied it, were reached, or failed. */
+/** A progress bar of all nodes: applied, reached and failed. */
 function Progress({ applied, reached, all, failed }: ProgressProps) {
   const width = (count: number): number => (all === 0 ? 0 : (100 * count) / all)
   const label = `${applied} of ${plural(all, 'node')} done, ${reached} reached, ${failed} failed`

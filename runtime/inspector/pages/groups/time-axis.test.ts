@@ -2,7 +2,7 @@ import test from 'ava'
 import fc from 'fast-check'
 import { timeAxis } from './time-axis.ts'
 
-test('what happened later never stands further left, and all stands on the axis', t => {
+test('positions are monotonic in time and stay within the axis', t => {
   const moment = fc.integer({ min: 0, max: 1e9 })
   t.notThrows(() =>
     fc.assert(
@@ -15,6 +15,6 @@ test('what happened later never stands further left, and all stands on the axis'
   )
 })
 
-test('half a second is still seen beside a night', t => {
+test('half a second is still visible next to twelve hours', t => {
   t.true(timeAxis([0, 500, 12 * 3_600_000]).place(500) > 0.05)
 })

@@ -1,16 +1,16 @@
-/** A stretch of this length is half as wide as one of three times that. */
+/** An interval of this length is half as wide as one that is three times as long. */
 const SHORT_MS = 150
 
 export interface TimeAxis {
-  /** The moments that it is pinned at, in their order. */
+  /** The pinned times, in ascending order. */
   readonly moments: readonly number[]
-  /** From 0 at the first moment to 1 at the last. */
+  /** Maps a time to a position, from 0 at the first pinned time to 1 at the last. */
   place(atMs: number): number
 }
 
 /**
- * An axis on which both are seen: a node that takes a tenth of a second, and a wave that waits a night for a person.
- * Between two moments it is even; the stretch between them gets room by the logarithm of its length.
+ * An axis that shows both a node that takes 100 ms and a wave that waits overnight for a user. It is linear between
+ * two pinned times, and each interval's width is logarithmic in its length.
  */
 export function timeAxis(pinnedMs: readonly number[]): TimeAxis {
   const moments = [...new Set(pinnedMs)].sort((a, b) => a - b)

@@ -1,24 +1,24 @@
 import type { DiffView } from '../../../core/contract/reads.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { useMoment } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { plural } from '../../parts/words.ts'
+import { plural } from '../../parts/format-text.ts'
 
 interface UndoProps {
   readonly group: GroupView
-  /** The revision whose content comes back; left out, the one before what is there now. */
+  /** The revision to restore. Defaults to the one before the current revision. */
   readonly to?: number
 }
 
-/** Puts earlier content back, as a new revision. */
+/** Restores earlier content as a new revision. */
 export function Undo({ group, to }: UndoProps) {
   const { name, candidate, committed } = group
-  const denied = useHindranceAt(`group/${name}`)
+  const denied = useBlockerAt(`group/${name}`)
   const current = candidate?.revision ?? committed?.revision
   const { revision, isSent = false, unless } = useUndoTarget(group, to)
   return (
@@ -40,31 +40,32 @@ export function Undo({ group, to }: UndoProps) {
   )
 }
 
-/** The revision whose content an undo brings back. */
+/** The revision whose content an undo restores. */
 interface UndoTarget {
-  /** What the preview shows; undefined while it is not known. */
+  /** The revision in the preview. Undefined while it is unknown. */
   readonly revision?: number | undefined
-  /** Whether the request names it. Otherwise central chooses when it undoes. */
+  /** Whether the request names the revision. Otherwise central chooses it. */
   readonly isSent?: boolean
-  /** Why nothing can be undone now. */
+  /** Why no undo is possible now. */
   readonly unless?: string
 }
 
 function useUndoTarget({ name, candidate, committed, previous }: GroupView, chosen?: number): UndoTarget {
   const isPast = useMoment().seq !== undefined
-  // It is not always the revision before: central passes over those that differ in the seals of their values alone.
+  // The target is not always the previous revision. Central skips revisions that differ only in the ciphertext of
+  // sealed values.
   const asksCentral = chosen === undefined && candidate === undefined && previous !== undefined && !isPast
   const { data, problem } = useResource<{ readonly to: number | null }>(
     asksCentral ? `/groups/${encodeURIComponent(name)}/undo` : undefined,
   )
   if (chosen !== undefined) return { revision: chosen, isSent: true }
-  // A rollout under way is given up, and what is committed stays.
+  // A running rollout is aborted, and the committed revision stays.
   if (candidate !== undefined) return { revision: committed?.revision }
   if (previous === undefined)
     return { revision: committed?.revision, unless: 'the group has no earlier revision' }
   if (isPast) return { revision: committed?.revision }
-  // An older central refuses the question.
-  if (data === undefined && problem?.isAway === false) return { revision: previous.revision }
+  // An older central does not support this request.
+  if (data === undefined && problem?.isUnavailable === false) return { revision: previous.revision }
   if (typeof data?.to === 'number') return { revision: data.to, isSent: true }
   return { unless: problem?.message ?? 'the previous revision is still loading' }
 }
@@ -75,7 +76,7 @@ interface UndoPreviewProps {
   readonly to: number | undefined
 }
 
-/** What the nodes would have afterwards that they do not have now. */
+/** Shows the changes that the undo would make on the nodes. */
 function UndoPreview({ group: { name, counts, candidate }, from, to }: UndoPreviewProps) {
   const path = `/groups/${encodeURIComponent(name)}/diff?from=${from}&to=${to}`
   const diff = useResource<DiffView>(from === undefined || to === undefined ? undefined : path)

@@ -1,12 +1,12 @@
 import type { JobView } from '../../../core/contract/views.ts'
-import { namesText } from '../../parts/words.ts'
+import { namesText } from '../../parts/format-text.ts'
 
-/** The groups and deployments of a job. */
+/** Returns the groups and deployments of a job. */
 export function targetsOf({ groups, deployments = [] }: JobView): readonly string[] {
   return [...groups.map(({ group }) => group), ...deployments.map(({ path }) => path)]
 }
 
-/** A job has no summary when the caller may see none of the resources that it changed. */
+/** A job has no summary if the caller may see none of the resources that it changed. */
 export function changeText(job: JobView): string {
   return job.summary ?? `${job.kind} ${namesText(targetsOf(job), 2)}`.trim()
 }

@@ -5,7 +5,7 @@ import { useResource } from '../../data/resource.ts'
 import { OnlyNow } from '../../parts/action.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 
-/** So near to its end a reader counts as following the log. */
+/** Within this distance of the end, the view follows new lines. */
 const NEAR_END_PX = 24
 
 interface JobLogProps {
@@ -15,7 +15,7 @@ interface JobLogProps {
   readonly aside?: ComponentChildren
 }
 
-/** What the engines of a job have said. */
+/** Shows the engine output of a job. */
 export function JobLog({ job, path, aside }: JobLogProps) {
   return (
     <Panel title="Log" aside={aside}>
@@ -26,7 +26,7 @@ export function JobLog({ job, path, aside }: JobLogProps) {
   )
 }
 
-/** Asked for again and again: a stream of its own would take one of the six connections of a browser in each tab. */
+/** Polls instead of streaming, because a stream would use one of the browser's six connections in each tab. */
 function Parts({ job, only }: { readonly job: string; readonly only: string | undefined }) {
   const log = useResource<JobLogView>(`/jobs/${encodeURIComponent(job)}/log`, {
     isMoving: ({ isEnded }) => !isEnded,
@@ -44,7 +44,7 @@ function Parts({ job, only }: { readonly job: string; readonly only: string | un
   )
 }
 
-/** It follows new lines until somebody scrolls up. */
+/** Follows new lines until the user scrolls up. */
 function Part({ title, lines }: { readonly title: string; readonly lines: readonly string[] }) {
   const box = useRef<HTMLPreElement>(null)
   const isFollowing = useRef(true)

@@ -5,7 +5,7 @@ import type { GroupOutcome, GroupView, JobView, StepView } from '../../../core/c
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import type { Plan } from '../../../core/planner/plan.ts'
 import { useAll } from '../../app/list.ts'
-import { go } from '../../app/route.ts'
+import { navigate } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
@@ -13,18 +13,18 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { LongTable, Table } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
-import { ContinueDeployment, ContinueRollout, Steer } from '../../parts/steer.tsx'
+import { ContinueDeployment, ContinueRollout, ControlButton } from '../../parts/control-button.tsx'
 import { Age, Time } from '../../parts/time.tsx'
-import { addressHref, deploymentHref, namesText } from '../../parts/words.ts'
+import { addressHref, deploymentHref, namesText } from '../../parts/format-text.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
-import { NodeWhy } from '../nodes/node-why.tsx'
+import { NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { changeText, JobChange, targetsOf } from './job-change.tsx'
-import { JobCourse } from './job-course.tsx'
+import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
 
-/** The end of a job id is random, so it is enough to recognize one. */
+/** The end of a job ID is random, so it is enough to recognize the job. */
 const ID_CHARACTERS = 6
 
 export function JobsPage() {
@@ -72,7 +72,7 @@ export function JobsPage() {
   )
 }
 
-/** The button of a job that waits at exactly one group or deployment. The job's own page has those of several. */
+/** The button for a job that waits at exactly one group or deployment. The job's page has the buttons for several. */
 function ContinueJob({ job: { groups, deployments = [] } }: { readonly job: JobView }) {
   const [pending, other] = [...groups, ...deployments].filter(({ outcome }) => outcome === 'pending')
   if (pending === undefined || other !== undefined) return null
@@ -125,8 +125,8 @@ export function JobPage({ id }: { readonly id: string }) {
             )}
             {!ENDED.has(found.state) && <Rollouts job={found} />}
             <JobActions job={found} path={path} />
-            <JobCourse job={found} />
-            <NodeWhy />
+            <JobTimeline job={found} />
+            <NodeDetailsPanel />
             {found.deployments !== undefined && <Deployments outcomes={found.deployments} />}
             {(found.groups.length > 0 || found.deployments === undefined) && (
               <Panel title="Groups">
@@ -196,10 +196,10 @@ function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutco
   )
 }
 
-/** Rollouts of one job that are shown: each is asked for by itself. */
+/** Maximum number of rollouts shown per job. Each needs its own request. */
 const ROLLOUTS_MAX = 12
 
-/** How far it is in each group that it has not ended in, and what it waits for there. */
+/** Shows the job's progress, and what it waits for, in each pending group. */
 function Rollouts({ job: { id, groups } }: { readonly job: JobView }) {
   const open = groups.filter(({ outcome }) => outcome === 'pending').slice(0, ROLLOUTS_MAX)
   return (
@@ -216,7 +216,7 @@ function Rollout({ job, name }: { readonly job: string; readonly name: string })
   return data?.rollout?.job === job ? <RolloutCard group={data} /> : null
 }
 
-/** Offered while this job is the reason why the group holds a path. */
+/** Shown while this job is the reason that the group holds a path. */
 function Keep({
   job,
   name,
@@ -231,7 +231,7 @@ function Keep({
   return (
     <span>
       {isNamed && `${name}: `}
-      <Steer verb="keep" of={name} />
+      <ControlButton verb="keep" of={name} />
     </span>
   )
 }
@@ -267,16 +267,16 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
         command={`konor job retry ${id}`}
         effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
         act={async () => {
-          // This job stays failed: what comes of it is told on the page of the new one.
+          // This job stays failed, so show the new job.
           const retried = await send<JobView>('POST', `${path}/retry`)
-          go(`/jobs/${retried.id}`)
+          navigate(`/jobs/${retried.id}`)
         }}
       />
     </div>
   )
 }
 
-/** Each step with its attempts: one that is tried again is not stuck. */
+/** Lists the steps with their attempts, which show that a retrying step is not stuck. */
 function Steps({ steps }: { readonly steps: readonly StepView[] }) {
   return (
     <Panel title="Steps">
@@ -318,7 +318,7 @@ function PlanPanel({ path, steps }: { readonly path: string; readonly steps: rea
   )
 }
 
-/** What a job brought, or wanted to bring, to the processes of each group; the first is open, the others are asked for. */
+/** Shows the job's changes for each group's processes. The first group is expanded, and the others load on demand. */
 function JobChanges({ job: { groups } }: { readonly job: JobView }) {
   const moved = groups.filter(({ revision, outcome }) => revision !== null && outcome !== 'unchanged')
   if (moved.length === 0) return null

@@ -1,11 +1,11 @@
 import type { Plan } from '../../../core/planner/plan.ts'
 import type { StepView } from '../../../core/contract/views.ts'
-import { plural } from '../../parts/words.ts'
+import { plural } from '../../parts/format-text.ts'
 
 const BOX = { width: 260, height: 34 } as const
 const ROW = 50
 const GAP = 140
-/** More boxes in a column than these help nobody: the tables have the rest. */
+/** Maximum number of boxes per column. The tables show the rest. */
 const ROWS_MAX = 20
 
 interface PlanGraphProps {
@@ -13,7 +13,7 @@ interface PlanGraphProps {
   readonly steps: readonly StepView[]
 }
 
-/** A plan as a graph: what it changes, and by which steps that reaches the groups. */
+/** Draws a plan as a graph from the changed ConfigSets to the steps that roll them out. */
 export function PlanGraph({ plan: { heads, groups }, steps }: PlanGraphProps) {
   const sets = heads.slice(0, ROWS_MAX)
   const shown = steps.slice(0, ROWS_MAX)
@@ -81,7 +81,7 @@ function Box({ x, row, text, isActive = false }: BoxProps) {
   )
 }
 
-/** The end of a long path tells more than its beginning. */
+/** The end of a long path is more informative than its start. */
 function shortened(text: string): string {
   return text.length > 38 ? `…${text.slice(-37)}` : text
 }

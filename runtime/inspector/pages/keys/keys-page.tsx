@@ -3,16 +3,16 @@ import type { ApiKeyView, NewApiKey } from '../../../core/contract/access-views.
 import type { DocumentView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
-import { session, useHindranceAt } from '../../data/session.ts'
+import { session, useBlockerAt } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
-import { DOTS, Field, Form, SecretText, useToldOnce, wordsIn } from '../../parts/form.tsx'
+import { DOTS, Field, Form, SecretText, useOneTimeSecret, wordsIn } from '../../parts/form.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Age } from '../../parts/time.tsx'
-import { namesText } from '../../parts/words.ts'
+import { namesText } from '../../parts/format-text.ts'
 
 const LIFETIMES = [
   ['24h', '1 day'],
@@ -24,9 +24,9 @@ const LIFETIMES = [
 
 const EMPTY = { name: '', teams: '', may: 'change', expires: '90d' }
 
-/** API keys of people and services: who has one, a new one, and the end of one. */
+/** Lists, creates and revokes API keys. */
 export function KeysPage() {
-  const denied = useHindranceAt('key/new')
+  const denied = useBlockerAt('key/new')
   return (
     <>
       <Heading title="API keys" />
@@ -49,7 +49,7 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
     value: typed[name],
     set: (value: string) => setTyped({ ...typed, [name]: value }),
   })
-  const [made, setMade] = useToldOnce<NewApiKey>()
+  const [made, setMade] = useOneTimeSecret<NewApiKey>()
   useUnsent(made !== undefined)
   const teams = useAll<DocumentView>('/teams').data?.items.map(({ name = '' }) => name) ?? []
   const name = typed.name.trim()
@@ -98,12 +98,12 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
           <Field label="Expires after" choices={LIFETIMES} {...field('expires')} />
         </div>
       </Form>
-      {made !== undefined && <Made made={made} done={() => setMade(undefined)} />}
+      {made !== undefined && <CreatedKey made={made} done={() => setMade(undefined)} />}
     </div>
   )
 }
 
-function Made({ made, done }: { readonly made: NewApiKey; readonly done: () => void }) {
+function CreatedKey({ made, done }: { readonly made: NewApiKey; readonly done: () => void }) {
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => heading.current?.focus(), [])
   return (
@@ -111,7 +111,7 @@ function Made({ made, done }: { readonly made: NewApiKey; readonly done: () => v
       <h2 ref={heading} tabIndex={-1}>
         API key {made.id}
       </h2>
-      <SecretText name="the key" text={made.key} covered={DOTS} />
+      <SecretText name="the key" text={made.key} redacted={DOTS} />
       <p>
         Copy the key now. It is shown only once. Use it to sign in here, or pass it to <code>konor</code> in{' '}
         <code>KONOR_API_KEY</code>.
@@ -156,20 +156,20 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
   )
 }
 
-/** The list has people who were locked out, too. */
+/** The list also contains locked-out users. */
 function actorOf(id: string): string {
   return id.startsWith('person/') ? id : `key/${id}`
 }
 
 function Revoke({ one, denied }: { readonly one: ApiKeyView; readonly denied: string | undefined }) {
   const isOwn = useStore(session)?.name === one.id
-  const isFirst = one.createdAt === undefined
+  const isRootKey = one.createdAt === undefined
   return (
     <Action
       verb="revoke"
       object={`the key ${one.id}`}
       isGrave
-      unless={isFirst ? 'the root key cannot be revoked. Replace it with konor key rotate' : denied}
+      unless={isRootKey ? 'the root key cannot be revoked. Replace it with konor key rotate' : denied}
       effect={`The key stops working immediately, and its browser sessions end${isOwn ? ', including this one' : ''}. You cannot undo this.`}
       command={`konor key revoke ${one.id}`}
       act={() => send('DELETE', `/keys/${encodeURIComponent(one.id)}`)}

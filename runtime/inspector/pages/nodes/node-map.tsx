@@ -1,34 +1,37 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { NodeMapPart, NodeMapView } from '../../../core/contract/course-views.ts'
-import { isTrouble, type Standing } from '../../../core/contract/standing.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
+import type { NodeMapPart, NodeMapView } from '../../../core/contract/timeline-views.ts'
+import { isTrouble, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Loaded } from '../../parts/panel.tsx'
-import { plural } from '../../parts/words.ts'
-import { NodeButton, showNode } from './node-why.tsx'
-import { Counts, LOOKS, Mark, OUTLINES, StandingTag, useWidth } from './standings.tsx'
+import { plural } from '../../parts/format-text.ts'
+import { NodeButton, showNode } from './node-details-panel.tsx'
+import { Counts, STATUS_STYLES, Mark, OUTLINES, NodeStatusTag, useWidth } from './node-statuses.tsx'
 
-/** Nodes in trouble that a part names unasked, and nodes that it lists when a count is pressed. */
+/** Number of failing nodes that a part names by default, and of nodes that it lists when a count is selected. */
 const NAMED_MAX = 3
 const LISTED_MAX = 60
 
 interface NodeMapProps {
-  /** Left out: the whole fleet. */
+  /** Omit it to show all nodes. */
   readonly group?: string
   readonly isRolling?: boolean
 }
 
-/** Every node as a cell, parted by a label or a version. The counts and names below each part say the same in words. */
+/**
+ * Draws every node as a cell, grouped by a label or version. The counts and names below each part are the text
+ * equivalent.
+ */
 export function NodeMap({ group, isRolling = false }: NodeMapProps) {
   const route = useRoute()
   const by = route.query.get('by')
-  const asked = new URLSearchParams({ ...(group && { group }), ...(by && { by }) }).toString()
-  const map = useResource<NodeMapView>(asked === '' ? '/node-map' : `/node-map?${asked}`, {
+  const query = new URLSearchParams({ ...(group && { group }), ...(by && { by }) }).toString()
+  const map = useResource<NodeMapView>(query === '' ? '/node-map' : `/node-map?${query}`, {
     isMoving: ({ counts }) => isRolling || (counts.offered ?? 0) + (counts.stored ?? 0) > 0,
-    // A program that ends, or comes back, is no event.
+    // A process exit or restart produces no event.
     isOpen: () => true,
   })
-  // The choice keeps its place, and the focus, while the map by another label is on its way.
+  // Keep the previous map while the next one loads, so that the selector keeps its position and focus.
   const [shown, setShown] = useState<NodeMapView>()
   if (map.data !== undefined && map.data !== shown) setShown(map.data)
   return (
@@ -42,7 +45,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
                 <select
                   value={by ?? chosen}
                   onChange={event =>
-                    go(withQuery(route, { by: event.currentTarget.value }), { replace: true })
+                    navigate(withQuery(route, { by: event.currentTarget.value }), { replace: true })
                   }
                 >
                   {choices.map(choice => (
@@ -70,11 +73,17 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
   )
 }
 
-function Part({ part: { title, standings }, all }: { readonly part: NodeMapPart; readonly all: number }) {
-  const [opened, setOpened] = useState<Standing>()
+function Part({
+  part: { title, standings: statuses },
+  all,
+}: {
+  readonly part: NodeMapPart
+  readonly all: number
+}) {
+  const [opened, setOpened] = useState<NodeRolloutStatus>()
   const cells = useMemo(
-    () => standings.flatMap(({ is, nodes }) => nodes.map(node => ({ node, is }))),
-    [standings],
+    () => statuses.flatMap(({ is, nodes }) => nodes.map(node => ({ node, is }))),
+    [statuses],
   )
   const listed = cells.filter(({ is }) => (opened === undefined ? isTrouble(is) : is === opened))
   const named = listed.slice(0, opened === undefined ? NAMED_MAX : LISTED_MAX)
@@ -85,7 +94,7 @@ function Part({ part: { title, standings }, all }: { readonly part: NodeMapPart;
       </p>
       <Cells cells={cells} sizePx={all <= 100 ? 24 : all <= 1_500 ? 13 : 7} />
       <p class="standings">
-        {standings.map(({ is, nodes }) => (
+        {statuses.map(({ is, nodes }) => (
           <button
             key={is}
             type="button"
@@ -93,7 +102,7 @@ function Part({ part: { title, standings }, all }: { readonly part: NodeMapPart;
             aria-expanded={opened === is}
             onClick={() => setOpened(opened === is ? undefined : is)}
           >
-            <StandingTag is={is} count={nodes.length} />
+            <NodeStatusTag is={is} count={nodes.length} />
           </button>
         ))}
       </p>
@@ -103,7 +112,7 @@ function Part({ part: { title, standings }, all }: { readonly part: NodeMapPart;
             <NodeButton key={node} node={node}>
               <Mark is={is} />
               {node}
-              <span class="unseen">: {LOOKS[is].words}</span>
+              <span class="unseen">: {STATUS_STYLES[is].words}</span>
             </NodeButton>
           ))}
           {listed.length > named.length && (
@@ -117,10 +126,12 @@ function Part({ part: { title, standings }, all }: { readonly part: NodeMapPart;
 
 interface Cell {
   readonly node: string
-  readonly is: Standing
+  readonly is: NodeRolloutStatus
 }
 
-/** One path for each standing, and no element for each node: 10,000 are drawn at once, in the colours of the theme. */
+/**
+ * Uses one path per status instead of one element per node, so that 10,000 nodes render at once in the theme's colors.
+ */
 function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly sizePx: number }) {
   const [ref, width] = useWidth<HTMLDivElement>()
   const chosen = useRoute().query.get('node')
@@ -129,10 +140,10 @@ function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly si
   const rows = width === 0 ? 0 : Math.ceil(cells.length / columns)
   const cornerOf = (at: number): string => `M${(at % columns) * 10} ${Math.floor(at / columns) * 10}`
   const paths = useMemo(() => {
-    const outlines = new Map<Standing, string>()
+    const outlines = new Map<NodeRolloutStatus, string>()
     for (const [at, { is }] of (width === 0 ? [] : cells).entries())
-      outlines.set(is, `${outlines.get(is) ?? ''}${cornerOf(at)}${OUTLINES[LOOKS[is].form]}`)
-    return [...outlines].map(([is, d]) => <path key={is} class={`paint-${LOOKS[is].paint}`} d={d} />)
+      outlines.set(is, `${outlines.get(is) ?? ''}${cornerOf(at)}${OUTLINES[STATUS_STYLES[is].form]}`)
+    return [...outlines].map(([is, d]) => <path key={is} class={`paint-${STATUS_STYLES[is].paint}`} d={d} />)
   }, [cells, columns, width === 0])
   const cellAt = ({ clientX, clientY }: MouseEvent): Cell | undefined => {
     const { left = 0, top = 0 } = ref.current?.getBoundingClientRect() ?? {}
@@ -147,7 +158,7 @@ function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly si
       ref={ref}
       class="map-cells"
       aria-hidden="true"
-      title={pointed && `${pointed.node}: ${LOOKS[pointed.is].words}`}
+      title={pointed && `${pointed.node}: ${STATUS_STYLES[pointed.is].words}`}
     >
       <svg
         width={columns * sizePx}

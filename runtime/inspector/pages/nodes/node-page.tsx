@@ -2,20 +2,20 @@ import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 import type { NodeHealthView } from '../../../core/contract/analytics-views.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Age, Time } from '../../parts/time.tsx'
-import { addressHref, plural } from '../../parts/words.ts'
-import { HealthCharts } from './health-charts.tsx'
-import { isOnItsWay } from './on-its-way.ts'
+import { addressHref, plural } from '../../parts/format-text.ts'
+import { HealthPlots } from './health-plots.tsx'
+import { isInTransition } from './in-transition.ts'
 
 export function NodePage({ name }: { readonly name: string }) {
   const path = `/nodes/${encodeURIComponent(name)}`
-  const node = useResource<NodeView>(path, { isOpen: isOnItsWay })
+  const node = useResource<NodeView>(path, { isOpen: isInTransition })
   return (
     <>
       <Heading title={name} kind="node" aside={<a href={addressHref(`node/${name}`)}>State and history</a>}>
@@ -77,7 +77,7 @@ export function NodePage({ name }: { readonly name: string }) {
   )
 }
 
-/** Which programs read configuration here, on which revision, and what they said last. */
+/** Lists the processes that read configuration on this node, with their revision and last message. */
 function Programs({ node: { processes } }: { readonly node: NodeView }) {
   return (
     <Panel title="Processes">
@@ -95,7 +95,7 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
           },
           { title: 'Applied revision', cell: ({ revision }) => revision ?? 'none', isNumber: true },
           { title: 'Since', cell: ({ since }) => <Age at={since} /> },
-          { title: 'Last message', cell: ({ said = '' }) => <span class="said">{said}</span> },
+          { title: 'Last message', cell: ({ said: output = '' }) => <span class="said">{output}</span> },
         ]}
       />
     </Panel>
@@ -110,7 +110,7 @@ function NodeActions({
   readonly path: string
 }) {
   const of = plural(groups.length, 'group')
-  const unless = useHindranceAt(`node/${name}`)
+  const unless = useBlockerAt(`node/${name}`)
   return (
     <div class="actions">
       {lifecycle === 'draining' ? (
@@ -155,7 +155,7 @@ function Health({ path }: { readonly path: string }) {
             <p>
               <Status is={found.state} /> {found.reasons.join('; ')}
             </p>
-            <HealthCharts buckets={found.history.buckets} />
+            <HealthPlots buckets={found.history.buckets} />
           </>
         )}
       </Loaded>

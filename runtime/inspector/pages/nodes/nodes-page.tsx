@@ -6,14 +6,14 @@ import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
-import { namesText } from '../../parts/words.ts'
-import { isOnItsWay } from './on-its-way.ts'
+import { namesText } from '../../parts/format-text.ts'
+import { isInTransition } from './in-transition.ts'
 import { NodeMap } from './node-map.tsx'
-import { NodeWhy } from './node-why.tsx'
+import { NodeDetailsPanel } from './node-details-panel.tsx'
 
-/** The fleet as a map, by group, zone or any other label, and as a table, those in trouble first. */
+/** Shows all nodes as a map, grouped by any label, and as a table with failing nodes first. */
 export function NodesPage() {
-  const nodes = useAll<NodeView>('/nodes', { isOpen: ({ items }) => items.some(isOnItsWay) })
+  const nodes = useAll<NodeView>('/nodes', { isOpen: ({ items }) => items.some(isInTransition) })
   return (
     <>
       <Heading
@@ -25,13 +25,13 @@ export function NodesPage() {
         }
       />
       <Loaded of={nodes}>{({ items, next }) => <Fleet nodes={items} isAll={next === null} />}</Loaded>
-      <NodeWhy />
+      <NodeDetailsPanel />
     </>
   )
 }
 
 function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly isAll: boolean }) {
-  const rows = useMemo(() => [...nodes.filter(node => !isWell(node)), ...nodes.filter(isWell)], [nodes])
+  const rows = useMemo(() => [...nodes.filter(node => !isHealthy(node)), ...nodes.filter(isHealthy)], [nodes])
   return (
     <LongTable
       caption="Nodes"
@@ -66,7 +66,7 @@ function versionText({ version = '', versionSkew }: NodeView): string {
   return versionSkew === undefined ? version : `${version} (${versionSkew})`
 }
 
-function isWell({ liveness, lifecycle, processes }: NodeView): boolean {
+function isHealthy({ liveness, lifecycle, processes }: NodeView): boolean {
   return liveness === 'alive' && lifecycle === 'operating' && troubleOf(processes) === undefined
 }
 

@@ -1,16 +1,16 @@
 import { send } from '../../data/api.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 
 const object = 'the cluster'
 
-/** Stops every rollout where it is, while nobody knows yet which change it was. */
+/** Pauses every rollout, for an incident in which the faulty change is not yet known. */
 export function Freeze() {
   return (
     <Action
       verb="freeze"
       object={object}
-      unless={useHindranceAt('cluster/main')}
+      unless={useBlockerAt('cluster/main')}
       isGrave
       command="konor freeze"
       effect="All rollouts pause until you thaw the cluster. Rollbacks still work."
@@ -24,7 +24,7 @@ export function Thaw() {
     <Action
       verb="thaw"
       object={object}
-      unless={useHindranceAt('cluster/main')}
+      unless={useBlockerAt('cluster/main')}
       command="konor thaw"
       effect="Frozen rollouts continue, and queued rollouts start."
       act={() => send('POST', '/thaw')}

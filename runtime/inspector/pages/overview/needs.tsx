@@ -6,16 +6,16 @@ import {
   type NeedView,
 } from '../../../core/contract/overview-views.ts'
 import { Reason, Shape } from '../../parts/status.tsx'
-import { Changed, Steer } from '../../parts/steer.tsx'
+import { Changed, ControlButton } from '../../parts/control-button.tsx'
 import { Time } from '../../parts/time.tsx'
 import { Thaw } from './freeze.tsx'
-import { NEED_WORDS, subjectOf } from './need-words.ts'
-import { Held } from '../groups/truths.tsx'
+import { NEED_TEXTS, subjectOf } from './need-texts.ts'
+import { Held } from '../groups/config-status.tsx'
 
-/** Keys of a change that an item shows; the question before its button has more. */
+/** Number of changed keys that an item shows. Its confirmation dialog shows more. */
 const KEYS_MAX = 3
 
-/** What needs the reader: each with its reason, its link and its button. */
+/** Lists the items that need attention, each with its reason, link and button. */
 export function NeedList({ needs: { items, unseen } }: { readonly needs: NeedsView }) {
   const title = items.length === 1 ? '1 item needs attention' : `${items.length} items need attention`
   return (
@@ -53,9 +53,9 @@ function One({ kind, of }: CaseProps) {
     <div class="case">
       <div>
         <h3>
-          <Subject {...{ kind, of }} /> {NEED_WORDS[kind].one}
+          <Subject {...{ kind, of }} /> {NEED_TEXTS[kind].one}
         </h3>
-        <Why {...{ kind, of }} />
+        <CaseReason {...{ kind, of }} />
         <Change of={of} />
         <Origin of={of} />
       </div>
@@ -64,9 +64,9 @@ function One({ kind, of }: CaseProps) {
   )
 }
 
-/** The first case speaks for those of the same cause; each has its own buttons once they are unfolded. */
+/** The first case represents all cases with the same cause. Each has its own buttons when expanded. */
 function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: NeedView }) {
-  const { many, list } = NEED_WORDS[kind]
+  const { many, list } = NEED_TEXTS[kind]
   const [first] = cases
   const title = `${count.toLocaleString()} ${many}`
   const others = count - cases.length
@@ -75,7 +75,7 @@ function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: Ne
       <h3>{list === undefined ? title : <a href={list}>{title}</a>}</h3>
       {first !== undefined && !isRemainder && (
         <>
-          <Why kind={kind} of={first} />
+          <CaseReason kind={kind} of={first} />
           <Origin of={first} />
         </>
       )}
@@ -90,7 +90,7 @@ function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: Ne
               <strong>
                 <Subject kind={kind} of={one} />
               </strong>
-              <Why kind={kind} of={one} />
+              <CaseReason kind={kind} of={one} />
             </div>
             <Buttons kind={kind} of={one} />
           </div>
@@ -116,9 +116,9 @@ function Subject({ kind, of }: CaseProps) {
   return href === undefined ? <>{text}</> : <a href={href}>{text}</a>
 }
 
-function Why({ kind, of: { reason, waits, nodes = [], held = [] } }: CaseProps) {
+function CaseReason({ kind, of: { reason, waits, nodes = [], held = [] } }: CaseProps) {
   if (kind.startsWith('request-')) return null
-  // A node that is named as `NODE: REASON` is a link.
+  // Link each node that appears as `NODE: REASON`.
   const parts = reason.split(/([^\s:;]+)(?=: )/)
   const linked = parts.map((part, at) =>
     at % 2 === 1 && nodes.includes(part) ? (
@@ -165,7 +165,7 @@ function Buttons({ kind, of }: CaseProps) {
     <div class="buttons">
       {kind === 'frozen' && <Thaw />}
       {verbs.map(verb => (
-        <Steer key={verb} verb={verb} of={name} />
+        <ControlButton key={verb} verb={verb} of={name} />
       ))}
       {verbs.length === 0 && href !== undefined && (
         <a class="button" href={href}>

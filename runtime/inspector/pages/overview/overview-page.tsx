@@ -7,14 +7,14 @@ import { OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status, toneOf } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
-import { deploymentHref, plural } from '../../parts/words.ts'
-import { DeploymentStatus, sentenceOf } from '../deployments/deployment-status.tsx'
+import { deploymentHref, plural } from '../../parts/format-text.ts'
+import { DeploymentStatus, nextStepText } from '../deployments/deployment-status.tsx'
 import { RolloutCard } from '../groups/rollout-card.tsx'
 import { JobChange } from '../jobs/job-change.tsx'
 import { Freeze } from './freeze.tsx'
 import { NeedList } from './needs.tsx'
 
-/** What needs the reader, then what moves by itself, then what is well. */
+/** Shows items that need attention, then work in progress, then healthy resources. */
 export function OverviewPage() {
   const needs = useNeeds()
   const overview = useResource<OverviewView>('/overview', {
@@ -32,8 +32,8 @@ export function OverviewPage() {
       <Loaded of={overview}>
         {found => (
           <>
-            {isEmpty ? <Begin /> : <Moving {...found} />}
-            <Well {...found} />
+            {isEmpty ? <GetStarted /> : <InProgress {...found} />}
+            <HealthySummary {...found} />
             <div class="columns below">
               {!isEmpty && <Fleet {...found.nodes} />}
               <LatestJobs />
@@ -53,7 +53,7 @@ function hasNothing({ groups, nodes, deployments }: OverviewView): boolean {
   return groups.all + sum(nodes.counts) + sum(deployments.counts) === 0
 }
 
-function Begin() {
+function GetStarted() {
   return (
     <Panel title="No groups or nodes yet" weight="main">
       <p>To run your first rollout, create a ConfigSet, create a group that uses it, and add a node.</p>
@@ -66,7 +66,7 @@ function Begin() {
   )
 }
 
-function Moving({ groups, deployments }: OverviewView) {
+function InProgress({ groups, deployments }: OverviewView) {
   const moreGroups = groups.moving - groups.items.length
   const moreDeployments = deployments.counts.changing + deployments.counts.deleting - deployments.items.length
   if (groups.items.length + deployments.items.length === 0) return null
@@ -85,7 +85,7 @@ function Moving({ groups, deployments }: OverviewView) {
               <DeploymentStatus of={one} />
             </header>
             <p class="why">
-              <Reason text={sentenceOf(one)} />
+              <Reason text={nextStepText(one)} />
             </p>
           </article>
         ))}
@@ -104,11 +104,11 @@ function Moving({ groups, deployments }: OverviewView) {
   )
 }
 
-/** Only what was counted: never "all else is well". */
-function Well({ groups, nodes, deployments }: OverviewView) {
+/** Reports only what was counted, and never claims that everything else is healthy. */
+function HealthySummary({ groups, nodes, deployments }: OverviewView) {
   const { committed } = deployments.counts
   const ready = deployments.counts.ready + committed - deployments.held
-  const said = (
+  const sentences = (
     [
       [groups.steady, groups.all, 'group', 'steady'],
       [nodes.counts.alive, sum(nodes.counts), 'node', 'alive'],
@@ -118,27 +118,27 @@ function Well({ groups, nodes, deployments }: OverviewView) {
     const which = count === all ? plural(all, what) : `${count.toLocaleString()} of ${plural(all, what)}`
     return count === 0 ? [] : [`${which} ${count === 1 ? 'is' : 'are'} ${word}.`]
   })
-  return said.length === 0 ? null : <p class="well">{said.join(' ')}</p>
+  return sentences.length === 0 ? null : <p class="well">{sentences.join(' ')}</p>
 }
 
-function Fleet({ counts, away }: OverviewView['nodes']) {
-  const there = Object.entries(counts).filter(([, count]) => count > 0)
-  const more = counts.offline + counts.suspect - away.length
+function Fleet({ counts, away: unreachable }: OverviewView['nodes']) {
+  const nonZero = Object.entries(counts).filter(([, count]) => count > 0)
+  const more = counts.offline + counts.suspect - unreachable.length
   return (
     <Panel title="Fleet" weight="minor" aside={<a href="/nodes">All nodes</a>}>
-      {there.length === 0 ? (
+      {nonZero.length === 0 ? (
         <p>
           No nodes have joined yet. <a href="/begin/machine">Add a node</a>
         </p>
       ) : (
         <>
           <div class="shares" aria-hidden="true">
-            {there.map(([is, count]) => (
+            {nonZero.map(([is, count]) => (
               <span key={is} class={toneOf(is)} style={{ flexGrow: count }} />
             ))}
           </div>
           <p class="fields">
-            {there.map(([is, count]) => (
+            {nonZero.map(([is, count]) => (
               <a key={is} href={`/nodes?state=${is}`}>
                 {count.toLocaleString()} {is}
               </a>
@@ -147,7 +147,7 @@ function Fleet({ counts, away }: OverviewView['nodes']) {
         </>
       )}
       <ul class="lines">
-        {away.map(({ name, liveness, since }) => (
+        {unreachable.map(({ name, liveness, since }) => (
           <li key={name}>
             <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> <Status is={liveness} />{' '}
             <Age at={since} />

@@ -1,10 +1,10 @@
-import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
 import { checkMachine } from '../../../../policies/kit/check-machine.ts'
 import { type Fields, isFields, plainMachine } from '../../../../policies/kit/plain-machine.ts'
 import type { PolicyView } from '../../../core/contract/views.ts'
 import type * as Yaml from 'yaml'
 
-/** What would declare a policy. The name of a built-in one is taken, so a copy of it gets another. */
+/** Returns the manifest that declares a policy. Built-in names are reserved, so a copy gets another name. */
 export function manifestOf({ name, uses, with: options, machine, builtIn, unverified }: PolicyView) {
   const spec = {
     ...(uses === 'machine' ? { with: options, machine } : { uses, with: options }),
@@ -18,7 +18,7 @@ export function manifestOf({ name, uses, with: options, machine, builtIn, unveri
   }
 }
 
-/** So long as JSON, a list or a map is written on one line. */
+/** A list or map is written on one line if its JSON is at most this long. */
 const ONE_LINE_MAX = 48
 
 export function yamlOf(yaml: typeof Yaml, manifest: object): string {
@@ -31,23 +31,23 @@ export function yamlOf(yaml: typeof Yaml, manifest: object): string {
   return document.toString({ lineWidth: 0 })
 }
 
-/** As much of a draft as its drawing needs. */
+/** The parts of a draft that its statechart needs. */
 export interface Drafted {
   readonly name: string
   readonly options: Fields
-  /** A built-in policy, or else a machine of its own. */
+  /** Either a built-in policy or a custom statechart. */
   readonly uses?: string
   readonly machine?: StateConfig
 }
 
-/** Reads a draft while it is typed, or says why it cannot be drawn. Central says whether it is a good policy. */
+/** Parses a draft as it is typed, or returns why it cannot be drawn. Central does the full validation. */
 export function readDraft(
   yaml: typeof Yaml,
   text: string,
 ): Drafted | { readonly mistakes: readonly string[] } {
   let document: unknown
   try {
-    // Through JSON, which refuses an alias that holds itself.
+    // The JSON round trip rejects a recursive alias.
     document = JSON.parse(JSON.stringify(yaml.parse(text, { logLevel: 'error' }) ?? null))
   } catch (thrown) {
     const isSeveral = thrown instanceof yaml.YAMLError && thrown.code === 'MULTIPLE_DOCS'

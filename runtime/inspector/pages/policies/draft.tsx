@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type * as Yaml from 'yaml'
-import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
@@ -9,7 +9,7 @@ import { useUnsent } from '../../data/unsent.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
 import { type Drafted, manifestOf, readDraft, yamlOf } from './draft-text.ts'
-import { lightOf, Promises, type Told } from './promises.tsx'
+import { highlightOf, Guarantees, type Playback } from './guarantees.tsx'
 import { Trial } from './trial.tsx'
 
 interface DraftProps {
@@ -17,17 +17,17 @@ interface DraftProps {
   readonly groups: readonly GroupView[]
 }
 
-/** What was typed, by the policy that it began from: it is still there after a look at another page. */
+/** Typed drafts by source policy. They survive navigation. */
 const typed = new Map<string, string>()
 let author = session.get()?.name
 session.subscribe(() => {
   if (session.get()?.name !== author) typed.clear()
   author = session.get()?.name
 })
-/** The drawing follows when typing rests for so long. */
-const REST_MS = 300
+/** Debounce delay for redrawing the statechart. */
+const DEBOUNCE_MS = 300
 
-/** A policy is edited, checked and tried beside its drawing. Nothing is declared from here: it leaves as YAML. */
+/** Edits, checks and rehearses a policy next to its statechart. The page applies nothing and only exports YAML. */
 export function Draft(props: DraftProps) {
   const [yaml, setYaml] = useState<typeof Yaml | 'failed'>()
   useEffect(() => void import('yaml').then(setYaml, () => setYaml('failed')), [])
@@ -39,12 +39,12 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
   const original = useMemo(() => yamlOf(yaml, manifestOf(policy)), [policy.digest])
   const [text, setText] = useState(typed.get(policy.name) ?? original)
   const [read, setRead] = useState(() => readDraft(yaml, text))
-  const [told, setTold] = useState<Told>()
+  const [playback, setPlayback] = useState<Playback>()
   useUnsent(text !== original)
   useEffect(() => {
     if (text === original) typed.delete(policy.name)
     else typed.set(policy.name, text)
-    const timer = window.setTimeout(() => setRead(readDraft(yaml, text)), REST_MS)
+    const timer = window.setTimeout(() => setRead(readDraft(yaml, text)), DEBOUNCE_MS)
     return () => window.clearTimeout(timer)
   }, [text])
   const { drawn, mistakes } = useDrawable(read, policy)
@@ -55,7 +55,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
     </button>
   )
   return (
-    <Statechart chart={drawn.chart} options={drawn.options} {...(told && lightOf(told))}>
+    <Statechart chart={drawn.chart} options={drawn.options} {...(playback && highlightOf(playback))}>
       <Panel title="Draft" aside={reset}>
         <div class="draft">
           <textarea
@@ -79,7 +79,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
           </div>
         </div>
       </Panel>
-      <Promises manifest={text} told={told} onTell={setTold} />
+      <Guarantees manifest={text} playback={playback} onPlay={setPlayback} />
       <Trial key={text} manifest={text} name={drawn.name} groups={groups} />
       <Panel title="Export">
         <p>
@@ -102,7 +102,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
   )
 }
 
-/** The last draft that could be drawn, and what keeps the present one from it. Central has the built-in machines. */
+/** Returns the last drawable draft and the errors of the current one. Built-in statecharts come from central. */
 function useDrawable(read: Drafted | { readonly mistakes: readonly string[] }, policy: PolicyView) {
   const last = useRef({
     name: manifestOf(policy).metadata.name,

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute, withQuery } from '../../app/route.ts'
@@ -7,14 +7,14 @@ import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
-import { ContinueRollout } from '../../parts/steer.tsx'
+import { ContinueRollout } from '../../parts/control-button.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { valueText } from '../../parts/words.ts'
+import { valueText } from '../../parts/format-text.ts'
 import { Draft } from './draft.tsx'
 import { manifestOf } from './draft-text.ts'
-import { Promises, type Told, lightOf } from './promises.tsx'
+import { Guarantees, type Playback, highlightOf } from './guarantees.tsx'
 
-/** Groups that are named beside the drawing; the others are counted. */
+/** Maximum number of groups named next to the statechart. The rest are only counted. */
 const GROUPS_SHOWN_MAX = 12
 
 export function PoliciesPage() {
@@ -91,7 +91,7 @@ interface DeclaredProps {
 }
 
 function Declared({ policy, groups }: DeclaredProps) {
-  const [told, setTold] = useState<Told>()
+  const [playback, setPlayback] = useState<Playback>()
   const phases = (groups ?? []).flatMap(group =>
     isUnder(policy.name, group) ? [group.rollout?.phase ?? ''] : [],
   )
@@ -102,7 +102,7 @@ function Declared({ policy, groups }: DeclaredProps) {
   const base = useResource<PolicyView>(hasBase ? `/policies/${encodeURIComponent(policy.uses)}` : undefined)
   const all = { ...base.data?.with, ...policy.with }
   const options = Object.entries(all).sort(([a], [b]) => (a < b ? -1 : 1))
-  // Without the defaults another way might look like the usual one.
+  // Wait for the defaults. Without them, the wrong path might be drawn as the normal one.
   if (hasBase && base.data === undefined) return <Loaded of={base}>{() => null}</Loaded>
   return (
     <>
@@ -113,10 +113,10 @@ function Declared({ policy, groups }: DeclaredProps) {
       <Statechart
         chart={(policy.machine ?? {}) as unknown as StateConfig}
         options={all}
-        {...(told === undefined ? { lit: [...new Set(live)] } : lightOf(told))}
+        {...(playback === undefined ? { lit: [...new Set(live)] } : highlightOf(playback))}
       >
         {groups !== undefined && <Users name={policy.name} groups={groups} />}
-        <Promises manifest={JSON.stringify(manifestOf(policy))} told={told} onTell={setTold} />
+        <Guarantees manifest={JSON.stringify(manifestOf(policy))} playback={playback} onPlay={setPlayback} />
         {options.length > 0 && (
           <Panel title="Options">
             <dl class="policy-options">
@@ -135,7 +135,7 @@ function Declared({ policy, groups }: DeclaredProps) {
   )
 }
 
-/** The groups that go by a policy, those with a rollout first: its state is the one that is lit. */
+/** Lists the groups that use a policy. Groups with a rollout come first, and their state is highlighted. */
 function Users({ name, groups }: { readonly name: string; readonly groups: readonly GroupView[] }) {
   const users = [
     ...groups.filter(group => isUnder(name, group)),

@@ -5,20 +5,20 @@ import { type Problem, problemOf, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
-import { plural, span } from '../../parts/words.ts'
+import { plural, span } from '../../parts/format-text.ts'
 
 interface TrialProps {
-  /** The draft, and the name that it gives its policy. */
+  /** The draft, and the name of its policy. */
   readonly manifest: string
   readonly name: string
   readonly groups: readonly GroupView[]
 }
 
 const SEEDS = 20
-/** A policy does nothing without a change: the rehearsal layers this ConfigSet onto the group. */
+/** A policy does nothing without a change, so the rehearsal adds this ConfigSet to the group. */
 const TRIAL_PATH = '/policy-trial'
 
-/** A change goes through a group by the draft, on a simulated copy of this cluster, under faults. */
+/** Rehearses a rollout with the draft policy on a simulated copy of this cluster, under faults. */
 export function Trial({ manifest, name, groups }: TrialProps) {
   const [chosen, setChosen] = useState<string>()
   const [id, setId] = useState<string>()
@@ -30,7 +30,7 @@ export function Trial({ manifest, name, groups }: TrialProps) {
   const group =
     groups.find(one => one.name === chosen) ?? groups.find(one => one.policy === name) ?? groups[0]
   if (group === undefined) return null
-  const begin = async (): Promise<void> => {
+  const start = async (): Promise<void> => {
     const manifests = [{ file: 'draft', text: manifest }, ...changeOf(group, name)]
     setProblem(undefined)
     setId(undefined)
@@ -58,7 +58,7 @@ export function Trial({ manifest, name, groups }: TrialProps) {
             ))}
           </select>
         </label>
-        <button type="button" onClick={begin} disabled={data?.state === 'running'}>
+        <button type="button" onClick={start} disabled={data?.state === 'running'}>
           Rehearse
         </button>
       </p>

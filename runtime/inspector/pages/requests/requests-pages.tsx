@@ -1,13 +1,13 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { DiffView } from '../../../core/contract/reads.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
-import { coverText } from '../../../core/manifest/looks-secret.ts'
+import { redactText } from '../../../core/manifest/detect-secrets.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
-import { Covered } from '../../parts/covered.tsx'
+import { Redacted } from '../../parts/redacted.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -42,7 +42,7 @@ export function RequestsPage() {
   )
 }
 
-/** What waits for the word of the person who looks; nothing where nothing does. */
+/** Lists the requests that this user can review. Renders nothing if there are none. */
 function ToReview() {
   const waiting = useAll<RequestView>('/requests?state=pending-review')
   const mine = (waiting.data?.items ?? []).filter(({ unless }) => unless?.approve === undefined)
@@ -125,7 +125,7 @@ function isOpen({ state }: RequestView): boolean {
   return state !== 'published' && state !== 'withdrawn'
 }
 
-/** What publishing it would change, whom that reaches, and a rehearsal. */
+/** Shows what publishing would change, the affected groups and a rehearsal. */
 function Effect({ request }: { readonly request: RequestView }) {
   const diff = useResource<DiffView>(`/requests/${encodeURIComponent(request.id)}/diff`)
   const reach = useReachOf(request)
@@ -171,13 +171,13 @@ function Effect({ request }: { readonly request: RequestView }) {
 }
 
 function Manifests({ text }: { readonly text: string }) {
-  const covered = useMemo(() => coverText(text), [text])
+  const redacted = useMemo(() => redactText(text), [text])
   const whole = <pre>{text}</pre>
-  if (covered === text) return whole
+  if (redacted === text) return whole
   return (
-    <Covered name="secrets in the manifests" cover={<pre>{covered}</pre>}>
+    <Redacted name="secrets in the manifests" placeholder={<pre>{redacted}</pre>}>
       {whole}
-    </Covered>
+    </Redacted>
   )
 }
 
@@ -202,12 +202,12 @@ function Approvals({ request: { approvals, needed } }: { readonly request: Reque
   )
 }
 
-/** Each step says why it cannot be taken, as far as the page can know; central has the last word. */
+/** Each action shows why it is unavailable, as far as the page knows. Central makes the final decision. */
 function Steps({ request }: { readonly request: RequestView }) {
   const { id, state, plan, unless = {} } = request
   const [reason, setReason] = useState('')
   useUnsent(reason !== '')
-  const said = reason === '' ? {} : { reason }
+  const reasonBody = reason === '' ? {} : { reason }
   const isReviewed = state === 'pending-review' || state === 'approved'
   const reach = useReachOf(request)
   const step = (name: string, body: object) => () =>
@@ -237,7 +237,7 @@ function Steps({ request }: { readonly request: RequestView }) {
             }
             effect="The request goes to the Namespace’s publishers for review."
             command={`konor request submit ${id}`}
-            act={step('submit', said)}
+            act={step('submit', reasonBody)}
           />
         )}
         <Action
@@ -246,7 +246,7 @@ function Steps({ request }: { readonly request: RequestView }) {
           unless={unless.approve ?? (isReviewed ? undefined : `the request’s state is ${state}`)}
           effect={`You approve this exact plan. ${reach}`}
           command={`konor request approve ${id}${quoted}`}
-          act={step('approve', { ...said, digest: plan.digest })}
+          act={step('approve', { ...reasonBody, digest: plan.digest })}
         />
         <Action
           {...common}
@@ -256,7 +256,7 @@ function Steps({ request }: { readonly request: RequestView }) {
           command={`konor request publish ${id}`}
           act={step('publish', {})}
         />
-        <Endings {...{ id, state, unless, quoted }} end={name => step(name, said)()} />
+        <Endings {...{ id, state, unless, quoted }} end={name => step(name, reasonBody)()} />
       </div>
     </Panel>
   )

@@ -1,29 +1,29 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { GroupView, NodeView, TokenView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
-import { go, useRoute, withQuery } from '../../app/route.ts'
+import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Action } from '../../parts/action.tsx'
-import { DOTS, Field, Form, SecretText, useToldOnce, wordsIn } from '../../parts/form.tsx'
+import { DOTS, Field, Form, SecretText, useOneTimeSecret, wordsIn } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { plural } from '../../parts/words.ts'
-import { boundBy, isLoopback, joinLine, type Machine, wrongIn } from './join-line.ts'
+import { plural } from '../../parts/format-text.ts'
+import { labelBindingOf, isLoopback, joinCommand, type Machine, joinProblem } from './join-command.ts'
 
-interface Made {
+interface CreatedToken {
   readonly id: string
   readonly token: string
   readonly address?: string
-  /** Left out where groups select the machine by its labels. */
+  /** Omitted if groups select the node by its labels. */
   readonly group?: string
   readonly machine: Machine
 }
 
-/** Stands in the place of a group, and is no name that one could have. */
+/** A placeholder for the group. It is not a valid name. */
 const BY_LABELS = '*'
 
 const LIFETIMES = [
@@ -32,7 +32,7 @@ const LIFETIMES = [
   ['7d', '7 days'],
 ] as const
 
-/** A token in a line to paste, and the nodes that join with it. */
+/** Creates a join command with a token, and shows the nodes that join with it. */
 export function AddMachine() {
   const groups = useAll<GroupView>('/groups')
   return (
@@ -43,33 +43,35 @@ export function AddMachine() {
             A node joins a group, and no groups exist yet. <a href="/begin/group">Create a group</a> first.
           </p>
         ) : (
-          <Joining groups={items.map(({ name }) => name)} />
+          <JoinForm groups={items.map(({ name }) => name)} />
         )
       }
     </Loaded>
   )
 }
 
-function Joining({ groups }: { readonly groups: readonly string[] }) {
+function JoinForm({ groups }: { readonly groups: readonly string[] }) {
   const route = useRoute()
   const wanted = [...groups, BY_LABELS].find(name => name === route.query.get('group'))
-  // With several groups, the first of the alphabet would be a guess at which values a machine gets.
+  // With several groups there is no default, because the group determines which values a node gets.
   const group = wanted ?? (groups.length === 1 ? groups[0] : undefined) ?? ''
   const [typed, setTyped] = useState({ name: '', labels: '', namespace: '', uses: '1', expires: '1h' })
   const field = (name: keyof typeof typed) => ({
     value: typed[name],
     set: (value: string) => setTyped({ ...typed, [name]: value }),
   })
-  const [made, setMade] = useToldOnce<Made>()
+  const [made, setMade] = useOneTimeSecret<CreatedToken>()
   useUnsent(made !== undefined)
   const uses = Number(typed.uses)
   const machine = { name: typed.name.trim(), labels: wordsIn(typed.labels) }
   const isByLabels = group === BY_LABELS
   const unnamed = isByLabels && machine.labels.length === 0 ? 'enter at least one label' : undefined
   const make = async (): Promise<void> => {
-    const grant = isByLabels ? boundBy(machine, typed.namespace.trim()) : { group }
-    const token = await send<Made>('POST', '/tokens', { body: { ...grant, uses, expires: typed.expires } })
-    // Labels that the token binds need not be claimed in the line.
+    const grant = isByLabels ? labelBindingOf(machine, typed.namespace.trim()) : { group }
+    const token = await send<CreatedToken>('POST', '/tokens', {
+      body: { ...grant, uses, expires: typed.expires },
+    })
+    // The command need not repeat labels that the token binds.
     setMade(isByLabels ? { ...token, machine: { ...machine, labels: [] } } : { ...token, group, machine })
   }
   return (
@@ -77,8 +79,8 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
       <Form
         label={made === undefined ? 'Create join command' : 'Create another join command'}
         isDone={made !== undefined}
-        denied={useHindranceAt(`group/${group}`)}
-        lacks={group === '' ? 'choose a group' : (unnamed ?? wrongIn(machine, uses))}
+        denied={useBlockerAt(`group/${group}`)}
+        lacks={group === '' ? 'choose a group' : (unnamed ?? joinProblem(machine, uses))}
         act={make}
       >
         <GroupField group={group} groups={groups} />
@@ -107,7 +109,7 @@ function Joining({ groups }: { readonly groups: readonly string[] }) {
           />
         </div>
       </Form>
-      {made !== undefined && <Line key={made.id} made={made} />}
+      {made !== undefined && <JoinCommand key={made.id} made={made} />}
     </div>
   )
 }
@@ -118,7 +120,7 @@ function GroupField({ group, groups }: { readonly group: string; readonly groups
     <Field
       label="Group"
       value={group}
-      set={name => go(withQuery(route, { group: name }), { replace: true })}
+      set={name => navigate(withQuery(route, { group: name }), { replace: true })}
       choices={[
         ...(group === '' ? [['', 'choose a group'] as const] : []),
         ...groups.map(one => [one, one] as const),
@@ -128,11 +130,11 @@ function GroupField({ group, groups }: { readonly group: string; readonly groups
   )
 }
 
-function Line({ made: { id, token, address, group, machine } }: { readonly made: Made }) {
+function JoinCommand({ made: { id, token, address, group, machine } }: { readonly made: CreatedToken }) {
   const tokens = useAll<TokenView>('/tokens', { isOpen: () => true })
   const known = tokens.data?.items.find(one => one.id === id)
   const heading = useRef<HTMLHeadingElement>(null)
-  // On a narrow screen it stands below the form, out of sight.
+  // On a narrow screen, this section is below the form and out of view.
   useEffect(() => heading.current?.focus(), [])
   const isGood = known === undefined || known.state === 'active'
   return (
@@ -144,7 +146,11 @@ function Line({ made: { id, token, address, group, machine } }: { readonly made:
       </h2>
       {isGood && (
         <>
-          <SecretText name="the command" text={joinLine(token, machine)} covered={joinLine(DOTS, machine)} />
+          <SecretText
+            name="the command"
+            text={joinCommand(token, machine)}
+            redacted={joinCommand(DOTS, machine)}
+          />
           <p class="quiet">
             Install <code>konor</code> on the node first. The agent runs in the foreground. You cannot view
             the token again after you leave this page.

@@ -2,44 +2,44 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DiffView } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
-import { go } from '../../app/route.ts'
+import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Form, SecretText } from '../../parts/form.tsx'
-import { plural } from '../../parts/words.ts'
-import { coveredDocument, type Declared } from './documents.ts'
+import { plural } from '../../parts/format-text.ts'
+import { redactedDocument, type Declared } from './documents.ts'
 
-/** Longer changes are folded, so that the button below them stays in sight. */
+/** Longer changes are collapsed, so that the button below them stays in view. */
 const FEW_CHARACTERS = 600
 
 interface DeclareProps {
   readonly document: Declared
-  /** The page that it will have; central has the thing itself at `asked`. */
+  /** The new resource's page. `apiPath` is its API path. */
   readonly href: string
   readonly asked?: string
   readonly denied?: string | undefined
   readonly lacks: string | undefined
-  /** What comes of it, in a sentence. */
+  /** One sentence that describes the effect. */
   readonly effect: string
-  /** The draft is not needed any more. */
+  /** Called when the draft is no longer needed. */
   readonly done: () => void
   readonly children: ComponentChildren
 }
 
-/** What central said of a document; without `diff`, others have to agree first. */
+/** Central's dry-run result for a document. `diff` is absent if the change requires approval. */
 interface Reviewed {
   readonly of: string
   readonly diff?: DiffView
 }
 
-/** A form for something new, with its YAML beside it. Only what was reviewed can be applied. */
+/** A form for a new resource, next to its YAML. Only a reviewed document can be applied. */
 export function Declare(props: DeclareProps) {
-  const { document, href, asked = href, denied, lacks, children } = props
+  const { document, href, asked: apiPath = href, denied, lacks, children } = props
   const of = JSON.stringify(document)
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
   const review = async (): Promise<void> => {
-    await refuseTaken(document, asked)
+    await refuseTaken(document, apiPath)
     try {
       const { diff } = await send<{ readonly diff: DiffView }>('POST', '/apply?dryRun=true', {
         body: document,
@@ -56,7 +56,7 @@ export function Declare(props: DeclareProps) {
         {children}
       </Form>
       <div>
-        {reviewed !== undefined && <Review {...props} asked={asked} diff={reviewed.diff} />}
+        {reviewed !== undefined && <Review {...props} asked={apiPath} diff={reviewed.diff} />}
         <AsYaml document={document} />
       </div>
     </div>
@@ -64,18 +64,18 @@ export function Declare(props: DeclareProps) {
 }
 
 function Review(props: DeclareProps & { readonly asked: string; readonly diff: DiffView | undefined }) {
-  const { document, href, asked, effect, done, diff } = props
+  const { document, href, asked: apiPath, effect, done, diff } = props
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => heading.current?.focus(), [])
   const apply = async (): Promise<void> => {
-    // Applying replaces what is there, and somebody may have taken the name since the review.
-    await refuseTaken(document, asked)
+    // An apply overwrites an existing resource, and another user may have taken the name since the review.
+    await refuseTaken(document, apiPath)
     const { id } =
       diff === undefined
         ? await send<JobView>('POST', '/requests', { body: { documents: [document], submit: true } })
         : await send<JobView>('POST', '/apply', { body: document })
     done()
-    go(diff === undefined ? `/requests/${id}` : href)
+    navigate(diff === undefined ? `/requests/${id}` : href)
     window.scrollTo(0, 0)
   }
   return (
@@ -112,11 +112,11 @@ function Review(props: DeclareProps & { readonly asked: string; readonly diff: D
   )
 }
 
-async function refuseTaken({ metadata }: Declared, asked: string): Promise<void> {
+async function refuseTaken({ metadata }: Declared, apiPath: string): Promise<void> {
   try {
-    await getJson(asked)
+    await getJson(apiPath)
   } catch (thrown) {
-    // The review says better what is wrong with a name.
+    // The dry run gives a better error for an invalid name.
     if (thrown instanceof Problem && (thrown.status === 404 || thrown.status === 400)) return
     throw thrown
   }
@@ -126,15 +126,15 @@ async function refuseTaken({ metadata }: Declared, asked: string): Promise<void>
 
 function AsYaml({ document }: { readonly document: Declared }) {
   const [yaml, setYaml] = useState<{ stringify(value: unknown, options: object): string }>()
-  // Until the library is there it is JSON, which is YAML too.
+  // Until the YAML library loads, show JSON, which is also valid YAML.
   useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
-  // Texts such as `yes` and `0644` get the quotes that `konor apply` asks for.
+  // Quote strings such as `yes` and `0644`, as `konor apply` requires.
   const textOf = (one: Declared): string =>
     yaml?.stringify(one, { compat: 'yaml-1.1' }) ?? JSON.stringify(one, null, 2)
   return (
     <section aria-label="Manifest">
       <h2>Manifest</h2>
-      <SecretText name="the YAML" text={textOf(document)} covered={textOf(coveredDocument(document))} />
+      <SecretText name="the YAML" text={textOf(document)} redacted={textOf(redactedDocument(document))} />
       <p class="quiet">
         You can also save this YAML to a file and run <code>konor apply -f FILE</code>.
       </p>

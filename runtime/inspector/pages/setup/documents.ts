@@ -1,9 +1,9 @@
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isMap } from '../catalog/form-fields.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** A manifest, as a form makes it. */
+/** A manifest that a form produces. */
 export interface Declared {
   readonly apiVersion: 'konorkestra/v1'
   readonly kind: string
@@ -15,11 +15,13 @@ export function documentOf(kind: string, metadata: Declared['metadata'], spec: J
   return { apiVersion: 'konorkestra/v1', kind, metadata, spec }
 }
 
-/** The same without the entries and options that look like secrets. */
-export function coveredDocument(document: Declared): Declared {
-  const covered = (members: Json): Json =>
-    Object.fromEntries(Object.entries(members).map(([key, one]) => [key, looksSecret(key, one) ? '…' : one]))
-  const spec = Object.entries(document.spec).map(([name, one]) => [name, isMap(one) ? covered(one) : one])
+/** Redacts the entries and options that look like secrets. */
+export function redactedDocument(document: Declared): Declared {
+  const redacted = (members: Json): Json =>
+    Object.fromEntries(
+      Object.entries(members).map(([key, one]) => [key, isLikelySecret(key, one) ? '…' : one]),
+    )
+  const spec = Object.entries(document.spec).map(([name, one]) => [name, isMap(one) ? redacted(one) : one])
   return { ...document, spec: Object.fromEntries(spec) as Json }
 }
 
@@ -28,7 +30,7 @@ export interface Option {
   readonly name: string
   readonly about: string | undefined
   readonly choices: readonly string[] | undefined
-  /** What holds when its field is empty, as one would type it. */
+  /** The default value, formatted as a user would type it. */
   readonly fallback: string | undefined
   readonly isText: boolean
   readonly isList: boolean
@@ -53,7 +55,7 @@ function optionText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** What is typed, read as in a manifest by `parse`; a list needs no brackets. Throws what cannot be read. */
+/** Parses typed text with `parse`, as in a manifest. A list needs no brackets. Throws on invalid input. */
 export function optionValue(
   { isText, isList }: Option,
   typed: string,

@@ -1,9 +1,9 @@
 import type { PolicyView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
-import { useKept } from '../../data/kept.ts'
+import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Field, wordsIn } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { capital } from '../../parts/words.ts'
+import { capital } from '../../parts/format-text.ts'
 import { Declare } from './declare.tsx'
 import { documentOf } from './documents.ts'
 
@@ -35,7 +35,7 @@ export function NewGroup() {
 }
 
 function GroupForm({ paths }: { readonly paths: readonly string[] }) {
-  const [draft = EMPTY, keep] = useKept<Draft>('new/group')
+  const [draft = EMPTY, keep] = useStoredDraft<Draft>('new/group')
   const change = (part: Partial<Draft>): void => keep({ ...draft, ...part }, { ...draft, ...part })
   const policies = useAll<PolicyView>('/policies').data?.items ?? []
   const { sets, policy } = draft

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { PolicyView } from '../../../core/contract/views.ts'
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { useAll } from '../../app/list.ts'
-import { useKept } from '../../data/kept.ts'
+import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Field } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
 import { Declare } from './declare.tsx'
@@ -11,12 +11,12 @@ import { documentOf, type Option, optionsOf, optionValue } from './documents.ts'
 interface Draft {
   readonly name: string
   readonly uses: string
-  /** By option; one that the chosen policy does not have stays, for going back. */
+  /** Typed text by option name. Options of other policies are retained, in case the user switches back. */
   readonly typed: Readonly<Record<string, string>>
 }
 
 const EMPTY: Draft = { name: '', uses: 'gradual', typed: {} }
-/** Policies list what matters most first; the other options are folded. */
+/** Policies list their most important options first. The rest are collapsed. */
 const FIRST_OPTIONS = 4
 
 export function NewPolicy() {
@@ -27,11 +27,11 @@ export function NewPolicy() {
 }
 
 function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
-  const [draft = EMPTY, keep] = useKept<Draft>('new/policy')
+  const [draft = EMPTY, keep] = useStoredDraft<Draft>('new/policy')
   const change = (part: Partial<Draft>): void => {
     const next = { ...draft, ...part }
     const typed = Object.fromEntries(
-      Object.entries(next.typed).filter(([key, text]) => !looksSecret(key, text)),
+      Object.entries(next.typed).filter(([key, text]) => !isLikelySecret(key, text)),
     )
     keep(next, { ...next, typed })
   }
@@ -92,7 +92,7 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
   )
 }
 
-/** The options that are filled in. Whether they fit is for central to say. */
+/** Parses the options that are filled in. Central validates them. */
 function useValues(options: readonly Option[], typed: Draft['typed']) {
   const [yaml, setYaml] = useState<{ parse(text: string): unknown }>()
   useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
@@ -117,7 +117,7 @@ interface OptionFieldProps {
 }
 
 function OptionField({ option: { name, about, choices, fallback }, value, set }: OptionFieldProps) {
-  // Descriptions have code between backticks.
+  // Descriptions mark code with backticks.
   const hint = about?.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))
   const unset = ['', fallback === undefined ? 'not set' : `default: ${fallback}`] as const
   return (

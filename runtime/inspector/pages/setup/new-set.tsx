@@ -1,16 +1,16 @@
 import type { Page } from '../../../core/contract/views.ts'
-import { useKept } from '../../data/kept.ts'
+import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
-import { useHindranceAt } from '../../data/session.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { Field } from '../../parts/form.tsx'
-import { namesText, pathHref, plural } from '../../parts/words.ts'
+import { namesText, pathHref, plural } from '../../parts/format-text.ts'
 import { isTypedSecret, type TypedText, VALUE_TYPES, type ValueType, valueOf } from '../config/typed-value.ts'
 import { Declare } from './declare.tsx'
 import { documentOf } from './documents.ts'
 
 interface Row extends TypedText {
   readonly key: string
-  /** Its value looked like a secret, and did not outlive the page. */
+  /** Whether the value was discarded on page unload because it looked like a secret. */
   readonly isDropped?: boolean
 }
 
@@ -20,11 +20,11 @@ interface Draft {
 }
 
 const EMPTY_ROW: Row = { key: '', type: 'text', text: '' }
-/** A longer text is scrolled. */
+/** Longer text scrolls. */
 const ROWS_MAX = 12
 
 export function NewSet() {
-  const [draft = { path: '', rows: [EMPTY_ROW] }, keep] = useKept<Draft>('new/config')
+  const [draft = { path: '', rows: [EMPTY_ROW] }, keep] = useStoredDraft<Draft>('new/config')
   // The path may not be typed yet, so any schema might seal any value.
   const maySeal = useResource<Page<unknown>>('/schemas?limit=1').data?.items.length !== 0
   const change = (part: Partial<Draft>): void => {
@@ -41,14 +41,14 @@ export function NewSet() {
     return 'wrong' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
   })
   const secrets = rows.filter(hasSecret).map(({ key }) => key)
-  const denied = useHindranceAt(`configset${path.startsWith('/') ? path : '/'}`)
+  const denied = useBlockerAt(`configset${path.startsWith('/') ? path : '/'}`)
   return (
     <Declare
       document={documentOf('ConfigSet', { path }, { entries: Object.fromEntries(entries) })}
       href={pathHref(path)}
       asked={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
       denied={denied}
-      lacks={/^(\/[^/]+)+$/.test(path) ? wrongIn(rows) : 'enter a path such as /shop/web'}
+      lacks={/^(\/[^/]+)+$/.test(path) ? problemIn(rows) : 'enter a path such as /shop/web'}
       effect={`This creates ${path} with ${plural(entries.length, 'key')}.`}
       done={() => keep(undefined)}
     >
@@ -84,7 +84,7 @@ function hasSecret(row: Row): boolean {
   return row.text !== '' && isTypedSecret(row.key, row)
 }
 
-function wrongIn(rows: readonly Row[]): string | undefined {
+function problemIn(rows: readonly Row[]): string | undefined {
   const keys = rows.map(({ key }) => key.trim())
   if (keys.includes('')) return 'every value needs a key'
   const twice = keys.find((key, at) => keys.indexOf(key) !== at)

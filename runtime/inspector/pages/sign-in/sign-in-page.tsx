@@ -6,10 +6,10 @@ import { Heading, ProblemNotice } from '../../parts/panel.tsx'
 
 export function SignInPage() {
   const [problem, setProblem] = useState<Problem | undefined>(refusedSignIn.get())
-  const ways = useResource<{ readonly provider?: { readonly name: string } }>('/sign-in', {
+  const signInOptions = useResource<{ readonly provider?: { readonly name: string } }>('/sign-in', {
     isAtItsOwnTime: true,
   })
-  const provider = ways.data?.provider
+  const provider = signInOptions.data?.provider
   const leave = async (): Promise<void> => {
     try {
       await goToProvider()

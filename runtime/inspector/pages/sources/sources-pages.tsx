@@ -8,9 +8,9 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { type Column, LongTable, Table } from '../../parts/table.tsx'
 import { Age, Time } from '../../parts/time.tsx'
-import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/words.ts'
+import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/format-text.ts'
 
-/** A look that finds nothing new is in no journal, and makes no event. */
+/** A poll that finds no change is not journaled and produces no event. */
 const ALWAYS = { isOpen: () => true } as const
 const TONES = {
   unknown: 'quiet',
@@ -141,8 +141,8 @@ function SourceDetails({ name }: { readonly name: string }) {
 }
 
 function syncText({ changes }: SyncView): string {
-  const told = namesText(changes.map(({ address, change }) => `${change} ${address}`))
-  return `The sync ${told || 'changed nothing'}.`
+  const summary = namesText(changes.map(({ address, change }) => `${change} ${address}`))
+  return `The sync ${summary || 'changed nothing'}.`
 }
 
 function Findings({ of: { problems, kept, documents } }: { readonly of: SourceStatus }) {

@@ -4,7 +4,7 @@ import type { CancelTimer, Clock } from '../clock.ts'
 import { isoTime } from '../iso-time.ts'
 import type { Logger } from '../logger.ts'
 
-/** Characters that wait in memory while the file cannot be written. Further lines are counted and dropped. */
+/** Maximum number of characters to buffer while the file cannot be written. Further lines are counted and dropped. */
 export const BUFFERED_LENGTH_MAX = 16 * 1024 * 1024
 const RETRY_MS = 1_000
 const FILE_MODE = 0o600
@@ -17,10 +17,10 @@ export class AuditFile implements AuditLog {
   readonly #path: string
   readonly #clock: Clock
   readonly #logger: Logger
-  /** What is not written yet. */
+  /** Lines that are not written yet. */
   #text = ''
   #dropped = 0
-  /** The rest of a batch that the file took only in part. */
+  /** The remainder of a batch after a partial write. */
   #unwritten = Buffer.alloc(0)
   #writing: Promise<void> | undefined
   #cancelRetry: CancelTimer | undefined

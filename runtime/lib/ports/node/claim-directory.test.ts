@@ -4,7 +4,7 @@ import test from 'ava'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { claimDirectory } from './claim-directory.ts'
 
-test('a directory is claimed once, by whatever path, and again after it was given back', async t => {
+test('a directory can be claimed only once through any path, and again after release', async t => {
   const directory = tempDir(t)
   const other = join(tempDir(t), 'other')
   symlinkSync(directory, other)

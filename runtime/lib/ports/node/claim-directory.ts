@@ -5,14 +5,15 @@ import { type Server, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Gives the directory back. Calling it twice does nothing more. */
+/** Releases the lock. Idempotent. */
 export type ReleaseDirectory = () => Promise<void>
 
 /**
- * Claims a directory for this process alone, for as long as it lives: a Unix socket whose name is made of the
- * directory's device and inode is bound, so that two paths to one directory are one claim, and the kernel ends it with
- * the process however that dies. On Linux the socket is abstract and leaves nothing behind; its names are those of
- * one network namespace. Undefined when another living process has claimed it.
+ * Locks a directory for the lifetime of this process. Returns `undefined` if another live process holds the lock.
+ *
+ * The lock is a bound Unix socket named after the directory's device and inode, so all paths to a directory share one
+ * lock, and the kernel releases it however the process exits. On Linux the socket is abstract: it leaves no file, and
+ * is scoped to one network namespace.
  */
 export async function claimDirectory(path: string): Promise<ReleaseDirectory | undefined> {
   const { dev, ino } = await stat(path)
@@ -44,7 +45,7 @@ async function isAlive(file: string): Promise<boolean> {
     await once(socket, 'connect')
     return true
   } catch {
-    // Nobody accepts there: the file was left by a process that died.
+    // No process is listening, so a crashed process left the file.
     return false
   } finally {
     socket.destroy()

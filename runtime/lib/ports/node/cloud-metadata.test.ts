@@ -7,7 +7,10 @@ import { silentLogger } from '../logger.ts'
 import { readCloudMetadata } from './cloud-metadata.ts'
 import { nodeClock } from './node-clock.ts'
 
-/** A metadata service that answers what `answer` says; undefined: 404, `never`: nothing at all. */
+/**
+ * Starts a fake metadata service that responds with the result of `answer`. `undefined` sends a 404, and `never` sends
+ * no response.
+ */
 async function serve(t: ExecutionContext, answer: (request: IncomingMessage) => string | undefined) {
   const server = createServer((request, response) => {
     const text = answer(request)
@@ -24,13 +27,13 @@ async function serve(t: ExecutionContext, answer: (request: IncomingMessage) => 
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** For answers that come: a machine that is busy gives them late. */
-const unhurried: Clock = { ...nodeClock, startTimer: () => () => {} }
+/** A clock whose timers never fire, so that a slow response on a busy machine does not time out. */
+const noTimeoutClock: Clock = { ...nodeClock, startTimer: () => () => {} }
 
-const read = (provider: string, base: string, clock = unhurried) =>
+const read = (provider: string, base: string, clock = noTimeoutClock) =>
   readCloudMetadata({ provider, base, clock, logger: silentLogger })
 
-test('AWS is asked for a token first, and tells region, zone and type', async t => {
+test('AWS: fetches a token first, then region, zone and instance type', async t => {
   const base = await serve(t, ({ url, method, headers }) => {
     if (url === '/latest/api/token' && method === 'PUT') return 'a-token'
     if (headers['x-aws-ec2-metadata-token'] !== 'a-token') return undefined
@@ -39,7 +42,7 @@ test('AWS is asked for a token first, and tells region, zone and type', async t 
   t.deepEqual(await read('aws', base), { region: 'eu-west-1', zone: 'eu-west-1b', instanceType: 'm5.large' })
 })
 
-test('GCP and Azure are asked as they want to be', async t => {
+test('GCP and Azure requests carry the required headers', async t => {
   const base = await serve(t, ({ url = '', headers }) => {
     if (headers['metadata'] === 'true')
       return JSON.stringify({ location: 'westeurope', zone: '', vmSize: 'B2s' })
@@ -54,16 +57,16 @@ test('GCP and Azure are asked as they want to be', async t => {
   t.deepEqual(await read('azure', base), { region: 'westeurope', instanceType: 'B2s' })
 })
 
-test('without a cloud nobody is asked; what does not answer, or answers nonsense, holds nobody up', async t => {
-  let asked = 0
+test('an unknown provider sends no request, and a silent or invalid service yields no metadata', async t => {
+  let requests = 0
   const base = await serve(t, ({ url = '' }) => {
-    asked++
+    requests++
     if (url.startsWith('/hetzner')) return 'never'
     return url.startsWith('/openstack') ? 'not json' : undefined
   })
   t.deepEqual(await read('bare-metal', base), {})
   t.deepEqual(await read('constructor', base), {})
-  t.is(asked, 0)
+  t.is(requests, 0)
   for (const provider of ['hetzner', 'openstack', 'aws'])
     t.deepEqual(await read(provider, base, nodeClock), {})
 })

@@ -1,65 +1,69 @@
 import type { Clock } from '../clock.ts'
 import type { Logger } from '../logger.ts'
 
-/** All questions together; a machine that only looks like a cloud's is not held up longer. */
+/** Total timeout for all requests. It limits the delay on a machine that only appears to be in a cloud. */
 export const METADATA_TIMEOUT_MS = 1_000
-/** Bytes of one answer. */
+/** Maximum size of one response. */
 export const METADATA_BYTES_MAX = 65_536
 const FACT_LENGTH_MAX = 64
 const LINK_LOCAL = 'http://169.254.169.254'
 
 export interface CloudMetadataOptions {
-  /** What the firmware says the cloud is: without that nobody is asked. */
+  /** The cloud provider according to the firmware. No request is sent for an unknown provider. */
   readonly provider: string
   readonly clock: Clock
   readonly logger: Logger
-  /** Default: the link-local address that clouds answer at. */
+  /** Defaults to the link-local metadata address. */
   readonly base?: string
 }
 
-type Ask = (path: string, headers?: Readonly<Record<string, string>>, method?: string) => Promise<string>
+type MetadataRequest = (
+  path: string,
+  headers?: Readonly<Record<string, string>>,
+  method?: string,
+) => Promise<string>
 type Facts = Readonly<Record<string, unknown>>
 
-/** How each cloud is asked, by its own documentation, and what of its answer is region, zone and instance type. */
-const CLOUDS: Readonly<Record<string, (ask: Ask) => Promise<Facts>>> = {
-  async aws(ask) {
-    // Version 2 of the service: a token first, so that a proxy that forwards anything gives nothing away.
-    const token = await ask('/latest/api/token', { 'x-aws-ec2-metadata-token-ttl-seconds': '60' }, 'PUT')
+/** For each provider, queries its documented endpoints and extracts region, zone and instance type. */
+const CLOUDS: Readonly<Record<string, (request: MetadataRequest) => Promise<Facts>>> = {
+  async aws(request) {
+    // IMDSv2 requires a session token, which protects against open proxies.
+    const token = await request('/latest/api/token', { 'x-aws-ec2-metadata-token-ttl-seconds': '60' }, 'PUT')
     const headers = { 'x-aws-ec2-metadata-token': token }
-    const document = fieldsIn(await ask('/latest/dynamic/instance-identity/document', headers))
+    const document = fieldsIn(await request('/latest/dynamic/instance-identity/document', headers))
     return {
       region: document['region'],
       zone: document['availabilityZone'],
       instanceType: document['instanceType'],
     }
   },
-  async gcp(ask) {
+  async gcp(request) {
     const headers = { 'metadata-flavor': 'Google' }
-    const zone = lastOf(await ask('/computeMetadata/v1/instance/zone', headers))
-    const instanceType = lastOf(await ask('/computeMetadata/v1/instance/machine-type', headers))
+    const zone = lastOf(await request('/computeMetadata/v1/instance/zone', headers))
+    const instanceType = lastOf(await request('/computeMetadata/v1/instance/machine-type', headers))
     return { region: zone.replace(/-[a-z]$/, ''), zone, instanceType }
   },
-  async azure(ask) {
+  async azure(request) {
     const path = '/metadata/instance/compute?api-version=2021-02-01'
-    const { location, zone, vmSize } = fieldsIn(await ask(path, { metadata: 'true' }))
+    const { location, zone, vmSize } = fieldsIn(await request(path, { metadata: 'true' }))
     return { region: location, zone, instanceType: vmSize }
   },
-  async digitalocean(ask) {
-    return { region: await ask('/metadata/v1/region') }
+  async digitalocean(request) {
+    return { region: await request('/metadata/v1/region') }
   },
-  async hetzner(ask) {
+  async hetzner(request) {
     return {
-      region: await ask('/hetzner/v1/metadata/region'),
-      zone: await ask('/hetzner/v1/metadata/availability-zone'),
+      region: await request('/hetzner/v1/metadata/region'),
+      zone: await request('/hetzner/v1/metadata/availability-zone'),
     }
   },
-  openstack: askOpenStack,
-  ovh: askOpenStack,
+  openstack: readOpenStack,
+  ovh: readOpenStack,
 }
 
 /**
- * Region, zone and instance type, as the cloud's metadata service tells them; empty when there is none to ask,
- * or it does not answer in time. Never throws.
+ * Returns region, zone and instance type from the cloud's metadata service. Returns an empty object for an unknown
+ * provider or on timeout. Never throws.
  */
 export async function readCloudMetadata(
   options: CloudMetadataOptions,
@@ -67,20 +71,20 @@ export async function readCloudMetadata(
   const { provider, clock, logger, base = LINK_LOCAL } = options
   const cloud = Object.hasOwn(CLOUDS, provider) ? CLOUDS[provider] : undefined
   if (cloud === undefined) return {}
-  const over = new AbortController()
-  const cancel = clock.startTimer(METADATA_TIMEOUT_MS, () => over.abort())
-  const ask: Ask = async (path, headers = {}, method = 'GET') => {
+  const timeout = new AbortController()
+  const cancel = clock.startTimer(METADATA_TIMEOUT_MS, () => timeout.abort())
+  const request: MetadataRequest = async (path, headers = {}, method = 'GET') => {
     const response = await fetch(`${base}${path}`, {
       method,
       headers,
       redirect: 'error',
-      signal: over.signal,
+      signal: timeout.signal,
     })
     if (!response.ok) throw new Error(`the metadata service returned ${response.status} for ${path}`)
     return textOf(response)
   }
   try {
-    return textsIn(await cloud(ask))
+    return textsIn(await cloud(request))
   } catch (err) {
     logger.warn(
       { err, provider },
@@ -92,8 +96,8 @@ export async function readCloudMetadata(
   }
 }
 
-async function askOpenStack(ask: Ask): Promise<Facts> {
-  return { zone: fieldsIn(await ask('/openstack/latest/meta_data.json'))['availability_zone'] }
+async function readOpenStack(request: MetadataRequest): Promise<Facts> {
+  return { zone: fieldsIn(await request('/openstack/latest/meta_data.json'))['availability_zone'] }
 }
 
 async function textOf(response: Response): Promise<string> {
@@ -113,12 +117,12 @@ function fieldsIn(text: string): Facts {
   return typeof value === 'object' && value !== null ? (value as Facts) : {}
 }
 
-/** What stands after the last slash: `projects/1/zones/europe-west1-b`. */
+/** Returns the last segment of a path such as `projects/1/zones/europe-west1-b`. */
 function lastOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1)
 }
 
-/** Short printable texts alone: they become labels and columns. */
+/** Retains only short printable strings, because they become labels and table columns. */
 function textsIn(facts: Facts): Record<string, string> {
   const texts: Record<string, string> = {}
   for (const [name, value] of Object.entries(facts))

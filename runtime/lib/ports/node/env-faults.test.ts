@@ -7,30 +7,30 @@ import test from 'ava'
 import { noFaults } from '../fault-points.ts'
 import { createEnvFaults } from './env-faults.ts'
 
-test('without variables it is the free one', t => {
+test('returns noFaults when no variable is set', t => {
   t.is(createEnvFaults({}), noFaults)
   t.is(createEnvFaults({ KONOR_FAULT_POINT: '' }), noFaults)
 })
 
-test('an armed point announces itself and stops at its nth hit, once', t => {
-  const said: string[] = []
-  const host = { announce: (line: string) => void said.push(line), stop: () => void said.push('stop') }
+test('an armed point announces itself and stops once, at its nth hit', t => {
+  const events: string[] = []
+  const host = { announce: (line: string) => void events.push(line), stop: () => void events.push('stop') }
   const faults = createEnvFaults({ KONOR_FAULT_POINT: 'engine.after-fold:3' }, host)
   faults.hit('engine.after-fold')
   faults.hit('engine.before-fold')
   faults.hit('engine.after-fold')
-  t.deepEqual(said, [])
+  t.deepEqual(events, [])
   faults.hit('engine.after-fold')
   faults.hit('engine.after-fold')
-  t.deepEqual(said, ['KONOR_FAULT engine.after-fold\n', 'stop'])
+  t.deepEqual(events, ['KONOR_FAULT engine.after-fold\n', 'stop'])
 })
 
-test('an unknown point or count is told at once', t => {
+test('an unknown point or invalid count throws immediately', t => {
   for (const armed of ['nowhere', 'engine.after-fold:0', 'engine.after-fold:x', 'engine.after-fold:1:2'])
     t.throws(() => createEnvFaults({ KONOR_FAULT_POINT: armed }), { message: /KONOR_FAULT_POINT/ })
 })
 
-test('the count file names each point once, in the order of its first hit', async t => {
+test('the count file lists each point once, in order of first hit', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'konor-faults-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   const file = join(folder, 'hits')
@@ -41,7 +41,7 @@ test('the count file names each point once, in the order of its first hit', asyn
   t.is(await readFile(file, 'utf8'), 'agent.before-push\nagent.after-store\n')
 })
 
-test('a real process stands still at its point until it is killed', async t => {
+test('a real process stops at its fault point until it is killed', async t => {
   const script = `
     const { createEnvFaults } = await import(${JSON.stringify(new URL('./env-faults.js', import.meta.url).href)})
     createEnvFaults(process.env).hit('journal.before-commit')

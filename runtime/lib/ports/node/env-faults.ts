@@ -4,13 +4,13 @@ import { FAULT_POINTS, type FaultPoint, type Faults, noFaults } from '../fault-p
 
 const STDERR = 2
 
-/** The variables of the environment that arm a process for the crash matrix. */
+/** The environment variables that arm a process for the crash matrix. */
 export interface FaultEnvironment {
   readonly KONOR_FAULT_POINT?: string | undefined
   readonly KONOR_FAULT_COUNT_FILE?: string | undefined
 }
 
-/** What a stop does to the host: another one is injected by tests. */
+/** The side effects of hitting an armed point. Tests inject their own. */
 export interface FaultHost {
   announce(line: string): void
   stop(): void
@@ -22,11 +22,11 @@ const processHost: FaultHost = {
 }
 
 /**
- * Fault points as a harness of separate processes arms them. `KONOR_FAULT_POINT=NAME[:NTH]`: at the NTH hit
- * (default the first) the process writes the line `KONOR_FAULT NAME` to its standard error and stops itself
- * (SIGSTOP), so that the harness can end it exactly there. `KONOR_FAULT_COUNT_FILE=FILE`: the first hit of
- * each point appends its name as a line, which proves that the point is reachable. With neither it is
- * `noFaults`.
+ * Creates fault points for a multi-process harness. Returns `noFaults` if neither variable is set.
+ * - `KONOR_FAULT_POINT=NAME[:NTH]`: at the NTH hit (default 1), the process writes `KONOR_FAULT NAME` to stderr and
+ *   stops itself with SIGSTOP, so that the harness can kill it exactly there.
+ * - `KONOR_FAULT_COUNT_FILE=FILE`: the first hit of each point appends its name to the file, which proves that the
+ *   point is reachable.
  */
 export function createEnvFaults(environment: FaultEnvironment, host: FaultHost = processHost): Faults {
   const armed = parseArmed(environment.KONOR_FAULT_POINT)

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { nodeClock } from './node-clock.ts'
 
-test('a timer never fires before its time', async t => {
+test('a timer never fires early', async t => {
   for (const delayMs of [0, 0.3, 1, 4.5]) {
     const startMs = nodeClock.monotonicMs()
     await new Promise<void>(resolve => nodeClock.startTimer(delayMs, resolve))
@@ -9,7 +9,7 @@ test('a timer never fires before its time', async t => {
   }
 })
 
-test('a cancelled timer does not fire, and cancelling again does nothing', async t => {
+test('a canceled timer does not fire, and canceling again does nothing', async t => {
   let fired = false
   const cancel = nodeClock.startTimer(1, () => (fired = true))
   cancel()
@@ -18,7 +18,7 @@ test('a cancelled timer does not fire, and cancelling again does nothing', async
   t.false(fired)
 })
 
-test('a delay beyond what setTimeout can count does not fire at once', async t => {
+test('a delay above the setTimeout limit does not fire immediately', async t => {
   let fired = false
   const cancel = nodeClock.startTimer(2 ** 31 + 1_000, () => (fired = true))
   await new Promise<void>(resolve => nodeClock.startTimer(10, resolve))

@@ -1,9 +1,9 @@
 import type { CancelTimer, Clock } from '../clock.ts'
 
-/** Longest delay that `setTimeout` keeps (a signed 32-bit number); a longer one would fire after 1 ms. */
+/** Maximum delay of `setTimeout` (a signed 32-bit integer). A longer one would fire after 1 ms. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
-/** The clock of this machine. Its timers keep the process alive, as long as they are not cancelled. */
+/** The system clock. Its pending timers keep the process alive. */
 export const nodeClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
@@ -12,7 +12,7 @@ export const nodeClock: Clock = {
     let timer: NodeJS.Timeout
     const wait = (): void => {
       const leftMs = deadlineMs - performance.now()
-      // `setTimeout` counts whole milliseconds from the loop's cached time and may so fire a fraction early.
+      // `setTimeout` counts whole milliseconds from the event loop's cached time, so it may fire slightly early.
       if (leftMs <= 0) return fire()
       timer = setTimeout(wait, Math.min(Math.ceil(leftMs), TIMEOUT_MS_MAX))
     }

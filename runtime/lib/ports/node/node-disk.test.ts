@@ -10,7 +10,7 @@ async function scratch(t: { teardown(fn: () => Promise<void>): void }): Promise<
   return directory
 }
 
-test('a file is replaced whole, with its mode, and nothing is left beside it', async t => {
+test('an atomic write replaces the file, sets its mode and leaves no temporary file', async t => {
   const directory = join(await scratch(t), 'a', 'b')
   await nodeDisk.ensureDir(directory, 0o700)
   t.is(await nodeDisk.mode(directory), 0o700)
@@ -27,7 +27,7 @@ test('a file is replaced whole, with its mode, and nothing is left beside it', a
   t.deepEqual(await nodeDisk.list(directory), [])
 })
 
-test('a file is written over in place, and made when it is missing', async t => {
+test('overwriteFile writes in place and creates a missing file', async t => {
   const directory = await scratch(t)
   const file = join(directory, 'slot')
   await nodeDisk.overwriteFile(file, Buffer.from('abcdef'), 0o600)
@@ -36,21 +36,21 @@ test('a file is written over in place, and made when it is missing', async t => 
   t.is(Buffer.from((await nodeDisk.readFile(file, 10)) ?? []).toString(), 'xyzdef')
 })
 
-test('what an interrupted write left is not listed and goes away', async t => {
+test('list hides and removes the leftovers of an interrupted write', async t => {
   const directory = await scratch(t)
   await writeFile(join(directory, 'state.7.tmp'), 'half')
   t.deepEqual(await nodeDisk.list(directory), [])
   t.deepEqual(await readdir(directory), [])
 })
 
-test('a file past its bound is refused, a missing directory lists as empty', async t => {
+test('reading an oversized file throws, and a missing directory lists as empty', async t => {
   const directory = await scratch(t)
   await writeFile(join(directory, 'large'), 'x'.repeat(11))
   await t.throwsAsync(nodeDisk.readFile(join(directory, 'large'), 10), { instanceOf: RangeError })
   t.deepEqual(await nodeDisk.list(join(directory, 'none')), [])
 })
 
-test('a write that cannot happen throws and leaves the old file', async t => {
+test('a failed write throws and leaves the old file intact', async t => {
   const directory = await scratch(t)
   await nodeDisk.writeFileAtomic(join(directory, 'file'), Buffer.from('old'), 0o600)
   await t.throwsAsync(nodeDisk.writeFileAtomic(join(directory, 'file', 'below'), Buffer.from('new'), 0o600))

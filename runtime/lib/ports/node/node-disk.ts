@@ -3,7 +3,6 @@ import { closeSync, constants, openSync, statfsSync, write } from 'node:fs'
 import { promisify } from 'node:util'
 import { createDisk, type FileSystem, type OpenFile } from '../disk-on-files.ts'
 
-/** The operating system's file system. */
 const nodeFileSystem: FileSystem = {
   makeDir: (path, mode) => mkdir(path, { recursive: true, mode }),
   changeMode: (path, mode) => chmod(path, mode),
@@ -12,7 +11,7 @@ const nodeFileSystem: FileSystem = {
     return handle && openFile(handle)
   },
   create: async (path, mode) => openFile(await open(path, 'w', mode)),
-  // Elsewhere O_DSYNC promises less than a sync does: on macOS it leaves the data in the cache of the drive.
+  // On other platforms, O_DSYNC is weaker than a sync. On macOS, it leaves the data in the drive's cache.
   ...(process.platform === 'linux' && { writeThrough }),
   rename,
   remove: path => rm(path, { force: true }),
@@ -34,8 +33,8 @@ const nodeFileSystem: FileSystem = {
 const writeAt = promisify(write)
 
 /**
- * One trip to the thread pool where open, write, sync and close are four, and a trip costs more than a fast disk does.
- * Opening and closing a file that is in use wait for no disk.
+ * Uses one thread pool round trip instead of four (open, write, sync, close), because a round trip costs more than a
+ * fast disk. Opening and closing a file that is in use do not block on the disk.
  */
 async function writeThrough(path: string, bytes: Uint8Array): Promise<boolean> {
   const descriptor = await orUndefined((async () => openSync(path, constants.O_WRONLY | constants.O_DSYNC))())
@@ -57,7 +56,7 @@ function openFile(handle: FileHandle): OpenFile {
       for (let at = 0; at < bytes.length;)
         at += (await handle.write(bytes, at, bytes.length - at, at)).bytesWritten
     },
-    // The data, and of the rest what reading it back needs: its size, when it grew.
+    // Syncs the data and only the metadata needed to read it, such as a larger size.
     sync: () => handle.datasync(),
     close: () => handle.close(),
   }
@@ -72,20 +71,20 @@ async function orUndefined<T>(pending: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** The operating system's file system. */
+/** The `Disk` on the operating system's file system. */
 export const nodeDisk = createDisk(nodeFileSystem)
 
 export interface DiskSpace {
-  /** What a user other than root may still write. A quota may end sooner. */
+  /** Bytes available to a non-root user. A quota may be lower. */
   readonly freeBytes: number
   readonly sizeBytes: number
 }
 
-/** Of the file system that holds a directory; undefined where the system does not tell. */
+/** Returns the size and free space of the file system that holds a directory, or `undefined` if unavailable. */
 export function diskSpace(directory: string): DiskSpace | undefined {
   try {
     const { bavail, blocks, bsize } = statfsSync(directory)
-    // Some network and virtual file systems answer with zeros.
+    // Some network and virtual file systems report zeros.
     return blocks === 0 ? undefined : { freeBytes: bavail * bsize, sizeBytes: blocks * bsize }
   } catch {
     return undefined

@@ -1,16 +1,16 @@
 import { randomBytes } from 'node:crypto'
 import type { Random } from '../random.ts'
 
-/** Mantissa bits of a double: what a fraction can hold. */
+/** The precision of a double, in bits. */
 const FRACTION_BITS = 53
 const FRACTION_BYTES = 8
 const POOL_BYTES = 4_096
-/** Keys and longer draws get a system call of their own. */
+/** Keys and other longer draws use their own system call. */
 const POOLED_BYTES_MAX = 16
 
 let pool = Buffer.alloc(0)
 
-/** The operating system's randomness, fit for keys. Fractions have all 53 bits. */
+/** Cryptographically secure randomness from the operating system. Fractions use all 53 bits. */
 export const nodeRandom: Random = {
   bytes: sizeBytes =>
     sizeBytes > POOLED_BYTES_MAX ? new Uint8Array(randomBytes(sizeBytes)) : Uint8Array.from(draw(sizeBytes)),
@@ -20,7 +20,7 @@ export const nodeRandom: Random = {
   },
 }
 
-/** Ids and jitter are drawn often and are short: one system call serves many draws, and no byte is given twice. */
+/** Serves short, frequent draws such as IDs and jitter from a pool, to save system calls. No byte is returned twice. */
 function draw(sizeBytes: number): Buffer {
   if (pool.length < sizeBytes) pool = randomBytes(POOL_BYTES)
   const drawn = pool.subarray(0, sizeBytes)

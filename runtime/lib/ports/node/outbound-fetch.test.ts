@@ -8,7 +8,7 @@ import { proxyFor, proxyWarnings } from './proxy-rules.ts'
 
 const BOTH = { HTTPS_PROXY: 'secure:3128', http_proxy: 'http://plain:8080', HTTP_PROXY: 'http://unused' }
 
-test('the scheme of a request chooses the variable, and local addresses use no proxy', t => {
+test('the URL scheme selects the proxy variable, and local addresses bypass the proxy', t => {
   const hostFor = (url: string): string | undefined => proxyFor(new URL(url), BOTH)?.host
   t.is(hostFor('https://a.example'), 'secure:3128')
   t.is(hostFor('http://a.example'), 'plain:8080')
@@ -23,7 +23,7 @@ test('the scheme of a request chooses the variable, and local addresses use no p
     t.is(hostFor(`http://${host}:1`), undefined, host)
 })
 
-test('NO_PROXY takes domains, ports, addresses and ranges', t => {
+test('NO_PROXY accepts domains, ports, addresses and ranges', t => {
   const NO_PROXY =
     'A.example, .b.example *.c.example,d.example:8443,10.0.0.0/8,fd00::/8,[2001:db8::1]:443,1.2.3.4/99,'
   const isDirect = (host: string): boolean =>
@@ -42,7 +42,7 @@ test('NO_PROXY takes domains, ports, addresses and ranges', t => {
   t.is(proxyFor(new URL('https://a.example'), { ...BOTH, no_proxy: '*' }), undefined)
 })
 
-test('a variable that names no HTTP proxy is ignored with a warning that holds no password', t => {
+test('a variable that is not an HTTP proxy is ignored, with a warning that omits the password', t => {
   const variables = { HTTPS_PROXY: 'socks5://me:hunter2@proxy:1080' }
   t.is(proxyFor(new URL('https://a.example'), variables), undefined)
   t.regex(proxyWarnings(variables).join(), /^HTTPS_PROXY is ignored(?!.*hunter2)/)

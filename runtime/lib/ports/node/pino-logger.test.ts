@@ -7,7 +7,7 @@ function collecting(pretty: boolean, level: 'debug' | 'warn' = 'debug') {
   return { lines, logger: createPinoLogger({ level, pretty, name: 'konor-test', destination }) }
 }
 
-test('one JSON line an event, with the fields of its parents', t => {
+test('writes one JSON line per event, including the fields of parent loggers', t => {
   const { lines, logger } = collecting(false)
   logger.child({ job: 'job/1' }).info({ node: 'n1' }, 'staged')
   t.is(lines.length, 1)
@@ -20,14 +20,14 @@ test('one JSON line an event, with the fields of its parents', t => {
   })
 })
 
-test('below its level nothing is written', t => {
+test('writes nothing below its level', t => {
   const { lines, logger } = collecting(false, 'warn')
   logger.info({}, 'quiet')
   logger.warn({}, 'loud')
   t.is(lines.length, 1)
 })
 
-test('what looks like a secret is censored, in fields, nested fields and children', t => {
+test('redacts secret fields, including nested fields and those of child loggers', t => {
   const { lines, logger } = collecting(false)
   logger.info({ token: 'S3CRET', a: { secret: 'S3CRET', b: { password: 'S3CRET' } } }, 'x')
   logger.child({ apiKey: 'S3CRET' }).error({ headers: { 'x-api-key': 'S3CRET', cookie: 'S3CRET' } }, 'y')
@@ -43,7 +43,7 @@ test('an error keeps its code and cause', t => {
   t.regex(lines[0] ?? '', /outer.*inner/)
 })
 
-test('pretty lines are read by a person', t => {
+test('pretty mode writes human-readable lines', t => {
   const { lines, logger } = collecting(true)
   logger.warn({ group: 'payments', count: 3 }, 'slow peer')
   t.regex(
@@ -52,7 +52,7 @@ test('pretty lines are read by a person', t => {
   )
 })
 
-test('a new level holds for the children that there are already', t => {
+test('a level change applies to existing child loggers', t => {
   const { lines, logger } = collecting(false, 'warn')
   const child = logger.child({ part: 'links' }).child({ node: 'n1' })
   logger.level = 'debug'

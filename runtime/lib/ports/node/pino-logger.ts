@@ -4,24 +4,22 @@ import { visibleText } from '../printable-text.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
-/** A logger whose level can be changed, with that of its children. */
+/** A logger whose level can change at runtime. The change also applies to its children. */
 export interface LevelledLogger extends Logger {
   level: string
 }
 
 export interface PinoLoggerOptions {
   readonly level: LogLevel
-  /** Lines for a person at a terminal instead of JSON. */
+  /** Writes human-readable lines instead of JSON. */
   readonly pretty: boolean
-  /** The program, as the field `name`. */
+  /** The program name, logged as the `name` field. */
   readonly name: string
-  /**
-   * Where lines go; standard error when absent, because standard output belongs to the answer of a command.
-   */
+  /** Defaults to stderr, because stdout is reserved for command output. */
   readonly destination?: { write(line: string): void }
 }
 
-/** Names whose values are never logged, at the top of a record or up to three levels below. */
+/** Fields that are redacted, at the top level of a record or up to three levels deep. */
 const SECRET_NAMES = [
   'secret',
   'secretKey',
@@ -40,7 +38,8 @@ const SECRET_NAMES = [
 ]
 
 /**
- * Structured logs: one JSON line an event, written at once so that a crash loses none. Secrets are censored.
+ * Creates a structured logger that writes one JSON line per event and redacts secrets. Writes are synchronous, so a
+ * crash loses no lines.
  */
 export function createPinoLogger(options: PinoLoggerOptions): LevelledLogger {
   const lines = options.destination ?? pino.destination({ dest: 2, sync: true })
@@ -66,8 +65,8 @@ const LEVELS: Readonly<Record<number, string>> = { 20: 'debug', 30: 'info', 40: 
 const FRAME_FIELDS = new Set(['level', 'time', 'msg', 'pid', 'hostname'])
 
 /**
- * One JSON log line as a person reads it: `12:30:01.123 info  message key=value …`, in UTC. A line that is
- * not such JSON is given as it stands, so that nothing is hidden.
+ * Formats a JSON log line as `12:30:01.123 info  message key=value …`, in UTC. Returns any other line unchanged, so
+ * that nothing is hidden.
  */
 function prettyLogLine(line: string): string {
   const record = parse(line)
@@ -77,11 +76,11 @@ function prettyLogLine(line: string): string {
   const fields = Object.entries(record)
     .filter(([name]) => !FRAME_FIELDS.has(name))
     .map(([name, value]) => ` ${name}=${isOneLine(value) ? value : JSON.stringify(value)}`)
-  // Reasons of processes stand in logs too, and must not steer the terminal.
+  // Logs include text from processes, which must not control the terminal.
   return visibleText(`${time} ${level.padEnd(5)} ${String(record.msg ?? '')}${fields.join('')}\n`)
 }
 
-/** Text with a line break in it could pass for a line of the log. */
+/** A value with a newline could forge a log line. */
 function isOneLine(value: unknown): value is string {
   return typeof value === 'string' && !value.includes('\n')
 }

@@ -1,7 +1,7 @@
 import test from 'ava'
-import { classifyPlatform, type PlatformSigns } from './platform-facts.ts'
+import { classifyPlatform, type PlatformSignals } from './platform-facts.ts'
 
-const NOTHING: PlatformSigns = {
+const NOTHING: PlatformSignals = {
   dmi: {},
   cgroup: '0::/init.scope',
   hasDockerEnv: false,
@@ -9,9 +9,9 @@ const NOTHING: PlatformSigns = {
   isKubernetes: false,
 }
 
-type Dmi = PlatformSigns['dmi']
+type Dmi = PlatformSignals['dmi']
 
-/** What the firmware says → kind/provider/virtualization, on a virtual processor. */
+/** Firmware strings and the expected `kind/provider/virtualization`, on a virtual CPU. */
 const VIRTUAL: readonly (readonly [string, Dmi, string])[] = [
   [
     'EC2 on Nitro',
@@ -80,7 +80,7 @@ for (const [name, dmi, expected] of VIRTUAL) {
   })
 }
 
-test('a machine with a maker and no virtual processor is bare metal; one that hides its processor is unknown', t => {
+test('a machine with a vendor and a physical CPU is bare metal, and unknown without CPU flags', t => {
   const dmi = { sys_vendor: 'Dell Inc.', product_name: 'PowerEdge R640' }
   t.like(classifyPlatform({ ...NOTHING, dmi, isVirtualCpu: false }), {
     kind: 'on-premises',
@@ -92,7 +92,7 @@ test('a machine with a maker and no virtual processor is bare metal; one that hi
   t.is(classifyPlatform({ ...NOTHING, dmi: robot, isVirtualCpu: false }).provider, 'bare-metal')
 })
 
-const CONTAINERS: readonly (readonly [string, Partial<PlatformSigns>])[] = [
+const CONTAINERS: readonly (readonly [string, Partial<PlatformSignals>])[] = [
   ['none', {}],
   ['kubernetes', { isKubernetes: true, hasDockerEnv: true }],
   ['kubernetes', { cgroup: '0::/kubepods.slice/kubepods-pod1.slice' }],
@@ -104,7 +104,7 @@ const CONTAINERS: readonly (readonly [string, Partial<PlatformSigns>])[] = [
 ]
 
 for (const [index, [expected, signs]] of CONTAINERS.entries()) {
-  test(`container signs ${index}: ${expected}`, t => {
+  test(`container signals ${index}: ${expected}`, t => {
     t.is(classifyPlatform({ ...NOTHING, ...signs }).container, expected)
   })
 }

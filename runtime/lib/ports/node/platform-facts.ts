@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { arch, hostname, platform, release } from 'node:os'
 
-/** Characters of a sign that are looked at. */
-const SIGN_LENGTH_MAX = 4_096
+/** Maximum number of characters to read from each system file. */
+const SIGNAL_LENGTH_MAX = 4_096
 
 /**
- * What kind of machine this is: short texts for people, and for labels that choose nodes. Nobody is asked: all of it
- * stands on the machine itself.
+ * Describes this machine with short strings, for display and for labels that select nodes. Uses only local
+ * information.
  */
 export function platformFacts(): Readonly<Record<string, string>> {
   return {
@@ -15,27 +15,27 @@ export function platformFacts(): Readonly<Record<string, string>> {
     arch: arch(),
     node: process.versions.node,
     hostname: hostname(),
-    ...classifyPlatform(readSigns(process.env)),
+    ...classifyPlatform(readSignals(process.env)),
   }
 }
 
-function readSigns(environment: Readonly<Record<string, string | undefined>>): PlatformSigns {
+function readSignals(environment: Readonly<Record<string, string | undefined>>): PlatformSignals {
   const dmi: Partial<Record<DmiName, string>> = {}
   for (const name of DMI_NAMES) {
-    const value = readSign(`/sys/class/dmi/id/${name}`)
+    const value = readSignal(`/sys/class/dmi/id/${name}`)
     if (value !== undefined && value !== '') dmi[name] = value
   }
-  const cpu = readSign('/proc/cpuinfo')
+  const cpu = readSignal('/proc/cpuinfo')
   const flags = /^flags\s*:.*$/m.exec(cpu ?? '')?.[0]
-  const type = readSign('/sys/hypervisor/type')
-  const uuid = readSign('/sys/hypervisor/uuid')
+  const type = readSignal('/sys/hypervisor/type')
+  const uuid = readSignal('/sys/hypervisor/uuid')
   const { container } = environment
   return {
     dmi,
     ...(type === undefined ? {} : { hypervisorType: type }),
     ...(uuid === undefined ? {} : { hypervisorUuid: uuid }),
     ...(flags === undefined ? {} : { isVirtualCpu: /\bhypervisor\b/.test(flags) }),
-    cgroup: readSign('/proc/1/cgroup') ?? readSign('/proc/self/cgroup') ?? '',
+    cgroup: readSignal('/proc/1/cgroup') ?? readSignal('/proc/self/cgroup') ?? '',
     hasDockerEnv: existsSync('/.dockerenv'),
     hasContainerEnv: existsSync('/run/.containerenv'),
     ...(container === undefined ? {} : { container }),
@@ -43,29 +43,29 @@ function readSigns(environment: Readonly<Record<string, string | undefined>>): P
   }
 }
 
-/** Absent, or not for us to read (`product_uuid` is root's): then it says nothing. */
-function readSign(path: string): string | undefined {
+/** Returns `undefined` if the file is missing or unreadable. For example, only root can read `product_uuid`. */
+function readSignal(path: string): string | undefined {
   try {
-    return readFileSync(path, 'utf8').slice(0, SIGN_LENGTH_MAX).trim()
+    return readFileSync(path, 'utf8').slice(0, SIGNAL_LENGTH_MAX).trim()
   } catch {
     return undefined
   }
 }
 
-/** What a machine shows of itself without being asked over a network; a sign that cannot be read is absent. */
-export interface PlatformSigns {
-  /** `/sys/class/dmi/id/NAME`: what the firmware says. Virtual machines get it from their host. */
+/** Platform signals that are available without network access. An unreadable signal is absent. */
+export interface PlatformSignals {
+  /** Firmware strings from `/sys/class/dmi/id/NAME`. A virtual machine gets them from its hypervisor. */
   readonly dmi: Readonly<Partial<Record<DmiName, string>>>
   /** `/sys/hypervisor/type` and `/sys/hypervisor/uuid`. */
   readonly hypervisorType?: string
   readonly hypervisorUuid?: string
-  /** The processor says that it is virtual (flag `hypervisor`); undefined when that could not be read. */
+  /** Whether the CPU has the `hypervisor` flag. Undefined if the flags are unreadable. */
   readonly isVirtualCpu?: boolean
-  /** `/proc/1/cgroup` or, when that says nothing, `/proc/self/cgroup`. */
+  /** `/proc/1/cgroup`, or `/proc/self/cgroup` as a fallback. */
   readonly cgroup: string
   readonly hasDockerEnv: boolean
   readonly hasContainerEnv: boolean
-  /** The variables `container` and `KUBERNETES_SERVICE_HOST`. */
+  /** From the environment variables `container` and `KUBERNETES_SERVICE_HOST`. */
   readonly container?: string
   readonly isKubernetes: boolean
 }
@@ -85,9 +85,9 @@ const DMI_NAMES = [
 export type DmiName = (typeof DMI_NAMES)[number]
 
 export interface Platform {
-  /** Where the machine stands, as far as its signs say so. */
+  /** Where the machine runs, as far as the signals show. */
   readonly kind: 'cloud' | 'on-premises' | 'unknown'
-  /** `aws`, `gcp`, … for a cloud; the hypervisor or `bare-metal` otherwise; `unknown`. */
+  /** `aws`, `gcp`, … in a cloud. Otherwise the hypervisor, `bare-metal` or `unknown`. */
   readonly provider: string
   /** `kvm`, `vmware`, `hyper-v`, `xen`, …; `none` on bare metal; `unknown`. */
   readonly virtualization: string
@@ -95,37 +95,40 @@ export interface Platform {
   readonly container: string
 }
 
-/** Azure's own tag: without it a machine of Microsoft's hypervisor may stand anywhere. */
+/** Azure's asset tag. Without it, a Hyper-V machine could be running anywhere. */
 const AZURE_TAG = '7783-7084-3265-9085-8269-3286-77'
 
-interface Sign {
+interface PlatformRule {
   readonly provider: string
-  readonly matches: (dmi: PlatformSigns['dmi'], signs: PlatformSigns) => boolean
+  readonly matches: (dmi: PlatformSignals['dmi'], signals: PlatformSignals) => boolean
 }
 
-const says = (pattern: RegExp, ...names: readonly DmiName[]): Sign['matches'] => {
+const dmiMatches = (pattern: RegExp, ...names: readonly DmiName[]): PlatformRule['matches'] => {
   return dmi => names.some(name => pattern.test(dmi[name] ?? ''))
 }
 
-/** In this order: clouds of their own name before those that only say which software they run. */
-const CLOUDS: readonly Sign[] = [
-  { provider: 'aws', matches: says(/^amazon ec2|amazon$/i, 'sys_vendor', 'bios_vendor', 'bios_version') },
+/** Order matters: named providers come before generic platforms such as OpenStack. */
+const CLOUDS: readonly PlatformRule[] = [
+  {
+    provider: 'aws',
+    matches: dmiMatches(/^amazon ec2|amazon$/i, 'sys_vendor', 'bios_vendor', 'bios_version'),
+  },
   { provider: 'aws', matches: dmi => isXenOfEc2(dmi.product_uuid) && /^xen$/i.test(dmi.sys_vendor ?? '') },
-  { provider: 'gcp', matches: says(/^google compute engine$/i, 'product_name') },
+  { provider: 'gcp', matches: dmiMatches(/^google compute engine$/i, 'product_name') },
   { provider: 'azure', matches: dmi => dmi.chassis_asset_tag === AZURE_TAG },
-  { provider: 'digitalocean', matches: says(/^digitalocean$/i, 'sys_vendor') },
+  { provider: 'digitalocean', matches: dmiMatches(/^digitalocean$/i, 'sys_vendor') },
   { provider: 'hetzner', matches: dmi => /^hetzner/i.test(dmi.sys_vendor ?? '') && !isMetal(dmi) },
-  { provider: 'ovh', matches: says(/^ovh/i, 'sys_vendor', 'chassis_asset_tag') },
-  { provider: 'oracle', matches: says(/^oraclecloud\.com$/i, 'chassis_asset_tag') },
-  { provider: 'alibaba', matches: says(/^alibaba cloud/i, 'sys_vendor', 'product_name') },
-  { provider: 'scaleway', matches: says(/^scaleway$/i, 'sys_vendor') },
-  { provider: 'vultr', matches: says(/^vultr$/i, 'sys_vendor') },
-  { provider: 'linode', matches: says(/^(linode|akamai)/i, 'sys_vendor') },
-  { provider: 'upcloud', matches: says(/^upcloud$/i, 'sys_vendor') },
-  { provider: 'exoscale', matches: says(/^exoscale/i, 'sys_vendor', 'product_name') },
+  { provider: 'ovh', matches: dmiMatches(/^ovh/i, 'sys_vendor', 'chassis_asset_tag') },
+  { provider: 'oracle', matches: dmiMatches(/^oraclecloud\.com$/i, 'chassis_asset_tag') },
+  { provider: 'alibaba', matches: dmiMatches(/^alibaba cloud/i, 'sys_vendor', 'product_name') },
+  { provider: 'scaleway', matches: dmiMatches(/^scaleway$/i, 'sys_vendor') },
+  { provider: 'vultr', matches: dmiMatches(/^vultr$/i, 'sys_vendor') },
+  { provider: 'linode', matches: dmiMatches(/^(linode|akamai)/i, 'sys_vendor') },
+  { provider: 'upcloud', matches: dmiMatches(/^upcloud$/i, 'sys_vendor') },
+  { provider: 'exoscale', matches: dmiMatches(/^exoscale/i, 'sys_vendor', 'product_name') },
   {
     provider: 'openstack',
-    matches: says(
+    matches: dmiMatches(
       /^openstack |^opentelekomcloud$|^huaweicloud$/i,
       'sys_vendor',
       'product_name',
@@ -136,40 +139,48 @@ const CLOUDS: readonly Sign[] = [
 
 const QEMU_NAMES = ['sys_vendor', 'product_name', 'bios_vendor'] as const
 
-/** Hypervisors that people run themselves. What is only QEMU or KVM may be rented or owned: that is not known. */
-const HYPERVISORS: readonly (Sign & { readonly kind: Platform['kind'] })[] = [
-  { provider: 'vmware', kind: 'on-premises', matches: says(/^vmware/i, 'sys_vendor', 'product_name') },
+/** Self-hosted hypervisors. Plain QEMU or KVM may be rented or owned, so its kind is `unknown`. */
+const HYPERVISORS: readonly (PlatformRule & { readonly kind: Platform['kind'] })[] = [
+  { provider: 'vmware', kind: 'on-premises', matches: dmiMatches(/^vmware/i, 'sys_vendor', 'product_name') },
   { provider: 'hyper-v', kind: 'on-premises', matches: dmi => isHyperV(dmi) },
   {
     provider: 'virtualbox',
     kind: 'on-premises',
-    matches: says(/^(innotek|virtualbox)/i, 'sys_vendor', 'product_name'),
+    matches: dmiMatches(/^(innotek|virtualbox)/i, 'sys_vendor', 'product_name'),
   },
-  { provider: 'parallels', kind: 'on-premises', matches: says(/^parallels/i, 'sys_vendor', 'product_name') },
-  { provider: 'nutanix', kind: 'on-premises', matches: says(/^nutanix$/i, 'sys_vendor') },
-  { provider: 'proxmox', kind: 'on-premises', matches: says(/proxmox/i, 'bios_vendor', 'bios_version') },
-  { provider: 'xen', kind: 'unknown', matches: (dmi, signs) => isXen(dmi, signs) },
+  {
+    provider: 'parallels',
+    kind: 'on-premises',
+    matches: dmiMatches(/^parallels/i, 'sys_vendor', 'product_name'),
+  },
+  { provider: 'nutanix', kind: 'on-premises', matches: dmiMatches(/^nutanix$/i, 'sys_vendor') },
+  {
+    provider: 'proxmox',
+    kind: 'on-premises',
+    matches: dmiMatches(/proxmox/i, 'bios_vendor', 'bios_version'),
+  },
+  { provider: 'xen', kind: 'unknown', matches: (dmi, signals) => isXen(dmi, signals) },
   {
     provider: 'kvm',
     kind: 'unknown',
-    matches: says(/^(qemu|kvm|red hat|ovirt|bochs|seabios)/i, ...QEMU_NAMES),
+    matches: dmiMatches(/^(qemu|kvm|red hat|ovirt|bochs|seabios)/i, ...QEMU_NAMES),
   },
 ]
 
 /**
- * What kind of machine the signs speak of. Pure; the values are those that vendors document and that cloud-init and
- * systemd-detect-virt look at. What no sign speaks of is `unknown`, never a guess.
+ * Classifies a machine from its signals. Pure. It uses the values that vendors document and that cloud-init and
+ * systemd-detect-virt check. Without a matching signal, it returns `unknown` instead of guessing.
  */
-export function classifyPlatform(signs: PlatformSigns): Platform {
-  const container = containerOf(signs)
-  const { dmi } = signs
-  const cloud = CLOUDS.find(sign => sign.matches(dmi, signs))
-  const hypervisor = HYPERVISORS.find(sign => sign.matches(dmi, signs))
+export function classifyPlatform(signals: PlatformSignals): Platform {
+  const container = containerOf(signals)
+  const { dmi } = signals
+  const cloud = CLOUDS.find(rule => rule.matches(dmi, signals))
+  const hypervisor = HYPERVISORS.find(rule => rule.matches(dmi, signals))
   if (cloud !== undefined)
     return {
       kind: 'cloud',
       provider: cloud.provider,
-      virtualization: virtualizationOf(signs, hypervisor),
+      virtualization: virtualizationOf(signals, hypervisor),
       container,
     }
   if (hypervisor !== undefined) {
@@ -177,48 +188,48 @@ export function classifyPlatform(signs: PlatformSigns): Platform {
     return { kind, provider, virtualization: provider, container }
   }
   const isMachine = (dmi.sys_vendor ?? dmi.board_vendor ?? '') !== ''
-  if (isMachine && signs.isVirtualCpu === false)
+  if (isMachine && signals.isVirtualCpu === false)
     return { kind: 'on-premises', provider: 'bare-metal', virtualization: 'none', container }
   return {
     kind: 'unknown',
     provider: 'unknown',
-    virtualization: virtualizationOf(signs, undefined),
+    virtualization: virtualizationOf(signals, undefined),
     container,
   }
 }
 
-function virtualizationOf(signs: PlatformSigns, hypervisor: Sign | undefined): string {
+function virtualizationOf(signals: PlatformSignals, hypervisor: PlatformRule | undefined): string {
   if (hypervisor !== undefined) return hypervisor.provider
-  if (isXen(signs.dmi, signs)) return 'xen'
-  if (signs.dmi.chassis_asset_tag === AZURE_TAG) return 'hyper-v'
-  // Clouds with a name of their own run KVM, or something that shows itself no further.
-  return signs.isVirtualCpu === false ? 'none' : 'unknown'
+  if (isXen(signals.dmi, signals)) return 'xen'
+  if (signals.dmi.chassis_asset_tag === AZURE_TAG) return 'hyper-v'
+  // Named clouds run KVM or a hypervisor that does not identify itself.
+  return signals.isVirtualCpu === false ? 'none' : 'unknown'
 }
 
-function isHyperV(dmi: PlatformSigns['dmi']): boolean {
+function isHyperV(dmi: PlatformSignals['dmi']): boolean {
   return (
     /^microsoft corporation$/i.test(dmi.sys_vendor ?? '') && /^virtual machine$/i.test(dmi.product_name ?? '')
   )
 }
 
-function isXen(dmi: PlatformSigns['dmi'], { hypervisorType }: PlatformSigns): boolean {
+function isXen(dmi: PlatformSignals['dmi'], { hypervisorType }: PlatformSignals): boolean {
   return hypervisorType === 'xen' || /^xen/i.test(dmi.sys_vendor ?? '')
 }
 
-/** A machine of EC2 before Nitro has a uuid that begins so, in either byte order. */
+/** A pre-Nitro EC2 instance has a UUID that starts with `ec2`, in either byte order. */
 function isXenOfEc2(uuid: string | undefined): boolean {
   return /^(ec2|[0-9a-f]{4}2[0-9a-f]ec-)/i.test(uuid ?? '')
 }
 
-function isMetal({ product_name: product }: PlatformSigns['dmi']): boolean {
+function isMetal({ product_name: product }: PlatformSignals['dmi']): boolean {
   return product !== undefined && !/vserver/i.test(product)
 }
 
-function containerOf(signs: PlatformSigns): string {
-  if (signs.isKubernetes || /kubepods/.test(signs.cgroup)) return 'kubernetes'
-  if (signs.hasDockerEnv || /\/docker[/-]/.test(signs.cgroup)) return 'docker'
-  if (signs.hasContainerEnv || /libpod/.test(signs.cgroup)) return 'podman'
-  if (/\/lxc[./]/.test(signs.cgroup)) return 'lxc'
-  if (/containerd/.test(signs.cgroup)) return 'containerd'
-  return signs.container === undefined || signs.container === '' ? 'none' : signs.container.slice(0, 32)
+function containerOf(signals: PlatformSignals): string {
+  if (signals.isKubernetes || /kubepods/.test(signals.cgroup)) return 'kubernetes'
+  if (signals.hasDockerEnv || /\/docker[/-]/.test(signals.cgroup)) return 'docker'
+  if (signals.hasContainerEnv || /libpod/.test(signals.cgroup)) return 'podman'
+  if (/\/lxc[./]/.test(signals.cgroup)) return 'lxc'
+  if (/containerd/.test(signals.cgroup)) return 'containerd'
+  return signals.container === undefined || signals.container === '' ? 'none' : signals.container.slice(0, 32)
 }

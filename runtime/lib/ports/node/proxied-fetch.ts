@@ -1,17 +1,20 @@
 import { unescape } from 'node:querystring'
 import { type Dispatcher, errors, fetch, Pool, ProxyAgent } from 'undici'
 
-/** One for each proxy variable. */
+/** At most one agent per proxy variable. */
 const agents = new Map<string, ProxyAgent>()
 
-/** Sends a request through a proxy. A refused tunnel or login has a `cause.code` that starts with `PROXY_`. */
+/**
+ * Sends a request through a proxy. If the proxy rejects the tunnel or the login, the error's `cause.code` starts with
+ * `PROXY_`.
+ */
 export async function fetchThrough(proxy: URL, url: URL | string, init: object): Promise<Response> {
   const dispatcher = agents.get(proxy.href) ?? newAgent(proxy)
   agents.set(proxy.href, dispatcher)
   try {
     return (await fetch(url, { ...init, dispatcher })) as unknown as Response
   } catch (thrown) {
-    // For plain HTTP, undici reports a 407 of the proxy as an invalid argument.
+    // For plain HTTP, undici reports a 407 from the proxy as an invalid argument.
     const { cause } = thrown as Error
     if (!(cause instanceof errors.InvalidArgumentError) || !cause.message.includes('407')) throw thrown
     throw Object.assign(thrown as Error, { cause: proxyFailure(407) })
@@ -29,7 +32,7 @@ function newAgent({ origin, username, password }: URL): ProxyAgent {
   })
 }
 
-/** Reports failed tunnels. undici would reconnect without end to a proxy that closes the connection. */
+/** Reports failed tunnels. Otherwise, undici reconnects forever to a proxy that closes the connection. */
 class TunnelPool extends Pool {
   override async connect(options: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> {
     const tunnel = await super.connect(options).catch((cause: NodeJS.ErrnoException) => {

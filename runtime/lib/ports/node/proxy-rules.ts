@@ -20,7 +20,7 @@ export function proxyFor(target: URL, variables: Variables): URL | undefined {
   return exceptions.some(exception => matches(exception, host, port)) ? undefined : proxy
 }
 
-/** A warning for each variable that names no HTTP proxy. The value is not quoted, because it may hold a password. */
+/** Returns a warning for each variable that is not an HTTP proxy URL. Omits the value, which may contain a password. */
 export function proxyWarnings(variables: Variables): readonly string[] {
   return ['https_proxy', 'http_proxy']
     .filter(name => valueOf(variables, name) !== '' && proxyIn(valueOf(variables, name)) === undefined)

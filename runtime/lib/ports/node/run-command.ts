@@ -3,15 +3,15 @@ import { userInfo } from 'node:os'
 import process from 'node:process'
 import { StringDecoder } from 'node:string_decoder'
 
-/** Output of a program that is kept, from its end: it says there what went wrong. */
+/** Maximum output to retain. The tail is kept, because it usually holds the error. */
 const OUTPUT_CHARACTERS_MAX = 4 * 1024 * 1024
 const TIMEOUT_MS = 600_000
-/** How long a program may take to end before it is killed. */
+/** Time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000
-/** The code of a program that took too long, as `timeout` has it. */
+/** Exit code for a timeout, the same as `timeout` uses. */
 const TIMED_OUT = 124
-/** Secrets of ours that no program we start needs. */
-const PRIVATE = ['KONTA_TOKEN', 'KONTA_WEBHOOK_SECRET']
+/** Secrets that child processes never inherit. */
+const SECRET_VARIABLES = ['KONTA_TOKEN', 'KONTA_WEBHOOK_SECRET']
 
 export interface CommandResult {
   readonly code: number
@@ -22,19 +22,19 @@ export interface CommandResult {
 export interface CommandOptions {
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
-  /** Which variables of this process it gets; left out: all but our secrets. */
+  /** Selects the environment variables to inherit. Defaults to all except konta's secrets. */
   readonly inherits?: (name: string) => boolean
   readonly input?: string
-  /** How many characters of its output are kept. */
+  /** Maximum number of output characters to retain. */
   readonly outputMax?: number
   readonly timeoutMs?: number
-  /** How long it may print nothing: for programs that tell of their progress. */
+  /** Maximum time without output, for commands that report progress. */
   readonly silenceMs?: number
-  /** It is ended when this resolves with a reason. */
+  /** The command is killed when this resolves with a reason. */
   readonly stalled?: Promise<string | undefined>
 }
 
-/** Runs a program to its end, without a shell. One that cannot be started has the code 127, as a shell says. */
+/** Runs a command without a shell and waits for it to exit. If it cannot start, the exit code is 127, as in a shell. */
 export function runCommand(
   file: string,
   args: readonly string[],
@@ -42,34 +42,34 @@ export function runCommand(
 ): Promise<CommandResult> {
   const { cwd, env = {}, inherits = () => true, input, outputMax = OUTPUT_CHARACTERS_MAX } = options
   const { timeoutMs = TIMEOUT_MS, silenceMs = timeoutMs, stalled } = options
-  // systemd gives a service of root no HOME, and Git would not find its settings.
+  // systemd sets no HOME for a root service, and Git needs it to find its settings.
   const variables = Object.entries({ HOME: accountHome(), ...process.env })
   const inherited = Object.fromEntries(
-    variables.filter(([name]) => !PRIVATE.includes(name) && inherits(name)),
+    variables.filter(([name]) => !SECRET_VARIABLES.includes(name) && inherits(name)),
   )
   return new Promise(resolve => {
-    // A group of its own: what it started ends with it.
+    // Use a new process group, so that descendants can be killed with the command.
     const child = spawn(file, args, {
       ...(cwd === undefined ? {} : { cwd }),
       env: { ...inherited, ...env },
       stdio: 'pipe',
       detached: true,
     })
-    // A program that ends before it has read all says why by itself.
+    // Ignore EPIPE. A command that exits before reading its input reports its own error.
     child.stdin.on('error', () => undefined).end(input)
-    const said = { stdout: '', stderr: '' }
+    const output = { stdout: '', stderr: '' }
     for (const name of ['stdout', 'stderr'] as const) {
       const decoder = new StringDecoder('utf8')
       child[name].on('data', (bytes: Buffer) => {
         silence.refresh()
-        said[name] = (said[name] + decoder.write(bytes)).slice(-outputMax)
+        output[name] = (output[name] + decoder.write(bytes)).slice(-outputMax)
       })
     }
     const signal = (name: NodeJS.Signals): void => {
       try {
         if (child.pid !== undefined) process.kill(-child.pid, name)
       } catch {
-        // It ended by itself.
+        // The process group has already exited.
       }
     }
     let why = ''
@@ -87,7 +87,11 @@ export function runCommand(
     const settle = (code: number): void => {
       isOver = true
       for (const timer of [late, silence, kill]) clearTimeout(timer)
-      resolve({ code, stdout: said.stdout, stderr: why === '' ? said.stderr : `${said.stderr}\n${why}` })
+      resolve({
+        code,
+        stdout: output.stdout,
+        stderr: why === '' ? output.stderr : `${output.stderr}\n${why}`,
+      })
     }
     child.once('error', error => {
       why = `cannot start ${file}: ${error.message}`
@@ -97,17 +101,17 @@ export function runCommand(
   })
 }
 
-/** The home of the user that this program runs as, whatever `HOME` says. */
+/** Returns the current user's home directory from the user database, regardless of `HOME`. */
 export function accountHome(): string {
   try {
     return userInfo().homedir
   } catch {
-    // In a container, a user may be a number alone.
+    // In a container, the user ID may have no passwd entry.
     return process.env['HOME'] ?? '/'
   }
 }
 
-/** The last line that says something: most programs give their reason there. */
+/** Returns the last non-empty output line, where most commands print their error. */
 export function reasonOf({ stderr, stdout }: CommandResult): string {
   const lines = `${stdout}\n${stderr}`.split(/[\r\n]/).map(line => line.trim())
   return lines.findLast(line => line !== '') ?? 'no error output'

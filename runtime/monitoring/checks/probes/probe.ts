@@ -1,7 +1,7 @@
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
 import type { Probe } from '../check.ts'
 
-/** What an address or a program is asked about. */
+/** The rollout that a probe checks. */
 export interface ProbeSubject {
   readonly group: string
   readonly revision: Revision
@@ -9,28 +9,31 @@ export interface ProbeSubject {
   readonly nodes: readonly string[]
 }
 
-export interface ProbeAnswer {
-  /** `failed` only where it said so: what could not be asked, or did not answer, is `unknown`. */
+export interface ProbeResult {
+  /** `failed` requires an explicit failure. A probe that could not run or did not respond is `unknown`. */
   readonly verdict: 'passed' | 'failed' | 'unknown'
-  /** How it went, in words that follow its name: `answered 503`. They are journaled, and hold no address or path. */
+  /**
+   * The outcome as a phrase that follows the probe's name, such as `returned 503`. It is written to the journal, so it
+   * contains no URL or path.
+   */
   readonly how: string
-  /** Where all that it gave is one number. */
+  /** Set if the whole output is one number. */
   readonly value?: number | undefined
 }
 
-/** Asks what the operator allowed under a name, until `closing` ends it. Never throws. */
-export type AskProbe = (probe: Probe, subject: ProbeSubject, closing: AbortSignal) => Promise<ProbeAnswer>
+/** Runs the probe that the operator configured under a name. `closing` aborts it. Never throws. */
+export type RunProbe = (probe: Probe, subject: ProbeSubject, closing: AbortSignal) => Promise<ProbeResult>
 
-/** What is read of an answer or an output: a check looks at one number or one line. */
+/** Maximum size of a response or output. A check only needs one number or one line. */
 export const PROBE_BYTES_MAX = 64 * 1024
 
-/** For every name that central was not given. */
-export const notAllowed: AskProbe = async probe => {
+/** The result for a name that is not configured on this central. */
+export const notAllowed: RunProbe = async probe => {
   const flag = 'url' in probe ? '--check-url NAME=URL' : '--check-program NAME=PATH'
   return { verdict: 'unknown', how: `is not configured on this central: start central with ${flag}` }
 }
 
-/** The number that a text is; an empty text is none, though `Number` calls it 0. */
+/** Parses text as a number. Unlike `Number`, it does not treat empty text as 0. */
 export function numberIn(text: string): number | undefined {
   return /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text.trim()) ? Number(text) : undefined
 }

@@ -2,17 +2,17 @@ import { spawn } from 'node:child_process'
 import { dirname } from 'node:path'
 import process from 'node:process'
 import { visibleText } from '../../../lib/ports/printable-text.ts'
-import { numberIn, PROBE_BYTES_MAX, type ProbeAnswer, type ProbeSubject } from './probe.ts'
+import { numberIn, PROBE_BYTES_MAX, type ProbeResult, type ProbeSubject } from './probe.ts'
 
-/** Characters of the first line of its output that a finding shows. */
+/** Maximum number of characters from the first output line that a finding shows. */
 const LINE_SHOWN_MAX = 160
 
 /**
- * Runs a program without a shell and without arguments, until `ended`. It gets the names of the nodes on its standard
- * input, and of the variables of central only `PATH`: the others may hold secrets. Exit code 0 is `passed`, 1 is
- * `failed`, and any other end is `unknown`. What it started ends with it.
+ * Runs a program without a shell or arguments, until it exits or `ended` aborts. Writes the node names to its stdin.
+ * Passes only `PATH` from central's environment, because other variables may hold secrets. Exit code 0 is `passed`, 1
+ * is `failed`, and anything else is `unknown`. Kills the program's process group afterwards.
  */
-export function runProgram(path: string, subject: ProbeSubject, ended: AbortSignal): Promise<ProbeAnswer> {
+export function runProgram(path: string, subject: ProbeSubject, ended: AbortSignal): Promise<ProbeResult> {
   const child = spawn(path, [], {
     cwd: dirname(path),
     env: {
@@ -24,7 +24,7 @@ export function runProgram(path: string, subject: ProbeSubject, ended: AbortSign
     detached: true,
   })
   return new Promise(resolve => {
-    const end = (answer: ProbeAnswer): void => {
+    const end = (answer: ProbeResult): void => {
       ended.removeEventListener('abort', giveUp)
       if (child.exitCode === null && child.signalCode === null) killGroup(child.pid)
       child.stdout?.destroy()
@@ -33,7 +33,7 @@ export function runProgram(path: string, subject: ProbeSubject, ended: AbortSign
     const giveUp = (): void => end(unknown('was stopped'))
     ended.addEventListener('abort', giveUp)
     child.on('error', ({ code }: NodeJS.ErrnoException) => end(unknown(`could not be started (${code})`)))
-    // Without a process there are no pipes either, when the machine has run out of them.
+    // The spawn failed. If the machine ran out of file descriptors, the child has no pipes either.
     if (child.pid === undefined) return
     const parts: Buffer[] = []
     let bytes = 0
@@ -42,25 +42,25 @@ export function runProgram(path: string, subject: ProbeSubject, ended: AbortSign
       if (bytes > PROBE_BYTES_MAX) end(unknown(`wrote more than ${PROBE_BYTES_MAX} bytes`))
       else parts.push(part)
     })
-    // A process that it left behind would keep the output open.
+    // A leftover child process would hold stdout open.
     child.on('exit', () => killGroup(child.pid))
-    child.on('close', (code, signal) => end(answerOf(code, signal, Buffer.concat(parts).toString('utf8'))))
-    // A program need not read its input.
+    child.on('close', (code, signal) => end(resultOf(code, signal, Buffer.concat(parts).toString('utf8'))))
+    // Ignore EPIPE: a program does not have to read its input.
     child.stdin.on('error', () => undefined)
     child.stdin.end(subject.nodes.map(node => `${node}\n`).join(''))
   })
 }
 
-function answerOf(code: number | null, signal: string | null, output: string): ProbeAnswer {
+function resultOf(code: number | null, signal: string | null, output: string): ProbeResult {
   if (code === null) return unknown(`was killed by ${signal}`)
   const [line = ''] = output.trim().split(/\r?\n/, 1)
-  const said = line === '' ? '' : `: ${visibleText(line).slice(0, LINE_SHOWN_MAX).toWellFormed()}`
-  const how = `exited with code ${code}${said}`
+  const detail = line === '' ? '' : `: ${visibleText(line).slice(0, LINE_SHOWN_MAX).toWellFormed()}`
+  const how = `exited with code ${code}${detail}`
   if (code === 0) return { verdict: 'passed', how, value: numberIn(output) }
   return { verdict: code === 1 ? 'failed' : 'unknown', how }
 }
 
-function unknown(how: string): ProbeAnswer {
+function unknown(how: string): ProbeResult {
   return { verdict: 'unknown', how }
 }
 
@@ -68,6 +68,6 @@ function killGroup(pid: number | undefined): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL')
   } catch {
-    // Nothing of it runs any more.
+    // The process group has already exited.
   }
 }

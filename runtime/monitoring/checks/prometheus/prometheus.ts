@@ -1,21 +1,20 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { type WebAddress, webAddressOf } from '../web-address.ts'
 
-/** The values of an instant query, one a series and at least one, or in words why there are none. */
-export type PrometheusAnswer = { readonly values: readonly number[] } | { readonly failure: string }
+/** The result of an instant query: one value per series (at least one), or a failure message. */
+export type PrometheusResult = { readonly values: readonly number[] } | { readonly failure: string }
 
-/** Asks Prometheus for what a query gives now, until `closing` ends it. Never throws. */
-export type AskPrometheus = (query: string, closing: AbortSignal) => Promise<PrometheusAnswer>
+/** Runs an instant query. `closing` aborts it. Never throws. */
+export type QueryPrometheus = (query: string, closing: AbortSignal) => Promise<PrometheusResult>
 
-/** For a central that was not told where Prometheus is. */
-export const noPrometheus: AskPrometheus = async () => ({
+/** Used when central has no Prometheus configured. */
+export const noPrometheus: QueryPrometheus = async () => ({
   failure: 'Prometheus is not configured: start central with --prometheus URL',
 })
 
 /**
- * The address of the instant query from what an operator wrote: `http://HOST:9090`, with a path where Prometheus is
- * served under one, and with `USER:PASSWORD@` where it asks for them. Throws `KONOR_CLI_USAGE`, without the text: it
- * may hold a password.
+ * Builds the instant query URL from the operator's `http://HOST:9090`, which may have a path prefix and
+ * `USER:PASSWORD@`. Throws `KONOR_CLI_USAGE` without quoting the text, which may contain a password.
  */
 export function prometheusAddressOf(text: string): WebAddress {
   const address = webAddressOf(text)

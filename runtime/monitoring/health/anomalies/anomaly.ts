@@ -1,12 +1,12 @@
-import type { AlertWords } from '../../../../actors/alert/chart.ts'
+import type { AlertContent } from '../../../../actors/alert/statechart.ts'
 import type { FlappingConfig } from './flapping.ts'
 import { FLAPPING } from './flapping.ts'
 import { RISING, type RisingConfig } from './rising-round-trip.ts'
 import { SILENT, type SilentConfig } from './silent-group.ts'
 import { SKEW, type SkewConfig } from './skewed-versions.ts'
 
-/** What is raised, and what is said when it is over. */
-export const WHY_OVER = {
+/** The anomaly kinds, each with the reason to record when its alert clears. */
+export const CLEAR_REASONS = {
   'degraded-group': 'the group is no longer degraded',
   'failed-rollout': 'the group has a newer change or was deleted',
   flapping: 'measurements are back to normal',
@@ -16,10 +16,10 @@ export const WHY_OVER = {
   'skewed-versions': 'measurements are back to normal',
   'waiting-rollout': 'the rollout has resumed or ended',
 }
-export type AnomalyKind = keyof typeof WHY_OVER
+export type AnomalyKind = keyof typeof CLEAR_REASONS
 
-/** Something out of the ordinary, as it would be raised. */
-export interface Anomaly extends AlertWords {
+/** A detected anomaly, in the form of an alert. */
+export interface Anomaly extends AlertContent {
   readonly kind: AnomalyKind
 }
 
@@ -32,6 +32,6 @@ export interface AnomalyConfig {
 
 export const ANOMALIES: AnomalyConfig = { flapping: FLAPPING, rising: RISING, silent: SILENT, skew: SKEW }
 
-export function anomalyKey({ kind, subject }: Pick<AlertWords, 'kind' | 'subject'>): string {
+export function anomalyKey({ kind, subject }: Pick<AlertContent, 'kind' | 'subject'>): string {
   return `${kind}/${subject}`
 }

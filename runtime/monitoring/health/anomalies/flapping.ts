@@ -2,20 +2,20 @@ import type { Detected } from './verdict.ts'
 
 export interface FlappingConfig {
   readonly windowMs: number
-  /** Changes of liveness within the window that raise. */
+  /** Number of liveness changes within the window that raises the alert. */
   readonly transitionsMin: number
-  /** Within the window no more than so many clear: between the two nothing changes. */
+  /** The alert clears at or below this number of changes. The gap to `transitionsMin` provides hysteresis. */
   readonly transitionsCalm: number
 }
 
-/** Three times away and back within ten minutes; calm is a window with one change at most. */
+/** Raises after three outages and recoveries in ten minutes. Clears after a window with at most one change. */
 export const FLAPPING: FlappingConfig = { windowMs: 600_000, transitionsMin: 6, transitionsCalm: 1 }
 
 export interface FlappingState {
   readonly isRaised: boolean
-  /** When liveness changed, oldest first: the newest `transitionsMin` within the window. */
+  /** Times of the last `transitionsMin` liveness changes within the window, oldest first. */
   readonly changedAtMs: readonly number[]
-  /** Nothing is known of what was before: calm counts from here. */
+  /** Start of observation. A calm window cannot start earlier. */
   readonly sinceMs: number
 }
 
@@ -24,8 +24,8 @@ export function startFlapping(nowMs: number, isRaised = false): FlappingState {
 }
 
 /**
- * A node whose liveness changes again and again. Fed with each change that the journal holds, and with the time alone
- * (`changed` false) so that a calm window can end it.
+ * Detects a node whose liveness changes repeatedly. Call it for each change in the journal, and periodically with
+ * `changed` false so that a calm window can clear the alert.
  */
 export function detectFlapping(
   config: FlappingConfig,

@@ -1,24 +1,30 @@
 import type { Detected } from './verdict.ts'
 
 export interface RisingConfig {
-  /** Samples before anything is said: a baseline of less is a guess. */
+  /** Minimum number of samples for a reliable baseline. No alert is raised before then. */
   readonly samplesMin: number
-  /** Samples over which the baseline forgets: slow enough that a rise does not become its own norm at once. */
+  /** Memory of the baseline, in samples. It is long enough that a rise does not quickly become the baseline. */
   readonly memorySamples: number
-  /** High is beyond all three: so many times the baseline, … deviations above it, … milliseconds above it. */
+  /**
+   * A high sample exceeds all three limits: `factor` times the baseline, `deviations` deviations above it, and
+   * `floorMs` above it.
+   */
   readonly factor: number
   readonly deviations: number
   readonly floorMs: number
-  /** Of the newest `recent` samples so many must be high to raise: one spike, or a short one, says nothing. */
+  /** The alert is raised when `highMin` of the last `recent` samples are high, so short spikes are ignored. */
   readonly recent: number
   readonly highMin: number
-  /** Below so many times the baseline all recent samples clear. */
+  /** The alert clears when all recent samples are below this multiple of the baseline. */
   readonly calmFactor: number
-  /** Raised for so many samples, the new round trip is the norm: it is learned anew. */
+  /** After this many samples with an active alert, the detector resets and learns a new baseline. */
   readonly acceptAfter: number
 }
 
-/** For samples of 10 s: five minutes to learn, an hour of memory, a minute to be sure, a day to get used to it. */
+/**
+ * With 10 s samples: five minutes to learn, one hour of memory, one minute to confirm, and one day to accept a new
+ * baseline.
+ */
 export const RISING: RisingConfig = {
   samplesMin: 30,
   memorySamples: 360,
@@ -51,14 +57,14 @@ export const RISING_START: RisingState = {
   raisedFor: 0,
 }
 
-/** Goes on with an alert that was raised before a restart, from the baseline that it names. */
+/** Resumes an alert that was raised before a restart, using the baseline in its evidence. */
 export function resumeRising(config: RisingConfig, baselineMs: number): RisingState {
   return { ...RISING_START, isRaised: true, samples: config.samplesMin, baselineMs, deviationMs: 0 }
 }
 
 /**
- * A round trip that rises above its own past and stays there. The baseline is an exponentially weighted mean of samples
- * cut off at what would count as high, so that outliers hardly move it; while raised it stands still.
+ * Detects a sustained rise in round-trip time. The baseline is an exponentially weighted moving average (EWMA).
+ * Samples are clamped to the high threshold, so outliers barely move it. It is frozen while the alert is active.
  */
 export function detectRising(
   config: RisingConfig,
@@ -71,7 +77,7 @@ export function detectRising(
     : whileCalm(config, before, recentMs, sampleMs)
 }
 
-/** Above this a sample is high. */
+/** Returns the threshold above which a sample is high. */
 export function highAboveMs(config: RisingConfig, { baselineMs, deviationMs }: RisingState): number {
   return Math.max(
     baselineMs * config.factor,

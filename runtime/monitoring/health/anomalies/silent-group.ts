@@ -1,19 +1,19 @@
 import type { Detected } from './verdict.ts'
 
 export interface SilentConfig {
-  /** Not heard for so long is silent. */
+  /** A node is silent after this long without a heartbeat. */
   readonly silentAfterMs: number
-  /** Share of a group's members whose silence raises; and below which it is over. */
+  /** Shares of silent members at which the alert is raised and cleared. */
   readonly shareMin: number
   readonly shareCalm: number
-  /** Looks in a row that must agree. */
-  readonly looks: number
+  /** Number of consecutive evaluations that must agree. */
+  readonly evaluations: number
 }
 
-/** Half of a group, or all of it, not heard for a minute, in two looks. */
-export const SILENT: SilentConfig = { silentAfterMs: 60_000, shareMin: 0.5, shareCalm: 0.25, looks: 2 }
+/** Raises when at least half of a group has been silent for a minute, in two consecutive evaluations. */
+export const SILENT: SilentConfig = { silentAfterMs: 60_000, shareMin: 0.5, shareCalm: 0.25, evaluations: 2 }
 
-/** A group as it is looked at: the nodes that should be heard (none that left or was removed), and the silent ones. */
+/** The number of a group's nodes that should send heartbeats (not left or removed), and the number of silent ones. */
 export interface GroupSilence {
   readonly members: number
   readonly silent: number
@@ -21,7 +21,7 @@ export interface GroupSilence {
 
 export interface SilentState {
   readonly isRaised: boolean
-  /** Looks in a row that contradict what is said now. */
+  /** Number of consecutive evaluations that contradict the current state. */
   readonly against: number
 }
 
@@ -30,8 +30,8 @@ export function startSilent(isRaised = false): SilentState {
 }
 
 /**
- * A group of which nothing is heard: more than chance, a switch or a site. A group without members is not silent. The
- * caller must have listened for `silentAfterMs` before the first look.
+ * Detects correlated silence in a group, such as a switch or site outage. An empty group is never silent. The caller
+ * must receive heartbeats for `silentAfterMs` before the first call.
  */
 export function detectSilent(
   config: SilentConfig,
@@ -41,7 +41,7 @@ export function detectSilent(
   const share = members === 0 ? 0 : silent / members
   const contradicts = before.isRaised ? share <= config.shareCalm : share >= config.shareMin
   const against = contradicts ? before.against + 1 : 0
-  if (against < config.looks) return { state: { ...before, against }, verdict: undefined }
+  if (against < config.evaluations) return { state: { ...before, against }, verdict: undefined }
   const isRaised = !before.isRaised
   return { state: { isRaised, against: 0 }, verdict: isRaised ? 'raise' : 'clear' }
 }

@@ -1,7 +1,7 @@
 import type { Detected } from './verdict.ts'
 
 export interface SkewConfig {
-  /** An upgrade takes its time: more than one version for longer than this raises. */
+  /** Grace period for upgrades. Mixed versions raise the alert after this time. */
   readonly graceMs: number
 }
 
@@ -9,7 +9,7 @@ export const SKEW: SkewConfig = { graceMs: 1_800_000 }
 
 export interface SkewState {
   readonly isRaised: boolean
-  /** Since when there is more than one version; null while there is one. */
+  /** When the versions became mixed, or null if there is only one. */
   readonly mixedSinceMs: number | null
 }
 
@@ -17,7 +17,7 @@ export function startSkew(isRaised = false): SkewState {
   return { isRaised, mixedSinceMs: null }
 }
 
-/** More than one agent version among a group's living members for longer than an upgrade takes. */
+/** Detects mixed agent versions among a group's live members for longer than the grace period. */
 export function detectSkew(
   config: SkewConfig,
   before: SkewState,

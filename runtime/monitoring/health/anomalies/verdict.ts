@@ -1,7 +1,7 @@
-/** What a detector says after a step: the anomaly begins, is over, or nothing changed. */
+/** A detector's verdict after one step. `undefined` means no change. */
 export type AnomalyChange = 'raise' | 'clear' | undefined
 
-/** A detector's state with what its last step said. */
+/** A detector's state and the verdict of its last step. */
 export interface Detected<State> {
   readonly state: State
   readonly verdict: AnomalyChange

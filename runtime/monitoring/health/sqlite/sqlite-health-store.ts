@@ -20,13 +20,13 @@ import {
   type Retention,
   RETENTION_MS,
   ROWS_MAX,
-  stretchOf,
+  bucketStartOf,
 } from '../health-store.ts'
 import { createMemoryHealthStore } from '../memory-health-store.ts'
 
-/** Pages of the write-ahead log after which a commit copies them into the file. */
+/** Size of the write-ahead log, in pages, at which a commit triggers a WAL checkpoint. */
 const WAL_PAGES = 2_000
-/** A row from so far ahead comes of a clock that was wrong. */
+/** A row this far in the future was written with a wrong clock. */
 const AHEAD_MS_MAX = 86_400_000
 
 export interface SqliteHealthStoreOptions {
@@ -34,13 +34,13 @@ export interface SqliteHealthStoreOptions {
   readonly logger: Logger
   readonly retention?: Retention
   readonly rowsMax?: number
-  /** Told when a damaged file was moved aside. */
-  onBegunAnew?(): void
+  /** Called when a damaged file has been moved aside. */
+  onRecreated?(): void
 }
 
-/** How long a start waits for another program that uses the file, such as a copy at night. */
+/** How long startup waits for a lock that another process holds, such as a nightly backup. */
 const BUSY_MS_MAX = 5_000
-/** The file is sound, and cannot be had now. */
+/** Errors that mean that the file is intact but temporarily unavailable. */
 const UNAVAILABLE: ReadonlySet<string> = new Set([
   'KONOR_JOURNAL_LOCKED',
   'KONOR_JOURNAL_FULL',
@@ -48,14 +48,14 @@ const UNAVAILABLE: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Opens the file, or makes it. When another program uses it, or the disk is full, health is kept in memory until
- * the next start, with a warning. What is damaged is moved aside as `FILE.damaged` (the one before is replaced)
- * and begun anew, with a warning, too. Throws `KONOR_ANALYTICS_STORE` when not even that works.
+ * Opens or creates the health history database. If it is locked or the disk is full, logs a warning and uses an
+ * in-memory store until the next start. If it is damaged, logs a warning, renames it to `FILE.damaged` (replacing an
+ * earlier one) and creates a new one. Throws `KONOR_ANALYTICS_STORE` if that also fails.
  */
 export async function openSqliteHealthStore(options: SqliteHealthStoreOptions): Promise<HealthStore> {
   const { file, logger } = options
   try {
-    return new SqliteHealthStore(await openSound(file), options)
+    return new SqliteHealthStore(await openVerified(file), options)
   } catch (err) {
     if (isKonorError(err) && UNAVAILABLE.has(err.code)) {
       logger.warn(
@@ -72,8 +72,8 @@ export async function openSqliteHealthStore(options: SqliteHealthStoreOptions): 
   try {
     for (const suffix of ['-wal', '-shm']) await rm(`${file}${suffix}`, { force: true })
     await rename(file, `${file}.damaged`)
-    options.onBegunAnew?.()
-    return new SqliteHealthStore(await openSound(file), options)
+    options.onRecreated?.()
+    return new SqliteHealthStore(await openVerified(file), options)
   } catch (cause) {
     throw new KonorError('KONOR_ANALYTICS_STORE', `cannot write ${file}: check the disk and permissions`, {
       cause,
@@ -86,7 +86,7 @@ class SqliteHealthStore implements HealthStore {
   readonly #options: SqliteHealthStoreOptions
   readonly #ids = new Map<string, number>()
   readonly #inserts = new Map<number, PreparedStatement>()
-  #turn: Promise<void> = Promise.resolve()
+  #writeQueue: Promise<void> = Promise.resolve()
   #rolledUpToMs = 0
 
   constructor(connection: Connection, options: SqliteHealthStoreOptions) {
@@ -95,8 +95,8 @@ class SqliteHealthStore implements HealthStore {
   }
 
   write(atMs: number, rows: readonly NodeMeasures[]): Promise<void> {
-    const written = this.#turn.then(() => this.#connection.transaction(() => this.#write(atMs, rows)))
-    this.#turn = written.catch(() => this.#ids.clear())
+    const written = this.#writeQueue.then(() => this.#connection.transaction(() => this.#write(atMs, rows)))
+    this.#writeQueue = written.catch(() => this.#ids.clear())
     return written
   }
 
@@ -108,7 +108,7 @@ class SqliteHealthStore implements HealthStore {
     const known = await this.#connection.get('SELECT id FROM node WHERE name = ?', [node])
     if (known === undefined) return []
     const lengthMs = RESOLUTION_MS[resolution]
-    const lastMs = stretchOf(toMs - 1, resolution)
+    const lastMs = bucketStartOf(toMs - 1, resolution)
     const firstMs = Math.max(Math.ceil(fromMs / lengthMs) * lengthMs, lastMs - (limit - 1) * lengthMs)
     const wanted: number[] = []
     for (let atMs = firstMs; atMs <= lastMs; atMs += lengthMs) wanted.push(atMs / 1_000)
@@ -118,28 +118,28 @@ class SqliteHealthStore implements HealthStore {
   }
 
   async close(): Promise<void> {
-    await this.#turn
+    await this.#writeQueue
     for (const insert of this.#inserts.values()) await insert.finalize()
     await this.#connection.close()
   }
 
   async #write(atMs: number, rows: readonly NodeMeasures[]): Promise<void> {
-    const at = stretchOf(atMs, '10s') / 1_000
+    const at = bucketStartOf(atMs, '10s') / 1_000
     await this.#nameNodes(at, rows)
     for (let from = 0; from < rows.length; from += ROWS_PER_STATEMENT) {
       const part = rows.slice(from, from + ROWS_PER_STATEMENT)
       await (await this.#insert(part.length)).run(part.flatMap(row => this.#values(at, row)))
     }
     await this.#connection.run(countRows('10s'), [at, at + 1])
-    const minuteMs = stretchOf(atMs, '1m')
+    const minuteMs = bucketStartOf(atMs, '1m')
     if (minuteMs === this.#rolledUpToMs) return
     await this.#rollUp('10s', '1m', minuteMs)
-    await this.#rollUp('1m', '1h', stretchOf(atMs, '1h'))
-    await this.#forget(atMs)
+    await this.#rollUp('1m', '1h', bucketStartOf(atMs, '1h'))
+    await this.#expire(atMs)
     this.#rolledUpToMs = minuteMs
   }
 
-  /** Gives each node that has no number one; once a minute notes which ones are still there. */
+  /** Looks up or assigns the ID of each node that is not cached, and updates its last-seen time. */
   async #nameNodes(at: number, rows: readonly NodeMeasures[]): Promise<void> {
     const unknown = rows.filter(({ node }) => !this.#ids.has(node)).map(({ node }) => node)
     if (unknown.length === 0) return
@@ -159,7 +159,7 @@ class SqliteHealthStore implements HealthStore {
     return [at, id, ...HEALTH_COLUMN_NAMES.map(name => rounded(measures[name]))]
   }
 
-  /** Statements of one full length are kept; a rest is compiled for itself. */
+  /** Caches the prepared statement for full batches, and for the most recent partial batch. */
   async #insert(rows: number): Promise<PreparedStatement> {
     const kept = this.#inserts.get(rows)
     if (kept !== undefined) return kept
@@ -173,16 +173,19 @@ class SqliteHealthStore implements HealthStore {
     return prepared
   }
 
-  /** What is complete before `untilMs` and not rolled up yet; a restart does the newest again, from all its rows. */
+  /**
+   * Rolls up the buckets that are complete before `untilMs`. After a restart, recomputes the newest coarse bucket from
+   * all of its rows.
+   */
   async #rollUp(from: Resolution, to: Resolution, untilMs: number): Promise<void> {
     const newest = await this.#connection.get(`SELECT max(at) AS at FROM ${TABLE[to]} WHERE at < ?`, [
       untilMs / 1_000,
     ])
     const oldest = await this.#connection.get(`SELECT min(at) AS at FROM ${TABLE[from]}`)
-    const begun = newest?.['at'] ?? oldest?.['at']
-    if (begun === null || begun === undefined) return
-    const fromS = stretchOf(Number(begun) * 1_000, to) / 1_000
-    // The newest coarse row may lack its tail, but never its head: that was forgotten long after it was rolled up.
+    const startS = newest?.['at'] ?? oldest?.['at']
+    if (startS === null || startS === undefined) return
+    const fromS = bucketStartOf(Number(startS) * 1_000, to) / 1_000
+    // The newest coarse row may lack its last fine rows, but never its first. Those expire long after the rollup.
     if (Number(oldest?.['at'] ?? 0) > fromS && newest?.['at'] !== null) {
       return this.#rollUpRange(from, to, fromS + RESOLUTION_MS[to] / 1_000, untilMs / 1_000)
     }
@@ -195,7 +198,7 @@ class SqliteHealthStore implements HealthStore {
     await this.#connection.run(countRows(to), [fromS, untilS])
   }
 
-  async #forget(nowMs: number): Promise<void> {
+  async #expire(nowMs: number): Promise<void> {
     const { retention = RETENTION_MS, rowsMax = ROWS_MAX } = this.#options
     for (const resolution of RESOLUTIONS) {
       const beforeS = (nowMs - retention[resolution]) / 1_000
@@ -213,18 +216,18 @@ class SqliteHealthStore implements HealthStore {
         aheadS,
       ])
     }
-    await this.#forgetNodes(nowMs, Math.max(...Object.values(retention)))
+    await this.#expireNodes(nowMs, Math.max(...Object.values(retention)))
   }
 
-  /** Which nodes are there is noted anew each hour, when their numbers are asked for again. */
-  async #forgetNodes(nowMs: number, retentionMs: number): Promise<void> {
-    if (stretchOf(nowMs, '1h') === stretchOf(this.#rolledUpToMs, '1h')) return
+  /** Clears the ID cache every hour, so that `#nameNodes` refreshes last-seen times, and deletes expired nodes. */
+  async #expireNodes(nowMs: number, retentionMs: number): Promise<void> {
+    if (bucketStartOf(nowMs, '1h') === bucketStartOf(this.#rolledUpToMs, '1h')) return
     this.#ids.clear()
     await this.#connection.run('DELETE FROM node WHERE last < ?', [(nowMs - retentionMs) / 1_000 - 7_200])
   }
 }
 
-async function openSound(file: string): Promise<Connection> {
+async function openVerified(file: string): Promise<Connection> {
   const connection = await Connection.open(file, { create: true })
   try {
     connection.setBusyTimeout(BUSY_MS_MAX)
@@ -237,7 +240,8 @@ async function openSound(file: string): Promise<Connection> {
     if (tables.length === 0) await connection.exec(`BEGIN; ${createTables()} COMMIT;`)
     else if (id !== HEALTH_APPLICATION_ID || format !== HEALTH_FORMAT)
       throw new KonorError('KONOR_ANALYTICS_STORE', `${file} is not a supported health history database`)
-    // Looks at the first and last page of each table: all of a file of a gigabyte would hold up a start for minutes.
+    // Reads only the first and last page of each table. A full integrity check of a gigabyte file would delay startup
+    // by minutes.
     for (const resolution of RESOLUTIONS)
       await connection.get(`SELECT min(at), max(at) FROM ${TABLE[resolution]}`)
     return connection
@@ -260,11 +264,13 @@ function rounded(value: number | undefined): number | null {
   return value === undefined ? null : Math.round(value)
 }
 
-/** Marks our own file, and its format: another number is begun anew, since nothing is lost by it. */
+/**
+ * Identify the file type and format version. A file with other values is recreated, because the history is expendable.
+ */
 const HEALTH_APPLICATION_ID = 0x6b6f_6e68
 const HEALTH_FORMAT = 1
 
-/** Rows of one statement: SQLite takes 32,766 values in one. */
+/** Rows per INSERT. SQLite allows at most 32,766 values in one statement. */
 export const ROWS_PER_STATEMENT = 500
 
 export const TABLE: Readonly<Record<Resolution, string>> = {
@@ -276,8 +282,8 @@ export const TABLE: Readonly<Record<Resolution, string>> = {
 const columns = HEALTH_COLUMN_NAMES.join(', ')
 
 /**
- * A row's key begins with the time: rows of one stretch stand together, so writing one touches few pages,
- * and forgetting the oldest is one range. A node's history asks for its key at each time instead.
+ * The primary key starts with the time, so the rows of a bucket are contiguous. A write touches few pages, and expiry
+ * deletes one range. In exchange, a node's history needs one point lookup per bucket.
  */
 export function createTables(): string {
   const tables = RESOLUTIONS.map(
@@ -296,7 +302,7 @@ export function createTables(): string {
     PRAGMA user_version = ${HEALTH_FORMAT};`
 }
 
-/** Adds rows of one stretch; what is there already is merged with. */
+/** Upserts the rows of one bucket, merging them with existing rows. */
 export function insertRows(rows: number): string {
   const values = Array.from(
     { length: rows },
@@ -306,7 +312,7 @@ export function insertRows(rows: number): string {
     ON CONFLICT (at, node) DO UPDATE SET ${HEALTH_COLUMN_NAMES.map(merged).join(', ')}`
 }
 
-/** Rolls the stretches `? <= at < ?` of a resolution up into the next coarser one. Doing it again changes nothing. */
+/** Rolls up the buckets `? <= at < ?` into the next coarser resolution. Idempotent. */
 function rollUp(from: Resolution, to: Resolution): string {
   const lengthS = RESOLUTION_MS[to] / 1_000
   const sums = HEALTH_COLUMN_NAMES.map(name => `${HEALTH_COLUMNS[name]}(${name})`).join(', ')
@@ -315,13 +321,13 @@ function rollUp(from: Resolution, to: Resolution): string {
     WHERE at >= ? AND at < ? GROUP BY begun, node`
 }
 
-/** Notes how many rows each stretch `? <= at < ?` of a resolution has: what the bound counts. */
+/** Records the row count of each bucket `? <= at < ?`, to enforce the row limit. */
 function countRows(resolution: Resolution): string {
   return `INSERT OR REPLACE INTO stretch (resolution, at, rows)
     SELECT '${resolution}', at, count(*) FROM ${TABLE[resolution]} WHERE at >= ? AND at < ? GROUP BY at`
 }
 
-/** Rows of node `?` at the times of the JSON array `?`. */
+/** Selects the rows of node `?` at the times in the JSON array `?`. */
 function selectHistory(resolution: Resolution): string {
   return `SELECT at, ${columns} FROM json_each(?) AS wanted
     JOIN ${TABLE[resolution]} ON at = wanted.value AND node = ? ORDER BY at`

@@ -5,7 +5,7 @@ import { SMTPServer, type SMTPServerOptions } from 'smtp-server'
 
 export const PASSWORD = 'the-password-of-mail'
 
-/** A real SMTP server on loopback. It knows every recipient but `nobody@…`. */
+/** Starts a real SMTP server on loopback. It accepts every recipient except `nobody@…`. */
 export async function startMailServer(t: ExecutionContext, options: SMTPServerOptions) {
   const mails: string[] = []
   const logins: { readonly isSecure: boolean }[] = []
@@ -28,7 +28,7 @@ export async function startMailServer(t: ExecutionContext, options: SMTPServerOp
     },
     ...options,
   })
-  // A client that distrusts the certificate hangs up, which the server reports as an error.
+  // A client that distrusts the certificate disconnects, which the server reports as an error.
   server.on('error', () => {})
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => new Promise<void>(resolve => server.close(resolve)))

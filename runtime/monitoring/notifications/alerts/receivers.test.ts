@@ -4,7 +4,7 @@ import { parseReceivers } from './receivers.ts'
 const parse = (text: string) => parseReceivers(text, 'r.yaml', () => '')
 const mail = (more: string) => `m: { type: mail, from: a@x.invalid, to: b@x.invalid, ${more} }`
 
-test('a bad file of receivers is refused with its cause, and no value of it is quoted', t => {
+test('an invalid receivers file is rejected with its cause, without quoting any value', t => {
   for (const [text, cause] of [
     ['', /is empty/],
     ['---\n# SECRET\n', /is empty/],
@@ -25,11 +25,11 @@ test('a bad file of receivers is refused with its cause, and no value of it is q
     t.notRegex(t.throws(() => parse(text), { code: 'KONOR_CLI_USAGE', message: cause }).message, /secret/i)
 })
 
-test('a file can say that there are no receivers', t => {
+test('an empty map configures no receivers', t => {
   t.deepEqual(parse('{}'), [])
 })
 
-test('mail is encrypted unless the file says otherwise, and a password stays as it was written', t => {
+test('mail uses TLS by default, and a password is not converted to a number', t => {
   t.like(parse(mail('server: "x.invalid:587", user: u, password: 007')), [
     { tls: 'starttls', login: { pass: '007' } },
   ])

@@ -1,40 +1,40 @@
 import { parseDocument } from 'yaml'
-import type { AlertSeverity } from '../../../../actors/alert/chart.ts'
+import type { AlertSeverity } from '../../../../actors/alert/statechart.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { staysHere, webhookUrl } from '../../../lib/webhook/webhook.ts'
+import { isLoopbackHost, webhookUrl } from '../../../lib/webhook/webhook.ts'
 
 export const RECEIVERS_MAX = 16
 const RECIPIENTS_MAX = 50
-/** Shorter than a routing key, so that a key in the place of a name is not repeated in an error. */
+/** Shorter than a routing key, so that a key pasted as a name is never quoted in an error. */
 const NAME = /^[a-z][a-z0-9-]{0,29}$/
 const MAILBOX = /^[\w.!#$%&'*+/=?^`{|}~-]+@[a-z0-9.-]+$/i
 const HELO = /^([a-z0-9][a-z0-9.-]{0,252}|\[(IPv6:)?[\da-f:.]{2,45}\])$/i
 const PAGERDUTY_URL = 'https://events.pagerduty.com/v2/enqueue'
 const IMPLICIT_TLS_PORT = 465
 
-export interface MailWay {
+export interface MailChannel {
   readonly type: 'mail'
   readonly host: string
   readonly port: number
   readonly tls: 'starttls' | 'tls' | 'none'
-  /** The authority of the server's certificate in PEM; left out: those of the system. */
+  /** The CA certificate in PEM. Defaults to the system's trust store. */
   readonly ca?: string
-  /** The name that central gives in `EHLO`. */
+  /** The name that central sends in `EHLO`. */
   readonly helo?: string
   readonly login?: { readonly user: string; readonly pass: string }
   readonly from: string
   readonly to: readonly string[]
 }
 
-type Way =
+type Channel =
   | { readonly type: 'slack' | 'teams'; readonly url: URL }
   | { readonly type: 'pagerduty'; readonly url: URL; readonly routingKey: string }
-  | MailWay
+  | MailChannel
 
-/** Where people hear of alerts. Only its name and type may be logged or recorded. */
-export type Receiver = Way & {
+/** A destination for alert notifications. Only its name and type may be logged or journaled. */
+export type Receiver = Channel & {
   readonly name: string
-  /** The least severity that it hears of. */
+  /** The minimum severity to notify. */
   readonly severity: AlertSeverity
 }
 
@@ -49,15 +49,15 @@ const FIELDS = {
 }
 
 /**
- * The receivers in the text of `--alert-receivers`. `readCa` reads a file that it names. Throws `KONOR_CLI_USAGE`, and
- * never quotes a value: any of them may be a secret.
+ * Parses the `--alert-receivers` file. `readCa` reads a file that it refers to. Throws `KONOR_CLI_USAGE`, and never
+ * quotes a value, because any value may be a secret.
  */
 export function parseReceivers(text: string, file: string, readCa: (file: string) => string): Receiver[] {
   const refuse: Refuse = why => {
     throw new KonorError('KONOR_CLI_USAGE', `--alert-receivers ${file}: ${why}`)
   }
   const all = valueOf(text, refuse) ?? ''
-  // A file that was cut off while it was written must not silence every receiver.
+  // A file that was truncated during a write must not silence every receiver.
   if (all === '') refuse('the file is empty. To configure no receivers, write {}')
   if (!isMap(all)) return refuse('expected a map of names to receivers, such as ops: { type: slack, url: … }')
   if (Object.keys(all).length > RECEIVERS_MAX) refuse(`at most ${RECEIVERS_MAX} receivers`)
@@ -69,7 +69,7 @@ export function parseReceivers(text: string, file: string, readCa: (file: string
 }
 
 function valueOf(text: string, refuse: Refuse): unknown {
-  // Every value is text, so that a password of digits keeps its zeros.
+  // Parse every value as a string, so that a numeric password keeps its leading zeros.
   const document = parseDocument(text, { schema: 'failsafe', logLevel: 'error' })
   const [fault] = [...document.errors, ...document.warnings]
   if (fault !== undefined) refuse(`line ${fault.linePos?.[0].line ?? 1} is not valid YAML (${fault.code})`)
@@ -104,7 +104,7 @@ function receiverOf(
   return { name, severity, type, url, routingKey }
 }
 
-function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse): MailWay {
+function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse): MailChannel {
   const text = (field: string): string => textOf(fields, field, refuse)
   const [, bracketed, plain, digits] =
     /^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})$/i.exec(text('server')) ?? []
@@ -113,7 +113,7 @@ function mailOf(fields: Fields, readCa: (file: string) => string, refuse: Refuse
   const usual = port === IMPLICIT_TLS_PORT ? 'tls' : 'starttls'
   const tls = choiceOf({ tls: usual, ...fields }, 'tls', ['starttls', 'tls', 'none'], refuse)
   const hasLogin = 'user' in fields || 'password' in fields
-  if (hasLogin && tls === 'none' && !staysHere(host))
+  if (hasLogin && tls === 'none' && !isLoopbackHost(host))
     refuse('tls: none would send the password unencrypted to another machine: use starttls or tls')
   const to = [fields['to']].flat()
   if (to.length === 0 || to.length > RECIPIENTS_MAX || !to.every(isMailbox))

@@ -1,40 +1,43 @@
 import { text } from 'node:stream/consumers'
 import test from 'ava'
-import type { Bulletin } from '../../../../actors/receiver/chart.ts'
+import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
 import { selfSigned } from '../../../../simulations/kit/self-signed.test.kit.ts'
 import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { postOverHttp } from '../../../lib/webhook/delivery.ts'
 import { PASSWORD, startMailServer } from './mail-server.test.kit.ts'
-import type { MailWay } from './receivers.ts'
-import { sendBulletin } from './send-bulletin.ts'
+import type { MailChannel } from './receivers.ts'
+import { sendNotification } from './send-notification.ts'
 import { heloOf, sendMail } from './send-mail.ts'
 
 const testWithOpenssl = await testWith('openssl')
 const MAIL = { id: 'two', follows: 'one', subject: 'a\r\nBcc: c@x.invalid', text: 'b\n.\nQUIT\n', atMs: 0 }
 
-function send(port: number, way: Partial<MailWay>) {
+function send(port: number, channel: Partial<MailChannel>) {
   const login = { user: 'konor', pass: PASSWORD }
   const usual = { host: '127.0.0.1', port, login, from: 'konor@x.invalid', to: ['ops@x.invalid'] }
-  return sendMail({ type: 'mail', tls: 'starttls', ...usual, ...way }, MAIL, new AbortController().signal)
+  return sendMail({ type: 'mail', tls: 'starttls', ...usual, ...channel }, MAIL, new AbortController().signal)
 }
 
-testWithOpenssl('mail goes by STARTTLS or TLS, and its words add no header', async (t, openssl) => {
-  const { cert, key } = selfSigned(openssl, tempDir(t))
-  const story = async (tls: MailWay['tls']) => {
-    const { port, mails, logins } = await startMailServer(t, { cert, key, secure: tls === 'tls' })
-    t.like(await send(port, { tls, ca: String(cert) }), { isTaken: true })
-    t.deepEqual(logins, [{ isSecure: true }])
-    t.regex(mails[0] ?? '', /^In-Reply-To: <one@x.invalid>/m)
-    t.regex(mails[0] ?? '', /QUIT/)
-    t.notRegex(mails[0] ?? '', /^Bcc/m)
-  }
-  await Promise.all([story('starttls'), story('tls')])
-})
+testWithOpenssl(
+  'mail is sent over STARTTLS or TLS, and its text cannot inject headers',
+  async (t, openssl) => {
+    const { cert, key } = selfSigned(openssl, tempDir(t))
+    const scenario = async (tls: MailChannel['tls']) => {
+      const { port, mails, logins } = await startMailServer(t, { cert, key, secure: tls === 'tls' })
+      t.like(await send(port, { tls, ca: String(cert) }), { isTaken: true })
+      t.deepEqual(logins, [{ isSecure: true }])
+      t.regex(mails[0] ?? '', /^In-Reply-To: <one@x.invalid>/m)
+      t.regex(mails[0] ?? '', /QUIT/)
+      t.notRegex(mails[0] ?? '', /^Bcc/m)
+    }
+    await Promise.all([scenario('starttls'), scenario('tls')])
+  },
+)
 
 testWithOpenssl(
-  'no password leaves without trusted TLS, and a refusal quotes nothing',
+  'no password is sent without trusted TLS, and errors quote no server text',
   async (t, openssl) => {
     const { cert, key } = selfSigned(openssl, tempDir(t))
     const ca = String(cert)
@@ -59,7 +62,7 @@ testWithOpenssl(
   },
 )
 
-test('the name in EHLO is the configured one, the qualified name of the machine, or the domain of the sender', async t => {
+test("EHLO uses the configured name, the qualified host name, or the sender's domain", async t => {
   const from = 'konor@x.invalid'
   t.is(heloOf({ from }, '[127.0.0.1]'), 'x.invalid')
   t.is(heloOf({ from }, 'localhost.localdomain'), 'x.invalid')
@@ -84,7 +87,7 @@ test('a server may take ten minutes to confirm a mail', async t => {
       })
     },
   })
-  const way = {
+  const channel = {
     type: 'mail',
     host: '127.0.0.1',
     port,
@@ -101,7 +104,7 @@ test('a server may take ten minutes to confirm a mail', async t => {
     subjects: [],
     severity: 'warning',
   } as const
-  const bulletin: Bulletin = {
+  const notification: AlertNotification = {
     ...incident,
     receiver: 'ops',
     event: 'raised',
@@ -117,7 +120,7 @@ test('a server may take ten minutes to confirm a mail', async t => {
     post: postOverHttp,
     closing: new AbortController().signal,
   }
-  t.like(await sendBulletin({ ...way, name: 'ops', severity: 'warning' }, bulletin, options), {
+  t.like(await sendNotification({ ...channel, name: 'ops', severity: 'warning' }, notification, options), {
     isTaken: true,
   })
 })

@@ -1,16 +1,16 @@
 import MailComposer from 'nodemailer/lib/mail-composer'
 import SMTPConnection from 'nodemailer/lib/smtp-connection'
-import type { Answer } from '../../../lib/webhook/delivery.ts'
-import type { MailWay } from './receivers.ts'
+import type { DeliveryResult } from '../../../lib/webhook/delivery.ts'
+import type { MailChannel } from './receivers.ts'
 
 /** No mail is sent before the greeting, so an attempt that ends there causes no duplicate. */
 const CONNECT_TIMEOUT_MS = 10_000
 const GREETING_TIMEOUT_MS = 60_000
 
 export interface Mail {
-  /** The same at each attempt: mail programs show a repeated one once. */
+  /** The same on every attempt, so that mail clients deduplicate it. */
   readonly id: string
-  /** The id of the mail that this one follows in a thread. */
+  /** The ID of the previous mail in the thread. */
   readonly follows?: string
   readonly subject: string
   readonly text: string
@@ -23,9 +23,13 @@ interface MailFault extends Error {
   readonly responseCode?: number
 }
 
-/** Hands a mail to the server. Never throws. The words of a server quote addresses, so only its codes are told. */
-export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): Promise<Answer> {
-  const { host, port, tls, ca, login, from, to } = way
+/** Submits a mail to the server. Never throws. Reports only status codes, because server messages quote addresses. */
+export async function sendMail(
+  channel: MailChannel,
+  mail: Mail,
+  signal: AbortSignal,
+): Promise<DeliveryResult> {
+  const { host, port, tls, ca, login, from, to } = channel
   const connection = new SMTPConnection({
     host,
     port,
@@ -36,9 +40,9 @@ export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): P
     ignoreTLS: tls === 'none',
     ...(ca === undefined ? {} : { tls: { ca } }),
   })
-  connection.name = heloOf(way, connection.name)
+  connection.name = heloOf(channel, connection.name)
   try {
-    const message = await compose(way, mail)
+    const message = await compose(channel, mail)
     signal.throwIfAborted()
     const refused = await new Promise<number>((resolve, reject) => {
       const then = (next: () => void) => (fault?: Error | null) => (fault ? reject(fault) : next())
@@ -54,27 +58,30 @@ export async function sendMail(way: MailWay, mail: Mail, signal: AbortSignal): P
     const but = refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`
     return { isTaken: true, said: `it accepted the email${but}` }
   } catch (thrown) {
-    return { isTaken: false, said: signal.aborted ? 'it did not respond in time' : why(thrown as MailFault) }
+    return {
+      isTaken: false,
+      said: signal.aborted ? 'it did not respond in time' : failureReason(thrown as MailFault),
+    }
   } finally {
     connection.close()
   }
 }
 
 /**
- * The name for `EHLO`. On a machine without a fully qualified name nodemailer's default is `[127.0.0.1]`, which relays
- * such as Google's refuse. The sender's domain replaces it.
+ * Returns the name for `EHLO`. Without a fully qualified host name, nodemailer defaults to `[127.0.0.1]`, which relays
+ * such as Google's reject. The sender's domain is used instead.
  */
-export function heloOf({ helo, from }: Pick<MailWay, 'helo' | 'from'>, machineName: string): string {
+export function heloOf({ helo, from }: Pick<MailChannel, 'helo' | 'from'>, machineName: string): string {
   const isLocal = /^(\[127\.|localhost\.)/i.test(machineName)
   return helo ?? (isLocal ? from.slice(from.indexOf('@') + 1) : machineName)
 }
 
-function compose({ from, to }: MailWay, { id, follows, subject, text, atMs }: Mail): Promise<Buffer> {
+function compose({ from, to }: MailChannel, { id, follows, subject, text, atMs }: Mail): Promise<Buffer> {
   const messageId = (own: string): string => `<${own}${from.slice(from.indexOf('@'))}>`
   return new MailComposer({
     from: { name: 'Konorkestra', address: from },
     to: [...to],
-    // Mail programs would decode `=?…?=` in the words of a user.
+    // Mail clients would decode `=?…?=` in user input.
     subject: subject.replaceAll('=?', '= ?'),
     text,
     date: new Date(atMs),
@@ -86,7 +93,7 @@ function compose({ from, to }: MailWay, { id, follows, subject, text, atMs }: Ma
     .build()
 }
 
-function why({ code, command, responseCode, message }: MailFault): string {
+function failureReason({ code, command, responseCode, message }: MailFault): string {
   const answered = responseCode === undefined ? '' : ` (${responseCode})`
   if (command === 'STARTTLS') return `it does not support STARTTLS${answered}, so nothing was sent`
   if (code === 'EAUTH') return `it rejected the user name or password${answered}`

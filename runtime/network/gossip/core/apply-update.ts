@@ -1,4 +1,4 @@
-import { hearOfSelf } from './own-record.ts'
+import { applyUpdateAboutSelf } from './own-record.ts'
 import { compareLives, endsEpoch, isBeyond, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { MemberId, Update } from './messages.ts'
@@ -10,25 +10,25 @@ import {
   becomeLeft,
   becomeSuspect,
   confirmSuspect,
-  type Living,
+  type AliveMember,
   reportConflict,
   store,
-  tell,
+  enqueueUpdate,
 } from './transitions.ts'
 
-/** How an update came here: from its subject, as news, or in a comparison of views, which may be old. */
+/** How an update arrived: from its subject, as a broadcast, or in an anti-entropy sync, where it may be stale. */
 export type Via = 'subject' | 'news' | 'sync'
 
-/** Accusers on whose word a member is dead for members that did not wait themselves. */
+/** Accusers needed for a member to accept `dead` without running its own suspicion timer. */
 const DECLARERS_WANTED = 2
 
 /**
- * Takes in what someone says of a member. Order and repetition of updates do not matter: epoch, then farewell, then
- * incarnation, then the graver state decide, and accusers add up.
+ * Merges an update about a member. Merging is commutative and idempotent: the precedence is epoch, then graceful
+ * leave, then incarnation, then the more severe state, and accusers accumulate.
  */
 export function applyUpdate(state: MemberState, update: Update, via: Via): void {
   if (update.id === state.self.id) {
-    if (via !== 'subject') hearOfSelf(state, update)
+    if (via !== 'subject') applyUpdateAboutSelf(state, update)
     return
   }
   const stored = state.table.get(update.id)
@@ -49,7 +49,7 @@ function applyAlive(state: MemberState, stored: MemberRecord | undefined, update
     proof !== 'hearsay' ||
     (state.seal === undefined && (stored?.status === 'alive' || stored?.status === 'suspect'))
   if (!believed) {
-    if (stored !== undefined && needsItsWord(state, stored, update)) return
+    if (stored !== undefined && needsSignedUpdate(state, stored, update)) return
     if (stored?.status === 'alive' || stored?.status === 'suspect' || update.address === undefined) return
     if (later > 0 || stored?.address === '') {
       const accusers = later === 0 ? (stored?.accusers ?? []) : []
@@ -65,7 +65,7 @@ function applyAlive(state: MemberState, stored: MemberRecord | undefined, update
   }
 }
 
-/** The proof of a life that we had heard first-hand: now others can be told. */
+/** Adds the signature to an `alive` record that was learned first-hand, so that it can be gossiped. */
 function enrich(state: MemberState, stored: MemberRecord, update: Update): void {
   if (stored.status !== 'alive' || stored.signature !== undefined || update.signature === undefined) return
   if (proofOf(state, update, 'news') !== 'signed') return
@@ -76,7 +76,7 @@ function enrich(state: MemberState, stored: MemberRecord, update: Update): void 
     signature: update.signature,
   }
   store(state, record)
-  tell(state, record)
+  enqueueUpdate(state, record)
   announceChange(state, stored, record)
 }
 
@@ -87,7 +87,10 @@ function applyLeft(state: MemberState, stored: MemberRecord | undefined, update:
   becomeLeft(state, stored, update)
 }
 
-/** `suspect`, or `dead`, which counts as no more unless several accusers stand behind it and it is news. */
+/**
+ * Applies `suspect` or `dead`. `dead` counts only as `suspect` unless it has several accusers and did not arrive in a
+ * sync.
+ */
 function applyAccusation(
   state: MemberState,
   stored: MemberRecord | undefined,
@@ -97,7 +100,7 @@ function applyAccusation(
   const { accusers = [] } = update
   const later = stored === undefined ? 1 : compareLives(update, stored)
   if (later < 0 || (stored?.status === 'dead' && later === 0)) return
-  if (stored !== undefined && needsItsWord(state, stored, update)) return state.early.hold(update)
+  if (stored !== undefined && needsSignedUpdate(state, stored, update)) return state.early.hold(update)
   if (update.state === 'dead' && via !== 'sync' && accusers.length >= DECLARERS_WANTED)
     return becomeDead(state, stored ?? unknown(update), update, accusers)
   if (stored?.status !== 'alive' && stored?.status !== 'suspect') {
@@ -108,16 +111,16 @@ function applyAccusation(
   else confirmSuspect(state, stored, accusers)
 }
 
-/** What was said of the life that a member has begun, before we knew that it had. */
+/** Applies an accusation that arrived before the member's new epoch was known. */
 export function applyEarly(state: MemberState, id: MemberId): void {
   const stored = state.table.get(id)
   const early = stored === undefined ? undefined : state.early.take(id, stored)
-  // As of old: the member speaks, so it may object before anybody counts it as dead.
+  // Treat it as a sync. The member is responsive, so it gets a chance to refute before it counts as dead.
   if (early !== undefined) applyAccusation(state, stored, early, 'sync')
 }
 
-/** Where lives are proven, nobody but a member that we have met takes it to another epoch. */
-function needsItsWord(state: MemberState, stored: MemberRecord, update: Update): boolean {
+/** With signed records, only a known member itself can advance its epoch. */
+function needsSignedUpdate(state: MemberState, stored: MemberRecord, update: Update): boolean {
   return state.seal !== undefined && stored.joined && isBeyond(update, stored)
 }
 
@@ -146,7 +149,7 @@ function unknown({ id, epoch, incarnation }: Update): MemberRecord {
   }
 }
 
-/** What an update about life or farewell is worth. */
+/** Classifies the evidence behind an `alive` or `left` update. */
 function proofOf(
   state: MemberState,
   update: Update,
@@ -157,11 +160,11 @@ function proofOf(
     reportConflict(state, update.id, 'forged')
     return 'forged'
   }
-  // Members sign what they say of themselves. Without that any holder of the group key may have said it.
+  // With signing enabled, an unsigned update could come from any holder of the group key.
   return via === 'subject' && state.seal === undefined ? 'first-hand' : 'hearsay'
 }
 
-function toLiving(update: Update, stored: MemberRecord | undefined, signed: boolean): Living {
+function toLiving(update: Update, stored: MemberRecord | undefined, signed: boolean): AliveMember {
   const { id, epoch, incarnation, metaHash, signature } = update
   return {
     id,

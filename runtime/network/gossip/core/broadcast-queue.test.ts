@@ -10,7 +10,7 @@ function update(state: RecordState, id: string, incarnation = 0): Update {
   return { state, id, epoch: 1, incarnation }
 }
 
-test('graver news goes first, then what was sent least', t => {
+test('sends the least transmitted updates first, and the most severe among equals', t => {
   const queue = new BroadcastQueue()
   for (const [state, id] of [
     ['alive', 'a'],
@@ -33,7 +33,7 @@ test('graver news goes first, then what was sent least', t => {
   )
 })
 
-test('news takes the place of what it supersedes and starts anew', t => {
+test('a newer update replaces the one it supersedes and resets its transmission count', t => {
   const queue = new BroadcastQueue()
   queue.put(update('suspect', 'a', 0))
   queue.take(LARGE, 3)
@@ -44,7 +44,7 @@ test('news takes the place of what it supersedes and starts anew', t => {
   t.false(queue.hasUnsent)
 })
 
-test('nothing is sent more often than the limit, and everything that often', t => {
+test('every update is sent exactly as often as the limit', t => {
   const ids = fc.uniqueArray(fc.stringMatching(/^[a-z]{4}$/), { minLength: 1, maxLength: 60 })
   t.notThrows(() =>
     fc.assert(

@@ -9,23 +9,23 @@ interface Entry {
 
 type Tier = Map<MemberId, Entry>
 
-/** Updates that did not fit, after which packing stops looking for smaller ones. */
+/** Packing stops searching for smaller updates after this many did not fit. */
 const MISFITS_MAX = 8
-/** Classes of urgency within the same number of transmissions: dead and left, suspect, alive. */
+/** Priority classes for equal transmission counts: dead and left, then suspect, then alive. */
 const CLASSES = 3
 
 /**
- * What is still to be told. One slot per subject: news replaces what it supersedes, so the queue never outgrows the
- * membership. Fewest transmissions go first, then the gravest state, then the older.
+ * The SWIM dissemination queue. It has one slot per subject, and a newer update replaces the older one, so the queue
+ * never outgrows the membership. The order is fewest transmissions, then most severe state, then oldest.
  */
 export class BroadcastQueue {
   readonly #entries = new Map<MemberId, Entry>()
-  /** By transmissions, and within them by class; what is empty is left out. */
+  /** Indexed by transmission count, then class. Empty tiers are undefined. */
   readonly #tiers: (Tier | undefined)[] = []
-  /** An empty tier to be used again: news goes from tier to tier, most often alone. */
+  /** An empty tier for reuse, because a single update often moves from tier to tier. */
   #spare: Tier | undefined
   #unsent = 0
-  #lives = 0
+  #aliveCount = 0
 
   put(update: Update): void {
     this.drop(update.id)
@@ -51,21 +51,21 @@ export class BroadcastQueue {
     return this.#entries.size
   }
 
-  /** Updates that say that someone lives. */
-  get lives(): number {
-    return this.#lives
+  /** Number of queued `alive` updates. */
+  get aliveCount(): number {
+    return this.#aliveCount
   }
 
-  /** Whether something waits that was never sent. */
+  /** Whether a queued update has never been sent. */
   get hasUnsent(): boolean {
     return this.#unsent > 0
   }
 
   /**
-   * Takes what fits into `roomBytes` and counts it as sent once; what reaches `limit` transmissions is done.
-   *
-   * @param unsentOnly leaves what was sent before to the next round.
-   * @param except a subject that the message carries anyway.
+   * Returns the updates that fit in `roomBytes` and counts one transmission for each. An update that reaches `limit`
+   * transmissions leaves the queue.
+   * @param unsentOnly leaves previously sent updates for the next round.
+   * @param except a subject that the message already carries.
    */
   take(roomBytes: number, limit: number, { unsentOnly = false, except = '' } = {}): Update[] {
     const taken: Entry[] = []
@@ -86,7 +86,7 @@ export class BroadcastQueue {
     return this.#sent(taken, limit)
   }
 
-  /** Counts these as sent once more; returns those that still wait to be sent at all. */
+  /** Counts one more transmission for those of `updates` that are still queued, and returns them. */
   retake(updates: readonly Update[], limit: number): Update[] {
     const again = updates.flatMap(update => {
       const entry = this.#entries.get(update.id)
@@ -107,7 +107,7 @@ export class BroadcastQueue {
   }
 
   #enter(entry: Entry): void {
-    if (entry.update.state === 'alive') this.#lives++
+    if (entry.update.state === 'alive') this.#aliveCount++
     const at = tierOf(entry)
     let tier = this.#tiers[at]
     if (tier === undefined) {
@@ -120,7 +120,7 @@ export class BroadcastQueue {
   }
 
   #leave(entry: Entry): void {
-    if (entry.update.state === 'alive') this.#lives--
+    if (entry.update.state === 'alive') this.#aliveCount--
     const at = tierOf(entry)
     const tier = this.#tiers[at]
     tier?.delete(entry.update.id)

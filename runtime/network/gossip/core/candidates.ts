@@ -1,11 +1,11 @@
 import type { MemberId } from './messages.ts'
 
-/** Pings to one candidate before it is given up. */
+/** Pings to one candidate before it is dropped. */
 const TRIES_MAX = 3
-/** Members that everyone may want to verify at once: each waits its share, so that the candidate is not flooded. */
+/** Target ping rate for a candidate that all members verify at once. Each member adds jitter to avoid flooding it. */
 const VERIFICATIONS_PER_SECOND = 200
 const RETRY_MS = 1_000
-/** Candidates that wait for proof. More are forgotten: digests bring them again. */
+/** Maximum candidates awaiting verification. Further ones are dropped, and digest syncs rediscover them. */
 const CANDIDATES_MAX = 4_096
 
 interface Waiting {
@@ -13,7 +13,7 @@ interface Waiting {
   tries: number
 }
 
-/** Members of which we have heard only from others, waiting for a direct answer. */
+/** Members known only through gossip, awaiting a direct response. */
 export class Candidates {
   readonly #waiting = new Map<MemberId, Waiting>()
   #nextMs = Infinity
@@ -36,7 +36,7 @@ export class Candidates {
     return this.#waiting.size === 0 ? Infinity : this.#nextMs
   }
 
-  /** The candidates to ping now, and those that never answered and are given up. */
+  /** Returns the candidates to ping now, and those that never responded and are dropped. */
   due(nowMs: number): { readonly ping: readonly MemberId[]; readonly lost: readonly MemberId[] } {
     const ping: MemberId[] = []
     const lost: MemberId[] = []

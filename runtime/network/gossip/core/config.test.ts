@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url'
 import test from 'ava'
 import { PRESETS } from './config.ts'
 
-// From the compiled test back to the README of the sources.
+// The source README, relative to the compiled test.
 const README = fileURLToPath(new URL('../../../../../runtime/network/gossip/README.md', import.meta.url))
 
-test('the README says the parameters that hold', t => {
+test('the README lists the actual preset parameters', t => {
   const page = readFileSync(README, 'utf8')
   const { lan, safe, fast, wan } = PRESETS
   for (const name of Object.keys(lan) as (keyof typeof lan)[]) {

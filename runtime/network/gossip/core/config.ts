@@ -1,41 +1,41 @@
-// The parameters of the protocol, their presets, and how they scale with the number of members.
+// Protocol parameters, their presets, and how they scale with the number of members.
 
 /**
- * How a member behaves. Times in milliseconds. All members of a cluster should run the same preset: what one calls
- * late another must not call dead. `PRESETS` has the sets that are tested.
+ * SWIM parameters, with times in milliseconds. All members of a cluster should use the same preset, so that they agree
+ * on timeouts. `PRESETS` has the tested sets.
  */
 export interface GossipConfig {
-  /** T: one member is probed in each period. */
+  /** T: the protocol period. One member is probed per period. */
   readonly probeIntervalMs: number
-  /** Bounds of the wait for a direct answer; within them it follows the measured round trip. */
+  /** Bounds of the direct probe timeout, which adapts to the measured round-trip time. */
   readonly directTimeoutMinMs: number
   readonly directTimeoutMaxMs: number
-  /** When a probe without any answer has failed: fraction of the period, counted from its start. */
+  /** The fraction of the period, from its start, after which an unanswered probe fails. */
   readonly probeTail: number
-  /** k: members asked to try in our place. */
+  /** k: the number of members asked to probe indirectly. */
   readonly helpers: number
-  /** Shortest suspicion: this × max(1, log10 N) × T. */
+  /** Minimum suspicion timeout: this × max(1, log10 N) × T. */
   readonly suspicionMinFactor: number
-  /** Longest suspicion, of an accuser that nobody confirms: this × the shortest. */
+  /** Maximum suspicion timeout, without confirmations: this × the minimum. */
   readonly suspicionMaxFactor: number
-  /** K: accusers beside the first one that bring a suspicion down to its shortest. */
+  /** K: the additional accusers that reduce a suspicion timeout to its minimum (Lifeguard). */
   readonly confirmations: number
   readonly gossipIntervalMs: number
-  /** F: members told in each round. */
+  /** F: the number of members gossiped to per round. */
   readonly fanout: number
-  /** Copies of one update that a member sends: this × ceil(log10(N + 1)). */
+  /** Transmissions per update: this × ceil(log10(N + 1)). */
   readonly retransmitFactor: number
-  /** News is passed on once within this time instead of at the next round; 0 waits for the round. */
+  /** A new update is forwarded once within this time instead of at the next round. 0 waits for the round. */
   readonly earlyForwardMs: number
-  /** Between two comparisons of digests, for up to 32 members; then it grows with log2 N. */
+  /** Interval between digest comparisons for up to 32 members. Beyond that it grows with log2 N. */
   readonly digestIntervalMs: number
-  /** Largest factor by which a member in bad health slows itself down. */
+  /** Maximum factor by which an unhealthy member slows down (Lifeguard's local health multiplier). */
   readonly healthMax: number
-  /** How long the dead are told what is said of them, so that the living among them can object. */
+  /** How long dead members still receive gossip about themselves, so that they can refute it if alive. */
   readonly gossipToDeadMs: number
   readonly tombstoneMs: number
   readonly healIntervalMs: number
-  /** A member that dies twice within this time is announced alive only after it was well for as long. */
+  /** A member that dies twice within this time is announced as alive only after it has been healthy for as long. */
   readonly flapDampingMs: number
 }
 
@@ -65,8 +65,10 @@ const lan: GossipConfig = {
 }
 
 /**
- * `lan`: machines of one site. `safe`: as patient as memberlist, a member may stand still a third longer. `fast`: twice
- * the traffic for half the time. `wan`: sites apart, slow and lossy links.
+ * - `lan`: machines in one site.
+ * - `safe`: memberlist's timeouts, which tolerate pauses a third longer.
+ * - `fast`: twice the traffic for half the detection time.
+ * - `wan`: separate sites with slow, lossy links.
  */
 export const PRESETS: Readonly<Record<PresetName, GossipConfig>> = {
   lan,
@@ -83,7 +85,7 @@ export const PRESETS: Readonly<Record<PresetName, GossipConfig>> = {
     probeIntervalMs: 500,
     directTimeoutMinMs: 50,
     directTimeoutMaxMs: 200,
-    // A direct wait and one repetition by TCP (200 ms) fit; where round trips are longer the tail grows with them.
+    // Fits a direct timeout and one TCP retransmission (200 ms). The tail grows with longer round trips.
     probeTail: 0.6,
     suspicionMinFactor: 4,
     gossipIntervalMs: 100,
@@ -105,33 +107,33 @@ export const PRESETS: Readonly<Record<PresetName, GossipConfig>> = {
   },
 }
 
-/** Members up to which digests are compared at the base interval. */
+/** Maximum number of members for which digests use the base interval. */
 const DIGEST_SCALE_THRESHOLD = 32
 
-/** Shortest suspicion among `members`, in ms. It grows as news takes longer to come round. */
+/** Returns the minimum suspicion timeout in ms. It grows with the time that gossip needs to spread. */
 export function suspicionMinMs(config: GossipConfig, members: number): number {
   return config.suspicionMinFactor * Math.max(1, Math.log10(Math.max(1, members))) * config.probeIntervalMs
 }
 
-/** Accusers beside the first that a suspicion waits for. Where too few are left to confirm, nobody is waited for. */
+/** Returns the number of confirmations that a suspicion waits for, or 0 if too few members exist to provide them. */
 export function confirmationsAmong({ confirmations }: GossipConfig, members: number): number {
   return members - 2 < confirmations ? 0 : confirmations
 }
 
-/** Copies of one update that a member sends among `members` before it falls silent about it. */
+/** Returns how often a member transmits one update. */
 export function retransmitLimit(config: GossipConfig, members: number): number {
   return config.retransmitFactor * Math.ceil(Math.log10(members + 1))
 }
 
-/** Time between two digests, in ms: the load of a large cluster stays flat. */
+/** Returns the interval between digests in ms. It grows so that the load of a large cluster stays flat. */
 export function digestIntervalMs(config: GossipConfig, members: number): number {
   if (members <= DIGEST_SCALE_THRESHOLD) return config.digestIntervalMs
   const doublings = Math.ceil(Math.log2(members) - Math.log2(DIGEST_SCALE_THRESHOLD))
   return config.digestIntervalMs * (doublings + 1)
 }
 
-/** The only source of chance: the host gives a real one, a simulation a seeded stream. */
+/** The only source of randomness. The runtime passes a real one, and a simulation a seeded one. */
 export interface GossipRandom {
-  /** A number in [0, 1). */
+  /** Returns a number in [0, 1). */
   fraction(): number
 }

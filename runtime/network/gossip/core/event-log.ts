@@ -1,8 +1,8 @@
 import type { EventMessage } from './messages.ts'
 
-/** Application events that are remembered, so that each is delivered once. */
+/** Number of application events remembered for deduplication. */
 export const EVENTS_REMEMBERED_MAX = 512
-/** Application events that wait to be passed on. The oldest gives way: news of members has its own room. */
+/** Maximum application events awaiting forwarding. The oldest is evicted. Membership updates have a separate queue. */
 export const EVENTS_QUEUED_MAX = 64
 
 interface Waiting {
@@ -10,18 +10,18 @@ interface Waiting {
   transmissions: number
 }
 
-/** Application events: a Lamport clock, what was seen, and what is still to be passed on. */
+/** Tracks application events with a Lamport clock, a deduplication set and a forwarding queue. */
 export class EventLog {
   readonly #seen = new Set<string>()
   #waiting: Waiting[] = []
   #lamport = 0
 
-  /** The time of a new event of our own. */
+  /** Returns the Lamport time for a new local event. */
   tick(): number {
     return ++this.#lamport
   }
 
-  /** Whether the event is new here; if so, it waits to be passed on. */
+  /** Queues a new event for forwarding. Returns false for a duplicate. */
   admit(message: EventMessage): boolean {
     const key = `${message.author}/${message.lamport}/${message.name}`
     if (this.#seen.has(key)) return false
@@ -42,7 +42,7 @@ export class EventLog {
     return this.#waiting.length > 0
   }
 
-  /** The event that was passed on least, counted as sent once more. */
+  /** Returns the least transmitted event and counts one more transmission. */
   take(limit: number): EventMessage | undefined {
     let least: Waiting | undefined
     for (const waiting of this.#waiting) {

@@ -1,21 +1,21 @@
 import type { MemberId } from './messages.ts'
 
-/** Members whose deaths are remembered, at most; those that died last stay. */
+/** Maximum number of members whose deaths are tracked. The most recent deaths are retained. */
 const REMEMBERED_MAX = 4_096
-/** Doublings of the wait that repeated deaths bring. */
+/** Maximum doublings of the wait for repeated deaths. */
 const DOUBLINGS_MAX = 5
 
 interface Deaths {
   count: number
   atMs: number
-  /** When the return may be announced; Infinity while it is down. */
+  /** When the recovery may be announced. Infinity while the member is down. */
   announceAtMs: number
 }
 
 /**
- * Keeps a member that comes and goes from being announced each time. The first return is told at once; a member that
- * died again within the damping time must be well for that time, twice as long with each further death, before it is
- * called alive. Only what is announced waits: the protocol itself sees every change.
+ * Suppresses announcements for a flapping member. The first recovery is announced immediately. A member that dies
+ * again within the damping time must stay healthy for that time, doubled for each further death, before it is
+ * announced as alive. Only announcements are delayed. The protocol sees every change.
  */
 export class FlapDamper {
   readonly #dampingMs: number
@@ -26,7 +26,7 @@ export class FlapDamper {
     this.#dampingMs = dampingMs
   }
 
-  /** A member died. Whether that is to be announced: not when its return never was. */
+  /** Records a death. Returns whether to announce it, which is false if the recovery was never announced. */
   died(id: MemberId, nowMs: number): boolean {
     const before = this.#deaths.get(id)
     const announced = !this.#waiting.delete(id)
@@ -38,7 +38,7 @@ export class FlapDamper {
     return announced
   }
 
-  /** A dead member answers. Whether that is to be announced now; otherwise `due` will name it. */
+  /** Records a recovery. Returns whether to announce it now. Otherwise `due` returns the member later. */
   returned(id: MemberId, nowMs: number): boolean {
     const deaths = this.#deaths.get(id)
     if (deaths === undefined || deaths.count < 2) return true
@@ -47,7 +47,7 @@ export class FlapDamper {
     return false
   }
 
-  /** It is suspected again: the wait begins anew when that is over. Whether it was waiting. */
+  /** Restarts the wait of a member that is suspected again. Returns whether it was waiting. */
   doubted(id: MemberId, nowMs: number): boolean {
     const deaths = this.#deaths.get(id)
     if (deaths === undefined || !this.#waiting.has(id)) return false
@@ -70,7 +70,7 @@ export class FlapDamper {
     return nextMs
   }
 
-  /** Those that were well for long enough. */
+  /** Returns the members that have been healthy for long enough. */
   due(nowMs: number): MemberId[] {
     const ripe = [...this.#waiting].filter(id => (this.#deaths.get(id)?.announceAtMs ?? 0) <= nowMs)
     for (const id of ripe) this.#waiting.delete(id)

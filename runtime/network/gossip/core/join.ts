@@ -4,33 +4,33 @@ import { isLive } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { JoinMessage, MemberAddress, Sender, WelcomeMessage } from './messages.ts'
 import { remind, sendDatagram } from './send.ts'
-import { recordsIn, takeOver } from './synchronise.ts'
+import { recordsIn, importRecords } from './synchronise.ts'
 
-/** Seeds that are asked; more than a few add nothing. */
+/** Maximum seeds contacted. More than a few add nothing. */
 export const SEEDS_MAX = 16
-/** Periods between two welcomes for the same member. */
+/** Minimum periods between two welcomes for the same member. */
 const WELCOME_QUIET_PERIODS = 0.5
 
-/** Begins to ask the seeds, now and once a period until one of them answers. */
+/** Contacts the seeds now, and once per period until one responds. */
 export function startJoining(state: MemberState, seeds: readonly MemberAddress[]): void {
   state.seeds = [...new Set(seeds)].filter(seed => seed !== state.self.address).slice(0, SEEDS_MAX)
   announceSelf(state)
-  askSeeds(state)
+  contactSeeds(state)
 }
 
-export function askSeeds(state: MemberState): void {
+export function contactSeeds(state: MemberState): void {
   const { config, nowMs, schedule, seeds } = state
   schedule.joinAtMs = seeds.length === 0 ? Infinity : nowMs + config.probeIntervalMs
   const message: JoinMessage = { kind: 'join', record: ownUpdate(state, 'alive') }
   for (const seed of seeds) sendDatagram(state, seed, message)
 }
 
-/** Someone is new or back: it is told all, on a stream to where its own record says it is. */
+/** Sends the full membership to a new or returning member, on a stream to the address in its own record. */
 export function answerJoin(state: MemberState, from: Sender, { record }: JoinMessage): void {
   if (record.id !== from.id || record.state !== 'alive') return
   applyUpdate(state, record, 'subject')
   const joined = state.table.get(from.id)
-  // It was called dead before anybody let it in: it has to begin a later life first.
+  // It was declared dead before it joined, so it must first refute that with a higher incarnation.
   if (joined?.status === 'dead') return remind(state, from.id, from.address)
   if (joined === undefined || !isLive(joined)) return
   const quietMs = WELCOME_QUIET_PERIODS * state.config.probeIntervalMs
@@ -44,5 +44,5 @@ export function applyWelcome(state: MemberState, from: Sender, { records }: Welc
     state.schedule.joinAtMs = Infinity
     state.events.push({ type: 'SELF_WELCOMED', by: from.id })
   }
-  takeOver(state, records)
+  importRecords(state, records)
 }

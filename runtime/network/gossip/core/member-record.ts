@@ -2,26 +2,26 @@ import { DIGEST_BUCKETS, type MemberAddress, type MemberId, type Update } from '
 import type { MemberView } from './step.ts'
 
 /**
- * `candidate`: others say that it lives, or accuse it, and we have no proof that it exists. It counts nowhere.
- * `dead` and `left` are tombstones.
+ * A `candidate` is known only from gossip, has not been verified, and is excluded from all counts. `dead` and `left`
+ * are tombstones.
  */
 export type MemberStatus = 'candidate' | 'alive' | 'suspect' | 'dead' | 'left'
 
-/** What one member holds about another. Replaced, never changed: records may be shared among simulated members. */
+/** One member's record of another. It is immutable, because simulated members may share records. */
 export interface MemberRecord {
   readonly id: MemberId
   readonly status: MemberStatus
   readonly epoch: number
   readonly incarnation: number
-  /** Sorted, at most `ACCUSERS_MAX`; of a suspect, a dead, or an accused candidate. */
+  /** Sorted, at most `ACCUSERS_MAX`. Set for a suspect, a dead member or an accused candidate. */
   readonly accusers: readonly MemberId[]
   /** Empty while unknown. */
   readonly address: MemberAddress
   readonly metaHash?: string
   readonly signature?: Uint8Array
-  /** Whether it was ever announced as a member: what returns has joined before. */
+  /** Whether it was ever announced as a member. This distinguishes a return from a first join. */
   readonly joined: boolean
-  /** When the status began, in time of the member that holds the record. */
+  /** When the status started, on the local clock. */
   readonly sinceMs: number
 }
 
@@ -29,7 +29,10 @@ export function isLive(record: MemberRecord): boolean {
   return record.status === 'alive' || record.status === 'suspect'
 }
 
-/** What the record says to others; undefined of a candidate, which we do not vouch for, unless it is accused. */
+/**
+ * Converts a record to an update for other members. Returns undefined for a candidate, which is unverified, unless it
+ * is accused.
+ */
 export function toUpdate(record: MemberRecord): Update | undefined {
   const { id, status, epoch, incarnation, accusers } = record
   if (status === 'candidate') {
@@ -52,45 +55,46 @@ export function toView(record: MemberRecord): MemberView {
   return { id, epoch, incarnation, address, ...(metaHash === undefined ? {} : { metaHash }) }
 }
 
-/** A place in time of one member's life, as it counts it itself. */
+/** A member's logical version, which only that member advances. */
 export interface Life {
   readonly epoch: number
   readonly incarnation: number
 }
 
-/** Negative when `a` is before `b`, 0 when they are the same life. Wall clocks have no part in it. */
+/** Negative if `a` precedes `b`, and 0 if they are equal. Wall clocks are not involved. */
 export function compareLives(a: Life, b: Life): number {
   return a.epoch - b.epoch || a.incarnation - b.incarnation
 }
 
-/** Incarnations by which an accusation may be ahead of what its subject has said; more would use them up. */
+/**
+ * How far an accusation may be ahead of its subject's known incarnation. Larger leaps could exhaust the incarnations.
+ */
 const INCARNATION_LEAP_MAX = 2 ** 20
 
-/** Whether a claimed life is so far ahead of the known one that it counts only on its subject's own word. */
+/** Whether a claimed version is so far ahead of the known one that only the subject itself may claim it. */
 export function isBeyond(claimed: Life, known: Life): boolean {
   if (claimed.epoch !== known.epoch) return claimed.epoch > known.epoch
   return claimed.incarnation - known.incarnation > INCARNATION_LEAP_MAX
 }
 
-/** Whether nothing but a new epoch can follow: a member that left stays away until it is started again. */
+/** Whether the member has left and `life` is not in a later epoch. Only a restart can follow a graceful leave. */
 export function endsEpoch(record: MemberRecord, life: Life): boolean {
   return record.status === 'left' && life.epoch <= record.epoch
 }
 
-/** FNV-1a, 32 bits (Fowler, Noll, Vo; RFC 9923). Finds differences; members that speak at all are authenticated. */
+/** 32-bit FNV-1a (Fowler, Noll, Vo; RFC 9923). It only needs to find differences, because senders are authenticated. */
 const OFFSET_BASIS = 0x811c9dc5
 const PRIME = 0x01000193
 
-/** The bucket of a digest in which a member counts. */
+/** Returns the digest bucket of a member. */
 export function bucketOf(id: MemberId): number {
   return hashText(OFFSET_BASIS, id) % DIGEST_BUCKETS
 }
 
 /**
- * 32 bits of what a record adds to the digest: id, epoch, incarnation, and whether it is suspected. Only the living
- * count, because tombstones are cleared away at different times. A member that heard of a life by a packet alone has
- * missed the record that its member signed, and may know an address or metadata of before: so that counts as another
- * view.
+ * Returns a record's 32-bit contribution to the digest, from its ID, epoch, incarnation and suspicion. Only live
+ * members count, because tombstones are reaped at different times. An unsigned `alive` record hashes differently: it
+ * was learned only from a packet, and its address or metadata may be stale.
  */
 export function recordHash(record: MemberRecord): number {
   if (record.status !== 'alive' && record.status !== 'suspect') return 0
@@ -107,7 +111,7 @@ function hashText(start: number, text: string): number {
   return hash >>> 0
 }
 
-/** Spreads every bit over the whole word (MurmurHash3's finalizer), because hashes of a bucket are added up. */
+/** MurmurHash3's finalizer. It mixes all bits, because the hashes in a bucket are summed. */
 function avalanche(word: number): number {
   let mixed = Math.imul(word ^ (word >>> 16), 0x85ebca6b)
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35)

@@ -10,22 +10,22 @@ import type { MemberEvent, Output } from './step.ts'
 import type { MemberAddress, MemberId, RecordSeal } from './messages.ts'
 import type { ProbeOrder } from './probe-order.ts'
 
-/** When the member does next what no input asks of it, by its monotonic clock; `Infinity`: never. */
+/** Monotonic deadlines of the member's periodic work. `Infinity` means never. */
 export interface Schedule {
   probeAtMs: number
   gossipAtMs: number
-  /** A round ahead of time for what was never sent, and the earliest time of the one after it. */
+  /** The deadline of the early round for unsent updates, and the earliest time for the next one. */
   forwardAtMs: number
   nextForwardMs: number
   digestAtMs: number
   healAtMs: number
   reapAtMs: number
   joinAtMs: number
-  /** When the member may go: its farewell has had the time to spread. */
+  /** When the member may stop, because its graceful leave has had time to spread. */
   departAtMs: number
 }
 
-/** Everything that one member is. `step` alone changes it. */
+/** The complete state of one member. Only `step` changes it. */
 export interface MemberState {
   readonly config: GossipConfig
   readonly random: GossipRandom
@@ -46,46 +46,46 @@ export interface MemberState {
   readonly schedule: Schedule
   seeds: readonly MemberAddress[]
   probe: Probe | undefined
-  /** The next probe goes to this one: a suspect to confirm or to hear. */
+  /** A suspect to probe next, to confirm or clear the suspicion. */
   probeNext: string | undefined
   nextSeq: number
   nowMs: number
-  /** What the last step answered. */
+  /** The wake time that the last step returned. */
   nextWakeMs: number
-  /** The earliest tick that was due and has not come yet, while messages came instead. */
+  /** The earliest overdue tick, while messages were processed instead. */
   owedTickMs: number
-  /** Until then nobody is accused: we stood still, and a member that seemed silent may have answered. */
+  /** No accusations until this time. This member was paused and may have missed responses. */
   mutedUntilMs: number
   loopLagMs: number
   digestedAtMs: number
-  /** Acks in a row that spoke of another view than ours. */
+  /** Consecutive acks with a different view hash. */
   viewMismatches: number
-  /** Members that we met since we last compared views. */
+  /** Members discovered since the last view comparison. */
   newcomers: number
-  /** While views are taken over whole: what others hold already is not told to them again. */
-  isTakingOver: boolean
+  /** Set while a full view is being imported. Those records are not gossiped, because others already have them. */
+  isImportingView: boolean
   outputs: Output[]
   events: MemberEvent[]
 }
 
-/** Whether it takes part: probes, gossips, compares. */
+/** Whether the member probes, gossips and compares views. */
 export function isRunning(state: MemberState): boolean {
   return state.self.phase === 'running'
 }
 
-/** What a member knows about itself when it starts. */
+/** A member's identity at startup. */
 export interface SelfDescription {
   readonly id: MemberId
-  /** Rises with every start of the member: the host persists it. */
+  /** Increases with every start. The runtime persists it. */
   readonly epoch: number
-  /** Where others reach it. */
+  /** The advertised address. */
   readonly address: MemberAddress
   readonly metaHash?: string
-  /** Statistics that ride on its pings and acks. */
+  /** Statistics piggybacked on its pings and acks. */
   readonly heartbeat?: Uint8Array
 }
 
-/** The same while it runs. */
+/** A member's identity while it runs. */
 export interface Self {
   readonly id: MemberId
   readonly epoch: number
@@ -96,22 +96,22 @@ export interface Self {
   phase: 'running' | 'leaving' | 'left'
 }
 
-/** Things said lately, at most. The oldest make room. */
+/** Maximum remembered notices. The oldest is evicted. */
 const NOTICES_MAX = 1_024
 
-/** Remembers what was said, so that a conflict or an accusation is not repeated with every packet. */
+/** Rate-limits notices, so that a conflict or accusation is not repeated for every packet. */
 export class Notices {
-  readonly #saidAtMs = new Map<string, number>()
+  readonly #sentAtMs = new Map<string, number>()
 
-  /** Whether `what` was not said within the last `quietMs`; if so, it counts as said now. */
+  /** Returns true and records the time, unless `what` was already sent within `quietMs`. */
   mayRepeat(what: string, nowMs: number, quietMs: number): boolean {
-    const saidAtMs = this.#saidAtMs.get(what)
-    if (saidAtMs !== undefined && nowMs - saidAtMs < quietMs) return false
-    this.#saidAtMs.delete(what)
-    this.#saidAtMs.set(what, nowMs)
-    if (this.#saidAtMs.size > NOTICES_MAX) {
-      for (const oldest of this.#saidAtMs.keys()) {
-        this.#saidAtMs.delete(oldest)
+    const sentAtMs = this.#sentAtMs.get(what)
+    if (sentAtMs !== undefined && nowMs - sentAtMs < quietMs) return false
+    this.#sentAtMs.delete(what)
+    this.#sentAtMs.set(what, nowMs)
+    if (this.#sentAtMs.size > NOTICES_MAX) {
+      for (const oldest of this.#sentAtMs.keys()) {
+        this.#sentAtMs.delete(oldest)
         break
       }
     }

@@ -2,8 +2,8 @@ import { DIGEST_BUCKETS, type MemberId } from './messages.ts'
 import { bucketOf, isLive, type MemberRecord, recordHash } from './member-record.ts'
 
 /**
- * A view that many members start from. A simulation of 10,000 members holds it once and each member's differences
- * only; in production there is one member and no base.
+ * A shared initial view. A simulation of 10,000 members stores it once, plus each member's differences. Production has
+ * one member and no base.
  */
 export class TableBase {
   readonly records: readonly MemberRecord[]
@@ -27,14 +27,14 @@ export class TableBase {
 const EMPTY = new TableBase([])
 
 /**
- * Records by id and by slot, a small number that a record keeps while it exists, with the digest of the living kept up
- * to date. Slots let a member be drawn at random and walked round without a list of its own.
+ * Indexes records by ID and by slot, a small integer that a record keeps for its lifetime, and maintains the digest of
+ * live members. Slots allow random selection and round-robin iteration without a separate list.
  */
 export class MemberTable {
   readonly #base: TableBase
-  /** Differences to the base; undefined marks one that was cleared away. */
+  /** Differences from the base. Undefined marks a deleted record. */
   readonly #changed = new Map<MemberId, MemberRecord | undefined>()
-  /** Ids beyond the base, by slot less the base's length; undefined is free. */
+  /** IDs that are not in the base, indexed by slot minus the base's length. Undefined marks a free slot. */
   readonly #extra: (MemberId | undefined)[] = []
   readonly #extraSlots = new Map<MemberId, number>()
   readonly #free: number[] = []
@@ -59,7 +59,7 @@ export class MemberTable {
     return slot === undefined ? undefined : this.#base.records[slot]
   }
 
-  /** Adds or replaces; returns the slot when the record took a new one. */
+  /** Adds or replaces a record. Returns its slot if it got a new one. */
   set(record: MemberRecord): number | undefined {
     const { id } = record
     const before = this.get(id)
@@ -86,7 +86,7 @@ export class MemberTable {
     this.#free.push(slot)
   }
 
-  /** Slots in use or free: one more than the largest. */
+  /** Number of used and free slots. */
   get slots(): number {
     return this.#base.records.length + this.#extra.length
   }
@@ -97,7 +97,7 @@ export class MemberTable {
     return id === undefined ? undefined : this.get(id)
   }
 
-  /** Alive and suspect ones, ourselves included: N of all formulas. */
+  /** Number of alive and suspect members, including this one. This is N in all formulas. */
   get live(): number {
     return this.#live
   }
@@ -106,7 +106,7 @@ export class MemberTable {
     return this.#viewHash
   }
 
-  /** How often a record was put in or taken out: while it stays, so does every record. */
+  /** Number of inserts and deletes. No record changes while this is constant. */
   get writes(): number {
     return this.#writes
   }
@@ -115,7 +115,7 @@ export class MemberTable {
     return [...this.#buckets]
   }
 
-  /** Every record, tombstones and candidates included. */
+  /** Yields every record, including tombstones and candidates. */
   *records(): Generator<MemberRecord> {
     for (let slot = 0; slot < this.slots; slot++) {
       const record = this.at(slot)
@@ -123,7 +123,7 @@ export class MemberTable {
     }
   }
 
-  /** Records that differ from the base, tombstones first of all: without a base, all of them. */
+  /** Yields the records that differ from the base, notably tombstones. Without a base, yields all records. */
   *changes(): Generator<MemberRecord> {
     for (const record of this.#changed.values()) if (record !== undefined) yield record
   }

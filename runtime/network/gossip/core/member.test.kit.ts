@@ -46,7 +46,7 @@ export function from(id: string, incarnation = 0, epoch = 1): Sender {
   return { id, epoch, incarnation, address: addressOf(id) }
 }
 
-export function hear(member: Member, sender: Sender, message: Message, nowMs = 10): StepResult {
+export function deliver(member: Member, sender: Sender, message: Message, nowMs = 10): StepResult {
   return member.step({ kind: 'message', nowMs, from: sender, message })
 }
 
@@ -54,6 +54,6 @@ export function gossip(...updates: readonly Update[]): Message {
   return { kind: 'gossip', updates }
 }
 
-export function says(state: Update['state'], id: string, rest: Partial<Update> = {}): Update {
+export function updateOf(state: Update['state'], id: string, rest: Partial<Update> = {}): Update {
   return { state, id, epoch: 1, incarnation: 0, ...rest }
 }

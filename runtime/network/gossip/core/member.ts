@@ -21,17 +21,17 @@ export interface MemberOptions {
   readonly config: GossipConfig
   readonly self: SelfDescription
   readonly random: GossipRandom
-  /** Monotonic time at which the member begins. */
+  /** The member's monotonic start time. */
   readonly nowMs: number
-  /** Proves life and farewell; without it any sender is believed once it was met. */
+  /** Signs and verifies `alive` and `left`. Without it, any known sender is trusted. */
   readonly seal?: RecordSeal
-  /** A view that many simulated members share; it holds this member too. */
+  /** A view shared by many simulated members. It includes this member. */
   readonly base?: TableBase
 }
 
 /**
- * One member of the cluster: SWIM (Das, Gupta, Motivala, DSN 2002) with Lifeguard (arXiv 1707.00788). It owns its
- * state; what it does depends on its options and inputs alone: no clock, no timer, no network, no chance of its own.
+ * One cluster member: SWIM (Das, Gupta, Motivala, DSN 2002) with Lifeguard (arXiv 1707.00788). It is a deterministic
+ * state machine that depends only on its options and inputs, with no clock, timer, network or randomness of its own.
  */
 export class Member {
   readonly #state: MemberState
@@ -40,7 +40,7 @@ export class Member {
     this.#state = state
   }
 
-  /** Takes one input and says what is to be done, what happened, and when the next tick is due. */
+  /** Processes one input. Returns the outputs to send, the events, and when the next tick is due. */
   step(input: Input): StepResult {
     const state = this.#state
     state.nowMs = Math.max(state.nowMs, input.nowMs)
@@ -64,22 +64,21 @@ export class Member {
     return { id, epoch, incarnation, address, ...(metaHash === undefined ? {} : { metaHash }) }
   }
 
-  /** What it holds about one member. */
   get(id: string): MemberRecord | undefined {
     return this.#state.table.get(id)
   }
 
-  /** Everyone it knows of, itself, tombstones and candidates included. */
+  /** Returns all records, including its own, tombstones and candidates. */
   records(): Iterable<MemberRecord> {
     return this.#state.table.records()
   }
 
-  /** How often what it holds of anybody was written: between two equal answers `records` gives the same. */
+  /** Number of table writes. `records` is unchanged while this is. */
   get writes(): number {
     return this.#state.table.writes
   }
 
-  /** Alive and suspect members, itself included. */
+  /** Number of alive and suspect members, including itself. */
   get liveCount(): number {
     return this.#state.table.live
   }
@@ -88,20 +87,20 @@ export class Member {
     return this.#state.table.viewHash
   }
 
-  /** Lifeguard's score: 0 is well, `healthMax - 1` as bad as can be. */
+  /** Lifeguard's local health score, from 0 (healthy) to `healthMax - 1`. */
   get localHealth(): number {
     return this.#state.awareness.score
   }
 
-  /** Updates that are still to be told. */
+  /** Number of updates awaiting dissemination. */
   get queueSize(): number {
     return this.#state.queue.size
   }
 }
 
 /**
- * A member that knows itself, and the base if there is one. Its phases are drawn so that members do not march in
- * step.
+ * Creates a member that knows only itself and the optional base. Its timers start at random phases, so that members do
+ * not run in lockstep.
  */
 export function createMember(options: MemberOptions): Member {
   const { config, nowMs, random, self } = options
@@ -148,7 +147,7 @@ export function createMember(options: MemberOptions): Member {
     digestedAtMs: -Infinity,
     viewMismatches: 0,
     newcomers: 0,
-    isTakingOver: false,
+    isImportingView: false,
     outputs: [],
     events: [],
   }
@@ -189,7 +188,7 @@ function takeStreamProbe(state: MemberState, seq: number, answeredId: string | u
   else probe.streamFailed = true
 }
 
-/** Our own machine refuses: that is no word about the member, and other ways are tried at once. */
+/** A local send failure is no evidence about the target, so escalate immediately. */
 function takeSendFailure(state: MemberState, to: string): void {
   const { probe } = state
   if (probe?.address !== to || probe.phase !== 'direct') return

@@ -27,10 +27,10 @@ const updates: fc.Arbitrary<Update> = fc
       : { ...update, signature },
   )
 
-/** What the one letter of the addresses below that is not ASCII is reckoned at too much. */
+/** The overestimate for the one non-ASCII letter in the test addresses. */
 const NOT_ASCII_BYTES = 1
 
-/** The update as it goes on the wire: an array in the order of its fields, absent ones null. */
+/** Returns the wire form of an update: an array of its fields, with null for absent ones. */
 function asArray(update: Update): unknown[] {
   const bytes = (hex: string) => Buffer.from(hex, 'hex')
   const whole = (value: number) => (value > 0xffff_ffff ? BigInt(value) : value)
@@ -43,7 +43,7 @@ function asArray(update: Update): unknown[] {
   return [...head, update.address ?? null, metaHash, signature]
 }
 
-test('an update takes the bytes that are reckoned', t => {
+test('the estimated size of an update matches its encoding', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(updates, update => {
@@ -55,7 +55,7 @@ test('an update takes the bytes that are reckoned', t => {
   )
 })
 
-test('a message is its overhead, its envelope and its updates', t => {
+test("a message's size is the sum of its overhead, envelope and updates", t => {
   const update: Update = { state: 'alive', id: 'ab'.repeat(16), epoch: 1, incarnation: 0 }
   const empty = messageSizeBytes({ kind: 'gossip', updates: [] })
   t.true(empty >= DATAGRAM_OVERHEAD_BYTES)

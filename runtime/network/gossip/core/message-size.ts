@@ -1,27 +1,24 @@
-// The core packs updates into datagrams by their size, but knows no encoder: `wire/` imports `core/`, never the other
-// way. So sizes are added up here, field by field in the order of `fieldsOf` in `wire/message-fields.ts`. A field that
-// is added there is added here, or `wire/packet-body.test.ts` fails.
+// The core packs updates into datagrams by size, but has no encoder, because `wire/` imports `core/` and not the
+// reverse. This file therefore sums the sizes, in the field order of `fieldsOf` in `wire/message-fields.ts`. A field
+// added there must be added here, or `wire/packet-body.test.ts` fails.
 //
-// A `nack` with `seq` 300, from a member at epoch 3 and incarnation 0, is `[kind, id, 3, 0, 300]`:
-//
-//     2 (array and kind) + 17 (id) + 1 (epoch) + 1 (incarnation) + 3 (seq) = 24, and `DATAGRAM_OVERHEAD_BYTES`
+// For example, a `nack` with `seq` 300 from a member at epoch 3 and incarnation 0 is `[kind, id, 3, 0, 300]`:
+// 2 (array and kind) + 17 (id) + 1 (epoch) + 1 (incarnation) + 3 (seq) = 24, plus `DATAGRAM_OVERHEAD_BYTES`.
 
 import { DATAGRAM_OVERHEAD_BYTES, type MemberId, type Message, type Update } from './messages.ts'
 
-/** The head of an array of up to twenty-three fields, and the kind, which is one of them. */
+/** The header of an array of up to 23 fields, plus the kind field. */
 const ENVELOPE_BYTES = 2
-/** A member id: 16 bytes and their head. */
+/** A 16-byte member ID and its header. */
 const ID_BYTES = 17
 const NULL_BYTES = 1
 const FLAG_BYTES = 1
 const INTEGER_BYTES_MAX = 9
 
 /**
- * Bytes that a message takes in a datagram, sealed: what canonical CBOR (RFC 8949) takes for an array of its fields.
- * Never less, and more only where text is not ASCII, so that what is packed by it fits. The host's encoder is tested
- * against it.
- *
- * @param life of the sender, which goes with each message; left out, the largest there may be.
+ * Returns the size of a message in an encrypted datagram, as a canonical CBOR (RFC 8949) array of its fields. It never
+ * underestimates, and overestimates only for non-ASCII text. The runtime's encoder is tested against it.
+ * @param life the sender's version, which each message carries. Default: the largest possible.
  */
 export function messageSizeBytes(message: Message, life?: { epoch: number; incarnation: number }): number {
   const lifeBytes = life === undefined ? 2 * INTEGER_BYTES_MAX : lifeSizeBytes(life)
@@ -29,11 +26,10 @@ export function messageSizeBytes(message: Message, life?: { epoch: number; incar
 }
 
 /**
- * Bytes of one update within a list. A signature holds the key of its member, so a signed update has null for `id`.
- *
- *     suspect, dead  [state, id, epoch, incarnation, accusers]
- *     left           [state, id, epoch, incarnation, signature?]
- *     alive          [state, id, epoch, incarnation, address?, metaHash?, signature?]
+ * Returns the size of one update in a list. A signature contains its member's key, so a signed update has a null `id`.
+ * - suspect, dead: `[state, id, epoch, incarnation, accusers]`
+ * - left: `[state, id, epoch, incarnation, signature?]`
+ * - alive: `[state, id, epoch, incarnation, address?, metaHash?, signature?]`
  */
 export function updateSizeBytes(update: Update): number {
   const { accusers, address, metaHash, signature, state } = update
@@ -108,7 +104,7 @@ function optionalBytes(lengthBytes: number | undefined): number {
   return lengthBytes === undefined ? NULL_BYTES : byteStringBytes(lengthBytes)
 }
 
-/** UTF-16 units take at most three bytes each in UTF-8; addresses and codes are ASCII in practice. */
+/** A UTF-16 unit takes at most three bytes in UTF-8. Addresses and codes are ASCII in practice. */
 function textBytes(text: string): number {
   let sizeBytes = 0
   for (let at = 0; at < text.length; at++) sizeBytes += text.charCodeAt(at) < 0x80 ? 1 : 3
@@ -119,7 +115,7 @@ function byteStringBytes(lengthBytes: number): number {
   return headBytes(lengthBytes) + lengthBytes
 }
 
-/** The head of a string or a list says its length, as an integer does. */
+/** The header of a string or list encodes its length like an integer. */
 function headBytes(length: number): number {
   return uintBytes(length)
 }

@@ -1,79 +1,79 @@
 /**
- * What members say to one another, as plain objects. The core makes and reads these; how they are encoded, sealed and
- * sent is the business of the host. Numbers are non-negative integers below 2^53 unless said otherwise.
+ * Gossip messages as plain objects. The core creates and reads them, and the runtime encodes, encrypts and sends them.
+ * Numbers are non-negative integers below 2^53 unless noted.
  */
 
-/** Identity of a member: the digest of its public key, 16 bytes as 32 lower-case hex digits. Never its address. */
+/** A member's identity: the 16-byte digest of its public key, as 32 lower-case hex digits. Never its address. */
 export type MemberId = string
 
-/** `host:port`, an IPv6 host in brackets. An attribute of a member that may change, and says nothing of identity. */
+/** `host:port`, with an IPv6 host in brackets. An address may change and does not identify a member. */
 export type MemberAddress = string
 
-/** What can be said of a member to others, weakest first. At equal epoch and incarnation the stronger one wins. */
+/** The gossiped states, in ascending precedence. At equal epoch and incarnation, the later one wins. */
 export type RecordState = 'alive' | 'suspect' | 'dead' | 'left'
 
-/** One sentence about one member. `alive` and `left` are of their subject alone and carry its signature. */
+/** A statement about one member. Only the subject issues `alive` and `left`, and it signs them. */
 export interface Update {
   readonly state: RecordState
   readonly id: MemberId
-  /** Boot number of the subject: persisted by it and raised at every start. */
+  /** The subject's boot counter, which it persists and increments at every start. */
   readonly epoch: number
-  /** Raised by the subject alone, within an epoch, to refute an accusation. */
+  /** Only the subject increments it, within an epoch, to refute an accusation. */
   readonly incarnation: number
-  /** The members that failed to reach the subject, distinct: at `suspect` and `dead`, at most `ACCUSERS_MAX`. */
+  /** For `suspect` and `dead`: the distinct members that failed to reach the subject, at most `ACCUSERS_MAX`. */
   readonly accusers?: readonly MemberId[]
-  /** Where the subject says it can be reached: at `alive`. */
+  /** For `alive`: the subject's advertised address. */
   readonly address?: MemberAddress
-  /** Digest of the subject's metadata, at most 16 bytes as hex: at `alive`. */
+  /** For `alive`: the digest of the subject's metadata, at most 16 bytes as hex. */
   readonly metaHash?: string
-  /** Opaque here: what the host's seal made over the fields above, accusers excepted, and can verify. */
+  /** The `RecordSeal` signature over the fields above, except `accusers`. Opaque to the core. */
   readonly signature?: Uint8Array
 }
 
-/** The member that sent a message: authenticated by the host before the core hears of it. */
+/** The sender of a message, which the runtime authenticates before the core receives it. */
 export interface Sender {
   readonly id: MemberId
   readonly epoch: number
   readonly incarnation: number
-  /** Where the datagram came from, so where an answer goes. */
+  /** The datagram's source address, to which responses go. */
   readonly address: MemberAddress
 }
 
-/** Are you there? Asked of an address; a target whose id differs answers all the same, with its own id. */
+/** A direct probe of an address. A member with a different ID also responds, with its own ID. */
 export interface PingMessage {
   readonly kind: 'ping'
-  /** Chosen by the asker, echoed by the answer. */
+  /** Chosen by the sender and echoed in the ack. */
   readonly seq: number
-  /** Local health score of the asker: 0 is well. */
+  /** The sender's local health score. 0 is healthy. */
   readonly localHealth: number
   readonly updates: readonly Update[]
-  /** Statistics of the sender, opaque here, at most `HEARTBEAT_BYTES_MAX`. */
+  /** The sender's statistics, opaque to the core. At most `HEARTBEAT_BYTES_MAX`. */
   readonly heartbeat?: Uint8Array
 }
 
 export interface AckMessage {
   readonly kind: 'ack'
   readonly seq: number
-  /** The member that it speaks for when a helper relays it; absent when the sender answers for itself. */
+  /** The probed member, if a helper relays the ack. Absent in a direct ack. */
   readonly subject?: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
-  /** Digest of the sender's view, 32 bits. */
+  /** 32-bit digest of the sender's view. */
   readonly viewHash: number
-  /** How late the application thread of the sender runs, in whole milliseconds: alive but stuck is visible. */
+  /** The lag of the sender's application thread in whole milliseconds. It reveals a member that is alive but stuck. */
   readonly loopLagMs: number
   readonly updates: readonly Update[]
   readonly heartbeat?: Uint8Array
 }
 
-/** Please ping the target for me and relay its answer; say `nack` if you hear nothing. */
+/** SWIM's ping-req: asks a helper to ping the target and relay the ack, or to send `nack` if there is none. */
 export interface PingRequestMessage {
   readonly kind: 'ping-request'
   readonly seq: number
-  /** The helper pings it at the address that it knows itself, so that no message can make it send to others. */
+  /** The helper uses its own address for the target, so that no message can direct it to an arbitrary host. */
   readonly targetId: MemberId
   readonly updates: readonly Update[]
 }
 
-/** The helper is well and heard nothing of the target yet. */
+/** The helper is healthy but has no response from the target yet. */
 export interface NackMessage {
   readonly kind: 'nack'
   readonly seq: number
@@ -84,7 +84,7 @@ export interface GossipMessage {
   readonly updates: readonly Update[]
 }
 
-/** A summary of the sender's view; a member whose view differs answers with a `sync` of the buckets that differ. */
+/** A summary of the sender's view. A member with a different view responds with a `sync` of the differing buckets. */
 export interface DigestMessage {
   readonly kind: 'digest'
   readonly viewHash: number
@@ -92,32 +92,32 @@ export interface DigestMessage {
   readonly buckets: readonly number[]
 }
 
-/** All records of some buckets, on the stream. */
+/** All records of some buckets, sent on a stream. */
 export interface SyncMessage {
   readonly kind: 'sync'
   readonly buckets: readonly number[]
   readonly records: readonly Update[]
-  /** Whether the receiver is asked to send its records of the same buckets. */
+  /** Whether the receiver should send its records for the same buckets. */
   readonly wantsAnswer: boolean
 }
 
-/** I am new here, or back: tell others of me and me of them. */
+/** Announces a new or returning member and requests the membership. */
 export interface JoinMessage {
   readonly kind: 'join'
-  /** `alive`, of the sender itself. */
+  /** The sender's own `alive` update. */
   readonly record: Update
 }
 
-/** The answer to `join`: all that the receiver knows, on the stream. */
+/** The response to `join`: the full membership, sent on a stream. */
 export interface WelcomeMessage {
   readonly kind: 'welcome'
   readonly records: readonly Update[]
 }
 
-/** A small fact of the application, told to everyone at least once. */
+/** A small application event, delivered to all members at least once. */
 export interface EventMessage {
   readonly kind: 'event'
-  /** Lamport time: later than every event that its author had seen. */
+  /** Lamport time, later than every event that the author had seen. */
   readonly lamport: number
   readonly author: MemberId
   /** At most `EVENT_NAME_LENGTH_MAX` characters. */
@@ -126,7 +126,7 @@ export interface EventMessage {
   readonly payload: Uint8Array
 }
 
-/** The sender could not use what it received. Informs; never answered. */
+/** Reports that the sender could not process a message. It gets no response. */
 export interface ErrorMessage {
   readonly kind: 'error'
   readonly code: string
@@ -147,7 +147,7 @@ export type Message =
 
 export type MessageKind = Message['kind']
 
-/** Numbers of the kinds on the wire, version 1. 10 is the host's own challenge and echo. */
+/** Wire numbers of the kinds in version 1. 10 is reserved for the runtime's challenge and echo. */
 export const MESSAGE_KIND_NUMBERS: Readonly<Record<MessageKind, number>> = {
   ping: 0,
   ack: 1,
@@ -162,7 +162,7 @@ export const MESSAGE_KIND_NUMBERS: Readonly<Record<MessageKind, number>> = {
   error: 11,
 }
 
-/** Numbers of the states on the wire, which is also their order of strength. */
+/** Wire numbers of the states, which are also their precedence. */
 export const RECORD_STATE_RANKS: Readonly<Record<RecordState, number>> = {
   alive: 0,
   suspect: 1,
@@ -170,33 +170,33 @@ export const RECORD_STATE_RANKS: Readonly<Record<RecordState, number>> = {
   left: 3,
 }
 
-/** Bytes of one datagram above UDP: fits the smallest IPv6 path (1,280) with its headers. Never fragmented. */
+/** Maximum UDP payload. With headers it fits the minimum IPv6 MTU (1,280), so it is never fragmented. */
 export const DATAGRAM_BYTES_MAX = 1_200
-/** Header, session, counter and tag of a sealed datagram. */
+/** The header, session, counter and tag of an encrypted datagram. */
 export const DATAGRAM_OVERHEAD_BYTES = 40
-/** Left free in each datagram, for what a host says of its keys while they are being changed. */
+/** Reserved in each datagram for the runtime's key information during a rotation. */
 export const DATAGRAM_SPARE_BYTES = 4
-/** Accusers that one update names: enough to prove that they are several, and for every preset's confirmations. */
+/** Maximum accusers per update. It is enough to show that there are several, and for every preset's confirmations. */
 export const ACCUSERS_MAX = 5
-/** Hashes in a digest. More find differences more finely and cost more bytes when there are none. */
+/** Hashes per digest. More buckets locate differences more precisely, but cost more bytes when there are none. */
 export const DIGEST_BUCKETS = 64
-/** Statistics that ride on a ping or an ack. */
+/** Maximum size of the statistics piggybacked on a ping or ack. */
 export const HEARTBEAT_BYTES_MAX = 192
-/** Payload of an application event. */
+/** Maximum payload of an application event. */
 export const EVENT_BYTES_MAX = 512
 export const EVENT_NAME_LENGTH_MAX = 64
-/** Characters of an address: the longest host name with its port. */
+/** The length of the longest host name with a port. */
 export const ADDRESS_LENGTH_MAX = 261
-/** Records in one `sync` or `welcome`: the largest membership with its tombstones. */
+/** Maximum records in one `sync` or `welcome`: the largest membership with its tombstones. */
 export const SYNC_RECORDS_MAX = 65_536
 
 /**
- * Proof that `alive` and `left` were said by their subject. Pure functions of their arguments and a key of the host:
- * no clock, no network. A member without a seal trusts every sender that its host lets through.
+ * Proves that `alive` and `left` updates come from their subject. The methods are pure functions of their arguments
+ * and the runtime's key. A member without a seal trusts every sender that the runtime accepts.
  */
 export interface RecordSeal {
   /** Signs state, id, epoch, incarnation, address and metaHash. */
   sign(update: Update): Uint8Array
-  /** Whether `update.signature` is the subject's. Asked only when the update would change something. */
+  /** Whether `update.signature` is the subject's. Called only if the update would change something. */
   verify(update: Update): boolean
 }

@@ -1,11 +1,11 @@
-// What a member says of itself: that it lives, that an accusation is false, that it leaves.
+// A member's updates about itself: announcing, refuting and leaving.
 
 import { isRunning, type MemberState } from './member-state.ts'
 import type { RecordState, Update } from './messages.ts'
 import { isBeyond, type MemberRecord } from './member-record.ts'
 import { reportConflict } from './transitions.ts'
 
-/** Our own record, signed where there is a seal. */
+/** Returns this member's own update, signed if there is a seal. */
 export function ownUpdate(state: MemberState, recordState: RecordState & ('alive' | 'left')): Update {
   const { id, epoch, incarnation, address, metaHash } = state.self
   const alive = recordState === 'alive'
@@ -20,14 +20,14 @@ export function ownUpdate(state: MemberState, recordState: RecordState & ('alive
   return state.seal === undefined ? update : { ...update, signature: state.seal.sign(update) }
 }
 
-/** Tells everyone of our present life, or that we leave. */
+/** Gossips this member's current incarnation or its graceful leave. */
 export function announceSelf(state: MemberState, recordState: 'alive' | 'left' = 'alive'): void {
   const update = ownUpdate(state, recordState)
   storeSelf(state, update, recordState)
   state.queue.put(update)
 }
 
-/** Puts our own record into the table, where others that ask find it. */
+/** Stores this member's own record in the table, from which syncs serve it. */
 export function storeSelf(state: MemberState, update: Update, status: 'alive' | 'left'): void {
   const { id, epoch, incarnation, address, metaHash } = state.self
   const record: MemberRecord = {
@@ -47,18 +47,16 @@ export function storeSelf(state: MemberState, update: Update, status: 'alive' | 
 }
 
 /**
- * Takes an update about this member from another one. A life is (epoch, incarnation), and only we can begin a later
- * one: that is how a false accusation is refuted. With us at epoch 3, incarnation 5:
- *
- *     update            means                                    we
- *     any, epoch 4      our stored epoch is behind               report a conflict
- *     suspect, epoch 2  an accusation of an earlier start        announce our present life
- *     suspect (3, 4)    an accusation that is refuted already    do nothing
- *     suspect (3, 5)    an accusation of this life               go on as (3, 6)
- *     alive (3, 5)      our own record, passed on                do nothing
- *     alive (3, 7)      another process has our id               report a conflict, go on as (3, 8)
+ * Handles an update about this member. Only the member itself can advance its (epoch, incarnation), which is how it
+ * refutes a false accusation. At epoch 3, incarnation 5:
+ * - any update at epoch 4: the stored epoch is behind. Report a conflict.
+ * - suspect at epoch 2: it concerns an earlier start. Announce the current version.
+ * - suspect (3, 4): already refuted. Ignore it.
+ * - suspect (3, 5): refute it with (3, 6).
+ * - alive (3, 5): this member's own record. Ignore it.
+ * - alive (3, 7): another process has this ID. Report a conflict and continue as (3, 8).
  */
-export function hearOfSelf(state: MemberState, update: Update): void {
+export function applyUpdateAboutSelf(state: MemberState, update: Update): void {
   const { self } = state
   if (self.phase !== 'running') return
   if (isForged(state, update)) return reportConflict(state, self.id, 'forged')
@@ -77,7 +75,7 @@ export function hearOfSelf(state: MemberState, update: Update): void {
 
 function refute(state: MemberState, update: Update): void {
   const { self } = state
-  // Members that check signatures ignore so large a leap, and following it would use up our incarnations.
+  // Members that verify signatures ignore such a large leap, and following it could exhaust the incarnations.
   if (state.seal !== undefined && isBeyond(update, self)) return
   self.incarnation = update.incarnation + 1
   state.awareness.adjust(1)
@@ -85,16 +83,16 @@ function refute(state: MemberState, update: Update): void {
   state.events.push({ type: 'SELF_REFUTED', incarnation: self.incarnation })
 }
 
-/** `alive` and `left` must bear our signature. Accusations come from others and have none. */
+/** `alive` and `left` must have this member's signature. Accusations come from others and are unsigned. */
 function isForged({ seal }: MemberState, update: Update): boolean {
   if (seal === undefined || update.state === 'suspect' || update.state === 'dead') return false
   return update.signature === undefined || !seal.verify(update)
 }
 
-/** Rounds of gossip that a farewell has at most. */
-const FAREWELL_ROUNDS = 10
+/** Maximum gossip rounds for a graceful leave. */
+const LEAVE_ROUNDS = 10
 
-/** Says farewell, for as long as it takes to tell enough members. */
+/** Starts a graceful leave, which lasts until enough members have been notified. */
 export function startLeaving(state: MemberState): void {
   if (!isRunning(state)) return
   const { config, nowMs, schedule, self, table } = state
@@ -103,13 +101,13 @@ export function startLeaving(state: MemberState): void {
   state.probe = undefined
   schedule.joinAtMs = Infinity
   announceSelf(state, 'left')
-  schedule.departAtMs = isAlone ? nowMs : nowMs + FAREWELL_ROUNDS * config.gossipIntervalMs
+  schedule.departAtMs = isAlone ? nowMs : nowMs + LEAVE_ROUNDS * config.gossipIntervalMs
 }
 
-/** Whether the farewell was told as often as news is, or has had its time. */
+/** Completes the leave once its update has reached the retransmit limit or its time has expired. */
 export function departIfDone(state: MemberState): void {
   const { nowMs, queue, schedule, self, table } = state
-  // A member that stood still until its time was over says farewell in the next round, when there are others.
+  // A member that was paused past the deadline still announces its leave in the next round, if others exist.
   const hasTime = nowMs < schedule.departAtMs || (queue.hasUnsent && table.live > 0)
   if (self.phase !== 'leaving' || (queue.has(self.id) && hasTime)) return
   self.phase = 'left'

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { Feistel, ProbeOrder } from './probe-order.ts'
 
-test('the shuffle is a permutation, whatever the size and the tweak', t => {
+test('the shuffle is a permutation for any size and tweak', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 700 }), fc.nat(50), fc.nat(), (size, tweak, seed) => {
@@ -15,7 +15,7 @@ test('the shuffle is a permutation, whatever the size and the tweak', t => {
   )
 })
 
-test('every slot comes once in each pass, and again within 1.25 passes and a little', t => {
+test('every slot occurs once per pass and recurs within about 1.25 passes', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 300 }), fc.nat(), (size, seed) => {
@@ -38,7 +38,7 @@ test('every slot comes once in each pass, and again within 1.25 passes and a lit
   )
 })
 
-test('a slot that appears during a pass still has its turn in it', t => {
+test('a slot that appears during a pass is visited in that pass', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 100 }), fc.nat(), fc.nat(99), (size, seed, when) => {
@@ -54,7 +54,7 @@ test('a slot that appears during a pass still has its turn in it', t => {
   )
 })
 
-test('when a cluster starts, whoever was there first has its turns as often as the last who came', t => {
+test('at cluster startup, early members are probed as often as late ones', t => {
   const probers = Array.from({ length: 100 }, (_, seed) => new ProbeOrder(new SeededRandom(seed)))
   let slots = 1
   for (; slots < 200; slots += 10) {
@@ -73,6 +73,6 @@ test('when a cluster starts, whoever was there first has its turns as often as t
     }
     t.true(Math.max(...now.values()) < 10, 'members do not all turn to the same one at a time')
   }
-  // 25 turns each on average.
+  // 25 probes each on average.
   for (let slot = 0; slot < slots; slot++) t.true((turns.get(slot) ?? 0) > 5, `slot ${slot}`)
 })

@@ -1,18 +1,18 @@
 import type { GossipRandom } from './config.ts'
 
-/** So many newcomers, as a share of the round, are fitted into it; more begin a new one with everybody. */
+/** Newcomers up to this share of a pass are inserted into it. More start a new pass. */
 const NEWCOMERS_MAX = 0.25
-/** Parts of the round within which its order changes from pass to pass. */
+/** Number of parts of a pass. The order is reshuffled only within each part. */
 const PARTS = 4
 
 /**
- * Walks round all slots in a random order that every member draws for itself. The order is kept, and only shuffled
- * anew within each quarter of the round: a member waits for its next probe by the same prober 1.25 passes at most, not
- * nearly two as with a list that is shuffled as a whole, which shortens the tail of detection; and members do not meet
- * in lockstep, as with a list that is never shuffled. A slot that appears during a pass gets a random place in what is
- * left of it. Where many appear, as when a cluster starts, the pass begins anew: fitted in, they would all be walked in
- * the order of their coming, by every member at the same time, and the member that came first would be forgotten
- * meanwhile.
+ * Iterates over all slots in a per-member random order, and reshuffles only within each quarter of a pass. A member
+ * therefore waits at most 1.25 passes for the same prober, instead of nearly two with a full shuffle, which shortens
+ * the detection tail. Probers also avoid the lockstep of a list that is never shuffled.
+ *
+ * A slot that appears during a pass gets a random position in the remainder. If many appear, as at cluster startup,
+ * the pass restarts. Otherwise all members would probe them in arrival order at the same time, and neglect the
+ * earliest members.
  */
 export class ProbeOrder {
   readonly #random: GossipRandom
@@ -28,14 +28,14 @@ export class ProbeOrder {
     this.#random = random
   }
 
-  /** A member took this slot just now. */
+  /** Adds a newly assigned slot to the current pass. */
   insert(slot: number): void {
     if (slot < this.#size) return
     const left = Math.max(1, this.#size - this.#position)
     this.#late.push({ slot, position: this.#position + Math.floor(this.#random.fraction() * left) })
   }
 
-  /** The next slot of the walk among `slots`, which says how far a new pass will reach. */
+  /** Returns the next slot. `slots` is the size of a new pass, if one starts. */
   next(slots: number): number {
     if (this.#late.length > Math.max(1, this.#size * NEWCOMERS_MAX)) this.#begin(slots)
     if (this.#late.length > 0) {
@@ -64,19 +64,19 @@ export class ProbeOrder {
   #slotAt(position: number): number {
     const offset = position % this.#partSize
     const start = position - offset
-    // The last part may be shorter: it keeps its order, and its members their neighbours.
+    // The last part may be shorter, and is not reshuffled.
     const isWhole = start + this.#partSize <= this.#size
     const shuffled = isWhole ? (this.#part?.permute(offset, this.#pass) ?? offset) : offset
     return this.#round?.permute(start + shuffled) ?? position
   }
 }
 
-/** Rounds of the network; four make a permutation look random (Luby and Rackoff, 1988). */
+/** Four Feistel rounds make a permutation pseudorandom (Luby and Rackoff, 1988). */
 const ROUNDS = 4
 
 /**
- * A random permutation of [0, size) that is computed and not stored: a Feistel network with cycle walking (Black and
- * Rogaway, "Ciphers with Arbitrary Finite Domains", 2002). Not a cipher: it only shuffles.
+ * A random permutation of [0, size) that is computed instead of stored: a Feistel network with cycle walking (Black
+ * and Rogaway, "Ciphers with Arbitrary Finite Domains", 2002). It is not cryptographically secure.
  */
 export class Feistel {
   readonly #keys: readonly number[]
@@ -90,9 +90,8 @@ export class Feistel {
   }
 
   /**
-   * Where `position` goes. Encrypts until the result lies in the domain again, at most four times on average.
-   *
-   * @param tweak makes another permutation with the same keys.
+   * Maps `position`. Encrypts until the result is in the domain, which takes at most four iterations on average.
+   * @param tweak selects another permutation with the same keys.
    */
   permute(position: number, tweak = 0): number {
     let value = position

@@ -1,9 +1,10 @@
-// What probing keeps: the open probe, the round-trip time and local health that time it, and pings made for others.
+// Probe state: the open probe, the round-trip time and local health that determine its timeouts, and indirect pings
+// for other members.
 
 import type { MemberAddress, MemberId } from './messages.ts'
 import type { GossipConfig } from './config.ts'
 
-/** The one question that a member has open: does the target of this period live? */
+/** The single open probe, for the target of the current period. */
 export interface Probe {
   readonly seq: number
   readonly targetId: MemberId
@@ -11,21 +12,21 @@ export interface Probe {
   readonly targetIncarnation: number
   readonly address: MemberAddress
   readonly startedAtMs: number
-  /** When helpers and a stream are tried. */
+  /** When to try indirect probes and a stream. */
   escalateAtMs: number
-  /** When silence becomes an accusation. */
+  /** When the probe fails and the target is accused. */
   failAtMs: number
-  /** It does not fail before, whatever is known of it. */
+  /** The probe never fails before this time. */
   heldUntilMs: number
   phase: 'direct' | 'escalated'
-  /** Helpers that were asked, and how many said that they are well but heard nothing. */
+  /** Number of helpers asked, and number of nacks received. */
   helpersAsked: number
   nacks: number
-  /** The stream was refused or answered by someone else: it will not answer any more. */
+  /** The stream was rejected or reached a different member, so it will not succeed. */
   streamFailed: boolean
 }
 
-/** Whether every way was tried and each one said no, so that waiting longer cannot change the outcome. */
+/** Whether every path has failed, so that waiting longer cannot change the outcome. */
 export function isExhausted(probe: Probe): boolean {
   return (
     probe.phase === 'escalated' &&
@@ -35,27 +36,27 @@ export function isExhausted(probe: Probe): boolean {
   )
 }
 
-/** When the probe wants to be looked at again. */
+/** Returns the probe's next deadline. */
 export function probeDueMs(probe: Probe | undefined): number {
   if (probe === undefined) return Infinity
   if (probe.phase === 'direct') return probe.escalateAtMs
   return Math.max(isExhausted(probe) ? probe.escalateAtMs : probe.failAtMs, probe.heldUntilMs)
 }
 
-/** We stood still for `lagMs`: that time is nobody's silence, and until `untilMs` the probe does not fail. */
+/** Extends the probe's deadlines after a local pause of `lagMs`, and keeps it from failing before `untilMs`. */
 export function delayProbe(probe: Probe, lagMs: number, untilMs: number): void {
   probe.escalateAtMs += lagMs
   probe.failAtMs += lagMs
   probe.heldUntilMs = Math.max(probe.heldUntilMs, untilMs)
 }
 
-/** Gains of the smoothed round trip and of its deviation (RFC 6298, section 2). */
+/** Gains for the smoothed round-trip time and its deviation (RFC 6298, section 2). */
 const MEAN_GAIN = 1 / 8
 const DEVIATION_GAIN = 1 / 4
-/** Deviations above the mean that an answer may take. */
+/** Deviations above the mean that a response may take. */
 const DEVIATIONS = 4
 
-/** The smoothed round trip to all members together, and how long to wait for a direct answer. */
+/** Tracks the smoothed round-trip time across all members, and derives the direct probe timeout. */
 export class RoundTrip {
   readonly #config: GossipConfig
   #meanMs: number | undefined
@@ -75,7 +76,7 @@ export class RoundTrip {
     this.#meanMs += MEAN_GAIN * (roundTripMs - this.#meanMs)
   }
 
-  /** Before the first answer it is the longest: a guess must not accuse. */
+  /** Uses the maximum until the first sample, so that a guess cannot cause an accusation. */
   get directTimeoutMs(): number {
     const { directTimeoutMinMs, directTimeoutMaxMs } = this.#config
     if (this.#meanMs === undefined) return directTimeoutMaxMs
@@ -85,14 +86,14 @@ export class RoundTrip {
 }
 
 /**
- * Local health (Lifeguard, arXiv 1707.00788): how much this member distrusts its own view. 0 is well; each point slows
- * its probes down by one more period, so that a member in trouble accuses others less.
+ * Local health awareness (Lifeguard, arXiv 1707.00788). 0 is healthy. Each point lengthens the probe interval by one
+ * period, so that an unhealthy member accuses others less.
  */
 export class Awareness {
   readonly #scoreMax: number
   #score = 0
 
-  /** @param healthMax the largest factor, so the score is at most one less. */
+  /** @param healthMax the largest factor. The maximum score is one less. */
   constructor(healthMax: number) {
     this.#scoreMax = healthMax - 1
   }
@@ -101,48 +102,48 @@ export class Awareness {
     return this.#score
   }
 
-  /** Factor on intervals and timeouts, 1 to `healthMax`. */
+  /** Multiplier for intervals and timeouts, from 1 to `healthMax`. */
   get factor(): number {
     return this.#score + 1
   }
 
-  /** Worse by a positive delta, better by a negative one. */
+  /** A positive delta worsens the score, and a negative one improves it. */
   adjust(delta: number): void {
     this.#score = Math.min(this.#scoreMax, Math.max(0, this.#score + delta))
   }
 
-  /** As bad as can be: after a sleep nothing that we believe is fresh. */
+  /** Sets the worst score. After a suspend, the whole view is stale. */
   worst(): void {
     this.#score = this.#scoreMax
   }
 }
 
-/** Pings on behalf of others that run at once; more requests go unanswered, which costs their senders a nack. */
+/** Maximum concurrent indirect pings. Further requests are ignored, so their senders miss a nack. */
 const HELPER_PINGS_MAX = 256
 
 export interface HelperPing {
   readonly requester: MemberAddress
   readonly requesterSeq: number
   readonly targetId: MemberId
-  /** When the requester is told that we are well and heard nothing. */
+  /** When to send the requester a nack. */
   readonly nackAtMs: number
-  /** A late answer is still worth relaying until then. */
+  /** A late ack is still relayed until this time. */
   readonly expiresAtMs: number
   nacked: boolean
 }
 
-/** What this member asks others on behalf of third ones, by its own sequence number. */
+/** The indirect pings that this member runs for others, by its own sequence number. */
 export class HelperPings {
   readonly #bySeq = new Map<number, HelperPing>()
 
-  /** False when there are too many. */
+  /** Returns false if the limit is reached. */
   add(seq: number, ping: HelperPing): boolean {
     if (this.#bySeq.size >= HELPER_PINGS_MAX) return false
     this.#bySeq.set(seq, ping)
     return true
   }
 
-  /** The ping that this answers, once. */
+  /** Removes and returns the ping with this sequence number. */
   take(seq: number): HelperPing | undefined {
     const ping = this.#bySeq.get(seq)
     this.#bySeq.delete(seq)
@@ -160,7 +161,7 @@ export class HelperPings {
     return nextMs
   }
 
-  /** Those whose requesters are owed a nack; forgets what has expired. */
+  /** Returns the pings that are due a nack, and drops expired ones. */
   due(nowMs: number): HelperPing[] {
     const owed: HelperPing[] = []
     for (const [seq, ping] of this.#bySeq) {

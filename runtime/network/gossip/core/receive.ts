@@ -4,14 +4,14 @@ import { isRunning, type MemberState } from './member-state.ts'
 import { answerJoin, applyWelcome } from './join.ts'
 import type { AckMessage, Message, PingMessage, PingRequestMessage, Sender, Update } from './messages.ts'
 import { escalateProbe, succeedProbe } from './run-probe.ts'
-import { remind, sendDatagram, sendWithNews } from './send.ts'
-import { answerDigest, applySync, noticeView, sendDigest } from './synchronise.ts'
+import { remind, sendDatagram, sendWithUpdates } from './send.ts'
+import { answerDigest, applySync, trackViewMismatch, sendDigest } from './synchronise.ts'
 import { becomeAlive, becomeSuspect, reportConflict } from './transitions.ts'
 
-/** Takes in one message. Nothing here looks at a deadline: only ticks decide that someone is late. */
+/** Handles one message. Deadlines are checked only on ticks, never here. */
 export function receive(state: MemberState, from: Sender, message: Message): void {
-  if (from.id === state.self.id) return hearFrom(state, from, true)
-  if (message.kind !== 'join') hearFrom(state, from, message.kind === 'ping')
+  if (from.id === state.self.id) return observeSender(state, from, true)
+  if (message.kind !== 'join') observeSender(state, from, message.kind === 'ping')
   switch (message.kind) {
     case 'ping':
       return receivePing(state, from, message)
@@ -23,7 +23,7 @@ export function receive(state: MemberState, from: Sender, message: Message): voi
       if (state.probe?.seq === message.seq) state.probe.nacks++
       return
     case 'gossip':
-      return applyNews(state, from, message.updates)
+      return applyPiggybacked(state, from, message.updates)
     case 'digest':
       return answerDigest(state, from, message)
     case 'sync':
@@ -44,10 +44,10 @@ export function receive(state: MemberState, from: Sender, message: Message): voi
 }
 
 function receivePing(state: MemberState, from: Sender, message: PingMessage): void {
-  applyNews(state, from, message.updates)
+  applyPiggybacked(state, from, message.updates)
   noteHeartbeat(state, from, message)
   const { heartbeat } = state.self
-  sendWithNews(state, from.address, from.id, {
+  sendWithUpdates(state, from.address, from.id, {
     kind: 'ack',
     seq: message.seq,
     viewHash: state.table.viewHash,
@@ -58,8 +58,8 @@ function receivePing(state: MemberState, from: Sender, message: PingMessage): vo
 }
 
 function receiveAck(state: MemberState, from: Sender, message: AckMessage): void {
-  applyNews(state, from, message.updates)
-  noticeView(state, from, message)
+  applyPiggybacked(state, from, message.updates)
+  trackViewMismatch(state, from, message)
   const { probe } = state
   if (probe?.seq === message.seq) {
     receiveProbeAck(state, from, message)
@@ -84,7 +84,7 @@ function receiveProbeAck(state: MemberState, from: Sender, message: AckMessage):
   const answeredId = message.subject?.id ?? from.id
   if (answeredId !== probe.targetId) {
     if (message.subject !== undefined) return
-    // Another lives at its address: waiting there for the target is no use.
+    // Another member has the target's address, so waiting for a direct ack is pointless.
     reportConflict(state, probe.targetId, 'address-reused', probe.address)
     escalateProbe(state, probe)
     return
@@ -94,9 +94,9 @@ function receiveProbeAck(state: MemberState, from: Sender, message: AckMessage):
   succeedProbe(state, probe, direct ? 'directly' : 'through-helper')
 }
 
-/** Pings for a member in need, at the address that we ourselves know: nobody makes us speak to strangers. */
+/** Pings the target at the locally known address, so that a requester cannot direct traffic to arbitrary hosts. */
 function receivePingRequest(state: MemberState, from: Sender, message: PingRequestMessage): void {
-  applyNews(state, from, message.updates)
+  applyPiggybacked(state, from, message.updates)
   const target = state.table.get(message.targetId)
   if (!isRunning(state) || target === undefined || !isLive(target)) return
   const { nowMs, roundTrip, config } = state
@@ -110,7 +110,7 @@ function receivePingRequest(state: MemberState, from: Sender, message: PingReque
     nacked: false,
   })
   if (!accepted) return
-  sendWithNews(state, target.address, target.id, {
+  sendWithUpdates(state, target.address, target.id, {
     kind: 'ping',
     seq,
     localHealth: state.awareness.score,
@@ -118,7 +118,7 @@ function receivePingRequest(state: MemberState, from: Sender, message: PingReque
   })
 }
 
-function applyNews(state: MemberState, from: Sender, updates: readonly Update[]): void {
+function applyPiggybacked(state: MemberState, from: Sender, updates: readonly Update[]): void {
   for (const update of updates) {
     const own = update.id === from.id && (update.state === 'alive' || update.state === 'left')
     applyUpdate(state, update, own ? 'subject' : 'news')
@@ -143,12 +143,11 @@ function noteHeartbeat(
 }
 
 /**
- * Takes a message as first-hand proof that its sender lives, in the life it says. It does not clear a suspicion of
- * that same life, because others hold it too: the sender is told instead, and objects to all at once.
- *
- * @param answered whether an answer follows anyway that will tell the sender what we hold against it.
+ * Treats a message as first-hand proof that its sender is alive at the stated version. It does not clear a suspicion
+ * of that version, because other members share it. The sender is notified instead, and refutes it for all of them.
+ * @param answered whether a response follows that already carries the accusation.
  */
-function hearFrom(state: MemberState, from: Sender, answered: boolean): void {
+function observeSender(state: MemberState, from: Sender, answered: boolean): void {
   if (from.id === state.self.id) {
     if (from.address !== state.self.address || from.epoch !== state.self.epoch)
       reportConflict(state, from.id, 'own-id-in-use', from.address)
@@ -158,7 +157,7 @@ function hearFrom(state: MemberState, from: Sender, answered: boolean): void {
   if (stored !== undefined && endsEpoch(stored, from)) return
   const later = stored === undefined ? 1 : compareLives(from, stored)
   if (stored !== undefined && (later < 0 || (later === 0 && stored.status === 'dead'))) {
-    // It does not know that it was replaced or called dead.
+    // The sender does not know that it was superseded or declared dead.
     if (!answered) remind(state, from.id, from.address)
     return
   }
@@ -166,12 +165,12 @@ function hearFrom(state: MemberState, from: Sender, answered: boolean): void {
     if (from.address !== stored.address) reportConflict(state, from.id, 'address-differs', from.address)
     if (stored.status !== 'suspect') return
     const suspicion = state.suspicions.get(from.id)
-    if (suspicion !== undefined) suspicion.heardAtMs = state.nowMs
+    if (suspicion !== undefined) suspicion.lastSeenAtMs = state.nowMs
     if (!answered) remind(state, from.id, from.address)
     return
   }
   if (stored?.joined === true && state.seal !== undefined && isBeyond(from, stored))
-    return askForProof(state, from)
+    return requestSignedRecord(state, from)
   const { id, epoch, incarnation } = from
   const keepsAddress = stored !== undefined && stored.epoch === epoch && stored.address !== ''
   const address = keepsAddress ? stored.address : from.address
@@ -185,10 +184,10 @@ function hearFrom(state: MemberState, from: Sender, answered: boolean): void {
 }
 
 /**
- * A packet says that its sender lives in a later epoch. Members have the group key and could forge that; the record
- * that the sender has signed is on its way, and a comparison of views brings it where it was lost.
+ * Any holder of the group key could forge a packet that claims a later epoch. The sender's signed record should be in
+ * flight, and a view comparison recovers it if it was lost.
  */
-function askForProof(state: MemberState, { id, address }: Sender): void {
+function requestSignedRecord(state: MemberState, { id, address }: Sender): void {
   if (state.notices.mayRepeat(`prove/${id}`, state.nowMs, state.config.probeIntervalMs))
     sendDigest(state, address)
 }

@@ -1,11 +1,11 @@
 import { compareLives, isLive, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { MemberId } from './messages.ts'
-import { pickMembers, sendDatagram, sendWithNews } from './send.ts'
+import { pickMembers, sendDatagram, sendWithUpdates } from './send.ts'
 import { isExhausted, type Probe } from './probe.ts'
 import { becomeSuspect, confirmSuspect } from './transitions.ts'
 
-/** Begins the probe of this period, unless the one before is still open. */
+/** Starts this period's probe, unless the previous one is still open. */
 export function startProbe(state: MemberState): void {
   const { awareness, config, nowMs, roundTrip, schedule, self } = state
   const periodMs = config.probeIntervalMs * awareness.factor
@@ -31,7 +31,7 @@ export function startProbe(state: MemberState): void {
     nacks: 0,
     streamFailed: false,
   }
-  sendWithNews(state, address, targetId, {
+  sendWithUpdates(state, address, targetId, {
     kind: 'ping',
     seq: state.probe.seq,
     localHealth: awareness.score,
@@ -40,12 +40,12 @@ export function startProbe(state: MemberState): void {
   })
 }
 
-/** No direct answer: asks helpers, and tries a stream, both at once. */
+/** After a direct timeout, starts indirect probes and a stream probe in parallel. */
 export function escalateProbe(state: MemberState, probe: Probe): void {
   if (probe.phase === 'escalated') return
   probe.phase = 'escalated'
   const { config, nowMs, roundTrip, awareness } = state
-  // Called late, the helpers still get the time that they need.
+  // Give the helpers enough time, even if the escalation is late.
   const helpMs = 2 * roundTrip.directTimeoutMs * awareness.factor
   probe.failAtMs = Math.max(probe.failAtMs, nowMs + Math.min(helpMs, config.probeIntervalMs / 2))
   const helpers = pickMembers(
@@ -55,7 +55,7 @@ export function escalateProbe(state: MemberState, probe: Probe): void {
   )
   probe.helpersAsked = helpers.length
   for (const helper of helpers) {
-    sendWithNews(state, helper.address, helper.id, {
+    sendWithUpdates(state, helper.address, helper.id, {
       kind: 'ping-request',
       seq: probe.seq,
       targetId: probe.targetId,
@@ -79,7 +79,7 @@ export function succeedProbe(
   state.probe = undefined
   const roundTripMs = state.nowMs - probe.startedAtMs
   if (reached === 'directly') state.roundTrip.sample(roundTripMs)
-  // A stream alone says that datagrams are lost: no reason to feel better.
+  // Success only by stream means that datagrams are being lost, so local health does not improve.
   if (reached !== 'by-stream') state.awareness.adjust(-1)
   const id = probe.targetId
   state.events.push({
@@ -90,7 +90,7 @@ export function succeedProbe(
   })
 }
 
-/** No way to the member had an answer. Where helpers did not answer either, the fault may be on our side. */
+/** Fails a probe that got no response on any path. Missing nacks indicate that the fault may be local. */
 function failProbe(state: MemberState, probe: Probe): void {
   state.probe = undefined
   state.awareness.adjust(probe.helpersAsked > 0 ? Math.max(0, probe.helpersAsked - probe.nacks) : 1)
@@ -99,13 +99,13 @@ function failProbe(state: MemberState, probe: Probe): void {
   const record = state.table.get(probe.targetId)
   if (record === undefined || !isLive(record)) return
   const probed = { epoch: probe.targetEpoch, incarnation: probe.targetIncarnation }
-  // It has begun a later life since: the silence was about another one.
+  // The target has advanced its version since the probe started.
   if (compareLives(record, probed) !== 0) return
   if (record.status === 'alive') becomeSuspect(state, record, probed, [state.self.id])
   else confirmSuspect(state, record, [state.self.id])
 }
 
-/** What the clock asks of the open probe. */
+/** Escalates or fails the open probe when its deadline has passed. */
 export function superviseProbe(state: MemberState): void {
   const { probe, nowMs } = state
   if (probe === undefined) return
@@ -116,9 +116,9 @@ export function superviseProbe(state: MemberState): void {
   }
 }
 
-/** Asks a member whether it lives, outside of the round: of a candidate, or of one believed dead. */
+/** Pings a candidate or a dead member outside the probe cycle. */
 export function pingOnce(state: MemberState, record: MemberRecord): void {
-  sendWithNews(state, record.address, record.id, {
+  sendWithUpdates(state, record.address, record.id, {
     kind: 'ping',
     seq: state.nextSeq++,
     localHealth: state.awareness.score,
@@ -126,7 +126,7 @@ export function pingOnce(state: MemberState, record: MemberRecord): void {
   })
 }
 
-/** Asks an address, whichever member is there. */
+/** Pings an address, whichever member has it. */
 function pingAddress(state: MemberState, to: string): void {
   const { score: localHealth } = state.awareness
   sendDatagram(state, to, { kind: 'ping', seq: state.nextSeq++, localHealth, updates: [] })
@@ -136,7 +136,7 @@ function nextTarget(state: MemberState): MemberRecord | undefined {
   const wanted = takeWanted(state)
   if (wanted !== undefined) return wanted
   const { table, order, self } = state
-  // Two passes: the rest of this one may hold only ourselves and the dead.
+  // Allow two passes, because the rest of this one may contain only this member and dead ones.
   for (let tried = 0; tried < 2 * table.slots + 1; tried++) {
     const record = table.at(order.next(table.slots))
     if (record !== undefined && record.id !== self.id && isLive(record)) return record
@@ -144,7 +144,7 @@ function nextTarget(state: MemberState): MemberRecord | undefined {
   return undefined
 }
 
-/** A suspect that we were called to confirm, if it still is one. */
+/** Returns the suspect that this member was chosen to confirm, if it is still a suspect. */
 function takeWanted(state: MemberState): MemberRecord | undefined {
   const id: MemberId | undefined = state.probeNext
   state.probeNext = undefined
@@ -152,13 +152,12 @@ function takeWanted(state: MemberState): MemberRecord | undefined {
   return record?.status === 'suspect' ? record : undefined
 }
 
-/** Members that try, of all together, in one interval. */
+/** Expected number of members in the cluster that attempt healing per interval. */
 const HEALERS = 3
 
 /**
- * Looks for members that a partition took away: now and then someone asks one that is believed dead, or a seed that
- * no living member answers for. A member that answers hears what is said of it, begins a later life, and views are
- * compared.
+ * Heals partitions by occasionally pinging a dead member, or a seed address that no live member has. A member that
+ * responds learns of the accusation and refutes it, and the views are then compared.
  */
 export function heal(state: MemberState): void {
   const { config, nowMs, random, schedule, seeds, self, table } = state

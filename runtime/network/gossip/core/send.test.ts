@@ -10,7 +10,7 @@ function recordOf(id: string, status: MemberRecord['status']): MemberRecord {
   return { id, status, ...common }
 }
 
-/** Members `m0` and on, the first of which picks, with a chance that says these fractions over and over. */
+/** Creates members `m0`, `m1`, … with `m0` as the picker, and a random source that cycles through `fractions`. */
 function stateOf(
   statuses: readonly MemberRecord['status'][],
   fractions: readonly number[],
@@ -24,7 +24,7 @@ function stateOf(
 
 const isAlive = ({ status }: MemberRecord): boolean => status === 'alive'
 
-test('a member that is never drawn by chance is picked all the same', t => {
+test('picks a member that the random draws never hit', t => {
   const state = stateOf(['alive', 'alive', 'dead', 'alive', 'left', 'alive'], [0.2])
   t.deepEqual(
     pickMembers(state, 3, isAlive)
@@ -34,7 +34,7 @@ test('a member that is never drawn by chance is picked all the same', t => {
   )
 })
 
-test('as many different ones as there are, up to the count, and never oneself or who is not wanted', t => {
+test('picks distinct eligible members up to the count, and never itself', t => {
   const status = fc.constantFrom('alive' as const, 'dead' as const, 'left' as const)
   const fraction = fc.double({ min: 0, max: 0.999, noNaN: true })
   const shape = [

@@ -15,10 +15,10 @@ import { isLive, type MemberRecord, toUpdate } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import { retransmitLimit } from './config.ts'
 
-/** Messages with room for news. */
+/** Messages that can piggyback updates. */
 type Carrier = PingMessage | AckMessage | PingRequestMessage | GossipMessage
 
-/** Bytes that the head of the list may grow by when it is filled. */
+/** The maximum growth of the list header as updates are added. */
 const LIST_HEAD_GROWTH_BYTES = 2
 
 export function sendDatagram(state: MemberState, to: MemberAddress, message: Message): void {
@@ -26,10 +26,10 @@ export function sendDatagram(state: MemberState, to: MemberAddress, message: Mes
 }
 
 /**
- * Sends a message to a member and fills it with news. What is said of the receiver itself goes first (Lifeguard's
- * buddy system): a suspect hears of it from every member that speaks with it.
+ * Sends a message with piggybacked updates. An accusation of the receiver goes first (Lifeguard's buddy system), so a
+ * suspect learns of it from every member that contacts it.
  */
-export function sendWithNews(
+export function sendWithUpdates(
   state: MemberState,
   to: MemberAddress,
   receiverId: MemberId | undefined,
@@ -37,12 +37,12 @@ export function sendWithNews(
 ): void {
   const accusation = receiverId === undefined ? undefined : accusationOf(state, receiverId)
   const pinned = accusation === undefined ? carrier.updates : [...carrier.updates, accusation]
-  const news = takeNews(state, { ...carrier, updates: pinned }, accusation?.id)
-  sendDatagram(state, to, { ...carrier, updates: news.length === 0 ? pinned : [...pinned, ...news] })
+  const queued = takeUpdates(state, { ...carrier, updates: pinned }, accusation?.id)
+  sendDatagram(state, to, { ...carrier, updates: queued.length === 0 ? pinned : [...pinned, ...queued] })
 }
 
-/** News that still fits into the message. */
-function takeNews(state: MemberState, carrier: Carrier, except: MemberId | undefined): readonly Update[] {
+/** Returns the queued updates that fit in the message. */
+function takeUpdates(state: MemberState, carrier: Carrier, except: MemberId | undefined): readonly Update[] {
   if (state.queue.size === 0) return []
   const reservedBytes = DATAGRAM_SPARE_BYTES + LIST_HEAD_GROWTH_BYTES
   const roomBytes = DATAGRAM_BYTES_MAX - reservedBytes - messageSizeBytes(carrier)
@@ -51,13 +51,13 @@ function takeNews(state: MemberState, carrier: Carrier, except: MemberId | undef
   })
 }
 
-/** What we would hold against a member, if anything. */
+/** Returns the current accusation against a member, if any. */
 function accusationOf(state: MemberState, id: MemberId): Update | undefined {
   const record = state.table.get(id)
   return record === undefined || record.status === 'alive' ? undefined : toUpdate(record)
 }
 
-/** Tells a member what we hold about it, so that it can object; at most once in a period. */
+/** Sends a member its own record so that it can refute it, at most once per period. */
 export function remind(state: MemberState, id: MemberId, to: MemberAddress): void {
   const record = state.table.get(id)
   const update = record === undefined ? undefined : toUpdate(record)
@@ -66,34 +66,36 @@ export function remind(state: MemberState, id: MemberId, to: MemberAddress): voi
   sendDatagram(state, to, { kind: 'gossip', updates: [update] })
 }
 
-/** Bytes for updates in a datagram that carries nothing else, with the longest head of a list. */
-const NEWS_ROOM_BYTES =
+/** Space for updates in an otherwise empty datagram, assuming the longest list header. */
+const UPDATE_BYTES_MAX =
   DATAGRAM_BYTES_MAX - DATAGRAM_SPARE_BYTES - messageSizeBytes({ kind: 'gossip', updates: [] }) - 2
 
 /**
- * Tells a few members at random what is still to be told.
- *
- * @param unsentOnly is the early round: what was never sent, once, out of the same budget.
+ * Sends queued updates to a few random members.
+ * @param unsentOnly selects the early round, which sends only unsent updates and uses the same retransmit budget.
  */
 export function gossipRound(state: MemberState, unsentOnly: boolean): void {
   const { config, log, queue, table } = state
   if (queue.size === 0 && !log.hasWaiting) return
   const limit = retransmitLimit(config, table.live)
-  const receivers = pickMembers(state, config.fanout, record => hears(state, record))
+  const receivers = pickMembers(state, config.fanout, record => receivesGossip(state, record))
   if (unsentOnly) return forward(state, receivers, limit)
   for (const { address } of receivers) {
-    const updates = queue.take(NEWS_ROOM_BYTES, limit)
+    const updates = queue.take(UPDATE_BYTES_MAX, limit)
     if (updates.length > 0) sendDatagram(state, address, { kind: 'gossip', updates })
     const event = log.take(limit)
     if (event !== undefined) sendDatagram(state, address, event)
   }
 }
 
-/** All receivers of an early round hear the same: what is sent to the first is no longer unsent for the second. */
+/**
+ * Sends the same updates to all receivers of an early round. After the first send, they would no longer count as
+ * unsent.
+ */
 function forward(state: MemberState, receivers: readonly MemberRecord[], limit: number): void {
   const [first, ...others] = receivers
   if (first === undefined) return
-  const updates = state.queue.take(NEWS_ROOM_BYTES, limit, { unsentOnly: true })
+  const updates = state.queue.take(UPDATE_BYTES_MAX, limit, { unsentOnly: true })
   if (updates.length === 0) return
   sendDatagram(state, first.address, { kind: 'gossip', updates })
   for (const { address } of others) {
@@ -102,20 +104,18 @@ function forward(state: MemberState, receivers: readonly MemberRecord[], limit: 
   }
 }
 
-/** The living, and for a while the dead: a member that was wrongly called dead can object only if it hears of that. */
-function hears({ config, nowMs }: MemberState, record: MemberRecord): boolean {
+/** Live members receive gossip, and dead ones do for a while, so that a member wrongly declared dead can refute it. */
+function receivesGossip({ config, nowMs }: MemberState, record: MemberRecord): boolean {
   if (isLive(record)) return true
   return record.status === 'dead' && nowMs - record.sinceMs < config.gossipToDeadMs
 }
 
-/**
- * Random draws for each member that is wanted, before all members are looked at. Where many are suitable, few draws are
- * enough.
- */
+/** Random draws per requested member before falling back to a full scan. A few suffice if many members qualify. */
 const DRAWS_PER_MEMBER = 16
 
 /**
- * `count` different members at random for which `isWanted` holds, never ourselves; fewer only when there are no more.
+ * Picks `count` distinct random members that satisfy `isWanted`, excluding this one. Returns fewer only if no more
+ * exist.
  */
 export function pickMembers(
   state: Pick<MemberState, 'table' | 'random' | 'self'>,
@@ -135,7 +135,7 @@ export function pickMembers(
     if (mayBePicked(record)) picked.push(record)
   }
   if (picked.length === count) return picked
-  // Members that chance did not draw are taken too: each helper less makes an accusation less believable.
+  // Fall back to a full scan, because each missing helper makes an accusation less reliable.
   const left = [...table.records()].filter(mayBePicked)
   while (picked.length < count && left.length > 0) {
     const [record] = left.splice(Math.floor(random.fraction() * left.length), 1)

@@ -1,69 +1,74 @@
-// One step of a member: the inputs that a host gives it, and the outputs and events that it answers with.
+// The inputs of one member step, and its outputs and events.
 
 import type { MemberAddress, MemberId, Message, Sender } from './messages.ts'
 
-/** `nowMs` is monotonic time of the host, any start; it never goes back, and the wall clock has no part in it. */
+/**
+ * `nowMs` is the runtime's monotonic time, with any origin. It never decreases and is independent of the wall clock.
+ */
 interface Timed {
   readonly nowMs: number
 }
 
-/** What a member is told by its host. */
+/** An input from the runtime. */
 export type Input =
   | (Timed & {
-      /** A message whose sender the host has authenticated. */
+      /** A message whose sender the runtime has authenticated. */
       readonly kind: 'message'
       readonly from: Sender
       readonly message: Message
     })
   | (Timed & {
       /**
-       * Time has passed. Given at `nextWakeMs` or later, and only after every datagram that had arrived was given as a
-       * message: nothing is decided by a deadline while an answer lies unread.
+       * Pass it at or after `nextWakeMs`, and only after passing every received datagram as a message. No deadline may
+       * expire while a response is unread.
        */
       readonly kind: 'tick'
-      /** How late the host's event loop ran since the tick before; 0 when it ran in time. */
+      /** The event loop lag since the previous tick, or 0. */
       readonly loopLagMs: number
     })
   | (Timed & {
-      /** What came of a `stream-probe`; may be left out when nothing came of it in its time. */
+      /** The result of a `stream-probe`. It may be omitted after a timeout. */
       readonly kind: 'stream-probed'
       readonly seq: number
-      /** The member that answered, authenticated; absent when nobody did. */
+      /** The authenticated responder. Absent if there was none. */
       readonly answeredBy?: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
     })
   | (Timed & {
-      /** The operating system refused to send there. */
+      /** The operating system rejected a send to this address. */
       readonly kind: 'send-failed'
       readonly to: MemberAddress
     })
   | (Timed & {
-      /** The machine slept: wall and monotonic time drifted apart. */
+      /** The machine was suspended, as detected by drift between wall and monotonic time. */
       readonly kind: 'suspended'
     })
   | (Timed & {
-      /** Asks the seeds to let it in; repeated until one of them answers. */
+      /** Joins through the seeds, and retries until one responds. */
       readonly kind: 'join'
       readonly seeds: readonly MemberAddress[]
     })
   | (Timed & {
-      /** Says farewell: others will call it left, not dead. */
+      /** Starts a graceful leave, so that others mark the member `left` instead of `dead`. */
       readonly kind: 'leave'
     })
   | (Timed & {
-      /** What is new about this member. Another address or metadata makes a new incarnation; a heartbeat does not. */
+      /**
+       * Updates this member's description. A new address or metadata increments the incarnation, but a heartbeat does
+       * not.
+       */
       readonly kind: 'describe'
       readonly address?: MemberAddress
       readonly metaHash?: string
       readonly heartbeat?: Uint8Array
     })
   | (Timed & {
-      /** Tells everyone a small fact of the application. */
+      /** Broadcasts a small application event. */
       readonly kind: 'broadcast'
       readonly name: string
       readonly payload: Uint8Array
     })
 
-/** What the host is to do, in this order. Nothing of it must succeed. */
+/** An action for the runtime to perform, in order. Any of them may fail. */
 export type Output =
   | {
       readonly kind: 'datagram'
@@ -71,13 +76,13 @@ export type Output =
       readonly message: Message
     }
   | {
-      /** A message that may outgrow a datagram. */
+      /** A message that may not fit in a datagram. */
       readonly kind: 'stream'
       readonly to: MemberAddress
       readonly message: Message
     }
   | {
-      /** Connect, ask which member is there, and give `stream-probed` with the same `seq`, within `timeoutMs`. */
+      /** Connect, identify the member, and pass `stream-probed` with the same `seq` within `timeoutMs`. */
       readonly kind: 'stream-probe'
       readonly to: MemberAddress
       readonly seq: number
@@ -85,15 +90,14 @@ export type Output =
       readonly timeoutMs: number
     }
 
-/** What came of one input. */
 export interface StepResult {
   readonly outputs: readonly Output[]
   readonly events: readonly MemberEvent[]
-  /** When the next tick is due, not before the time of this input; `Infinity` after the member has left. */
+  /** When the next tick is due, never before this input's time. `Infinity` after the member has left. */
   readonly nextWakeMs: number
 }
 
-/** What is known of a member when something happens to it. */
+/** The description of a member in an event. */
 export interface MemberView {
   readonly id: MemberId
   readonly epoch: number
@@ -103,28 +107,28 @@ export interface MemberView {
 }
 
 export type ConflictReason =
-  /** Someone else runs under our own id. */
+  /** Another process uses this member's ID. */
   | 'own-id-in-use'
-  /** Others know a later boot of ours than this one: the epoch was not persisted, or the disk was restored. */
+  /** Others know a later epoch of this member. The epoch was not persisted, or the disk was restored. */
   | 'own-epoch-behind'
-  /** A member speaks from an address that is not the one it announced. */
+  /** A member sends from an address other than its announced one. */
   | 'address-differs'
-  /** Another member answers at the address of the one that was asked. */
+  /** A different member responds at the probed address. */
   | 'address-reused'
-  /** A record does not carry the signature of its subject. */
+  /** A record lacks its subject's valid signature. */
   | 'forged'
 
-/** What happened, as this member sees it. Only `MEMBER_JOINED` brings a member into being. */
+/** An event, as this member observes it. Only `MEMBER_JOINED` introduces a member. */
 export type MemberEvent =
   | { readonly type: 'MEMBER_JOINED'; readonly member: MemberView }
-  /** A suspect refuted, or a dead or left member is back. */
+  /** A suspect refuted the suspicion, or a dead or left member returned. */
   | { readonly type: 'MEMBER_ALIVE'; readonly member: MemberView }
   | { readonly type: 'MEMBER_SUSPECT'; readonly member: MemberView; readonly accusers: readonly MemberId[] }
   | { readonly type: 'MEMBER_DEAD'; readonly member: MemberView; readonly accusers: readonly MemberId[] }
   | { readonly type: 'MEMBER_LEFT'; readonly member: MemberView }
-  /** Epoch, address or metadata of a living member changed. */
+  /** The epoch, address or metadata of a live member changed. */
   | { readonly type: 'MEMBER_UPDATED'; readonly member: MemberView }
-  /** The tombstone was cleared away: the member is forgotten. */
+  /** The member's tombstone was removed. */
   | { readonly type: 'MEMBER_REAPED'; readonly id: MemberId }
   | {
       readonly type: 'MEMBER_CONFLICT'
@@ -132,7 +136,7 @@ export type MemberEvent =
       readonly reason: ConflictReason
       readonly address?: MemberAddress
     }
-  /** Statistics that came with a ping or an ack; the round trip where it was measured. */
+  /** Statistics from a ping or ack, with the round-trip time if it was measured. */
   | {
       readonly type: 'HEARTBEAT_RECEIVED'
       readonly id: MemberId
@@ -147,18 +151,18 @@ export type MemberEvent =
       readonly name: string
       readonly payload: Uint8Array
     }
-  /** A probe ended; `reached` says how, absent when it failed. */
+  /** A probe ended. `reached` is the successful path, and is absent after a failure. */
   | {
       readonly type: 'PROBE_ENDED'
       readonly id: MemberId
       readonly reached?: 'directly' | 'through-helper' | 'by-stream'
       readonly roundTripMs?: number
     }
-  /** A seed let us in. */
+  /** A seed accepted the join. */
   | { readonly type: 'SELF_WELCOMED'; readonly by: MemberId }
-  /** Others accused us; we objected with this incarnation. */
+  /** This member refuted an accusation with this incarnation. */
   | { readonly type: 'SELF_REFUTED'; readonly incarnation: number }
-  /** We stood still and gave nobody the blame. */
+  /** This member was paused and suppressed accusations. */
   | { readonly type: 'SELF_STALLED'; readonly lagMs: number }
-  /** The farewell is out; the host may close. */
+  /** The graceful leave has been gossiped, so the runtime may close. */
   | { readonly type: 'SELF_LEFT' }

@@ -4,7 +4,7 @@ import { Suspicion } from './suspicion.ts'
 
 const options = { startedAtMs: 1_000, minMs: 3_000, maxMs: 18_000, confirmationsWanted: 2 }
 
-test('each accuser counts once and brings the deadline down on the curve', t => {
+test('each accuser counts once and shortens the deadline logarithmically', t => {
   const suspicion = new Suspicion(options)
   t.true(suspicion.accuse('a'))
   t.is(suspicion.deadlineMs, 19_000)
@@ -17,13 +17,13 @@ test('each accuser counts once and brings the deadline down on the curve', t => 
   t.false(suspicion.accuse('d'))
 })
 
-test('where nobody can confirm it is short from the start', t => {
+test('the timeout starts at the minimum if no member can confirm', t => {
   const suspicion = new Suspicion({ ...options, confirmationsWanted: 0 })
   suspicion.accuse('a')
   t.is(suspicion.timeoutMs, 3_000)
 })
 
-test('time that we stood still does not count, but only from its start on', t => {
+test('a local pause extends the deadline, but only by the part after the suspicion started', t => {
   const suspicion = new Suspicion(options)
   suspicion.accuse('a')
   suspicion.shift(500, 3_000)
@@ -34,7 +34,7 @@ test('time that we stood still does not count, but only from its start on', t =>
   t.is(young.deadlineMs, 2_900 + 18_000 + 100)
 })
 
-test('it is never shorter than the shortest nor longer than the longest, in any order of accusers', t => {
+test('the timeout stays between the minimum and maximum for any order of accusers', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e')), fc.nat(4), (accusers, wanted) => {

@@ -5,22 +5,22 @@ export interface SuspicionOptions {
   readonly startedAtMs: number
   readonly minMs: number
   readonly maxMs: number
-  /** Accusers beside the first that bring the timeout down to `minMs`; 0 means at once. */
+  /** Additional accusers that reduce the timeout to `minMs`. With 0, it starts there. */
   readonly confirmationsWanted: number
 }
 
 /**
- * One suspicion of one incarnation of one member. It begins long, and each further accuser, once each, shortens it on
- * a logarithmic curve (Lifeguard's LHA-Suspicion): max(min, max - (max - min) · ln(C + 1) / ln(K + 1)).
+ * A suspicion of one incarnation of one member. The timeout starts long, and each distinct additional accuser shortens
+ * it logarithmically (Lifeguard's LHA-Suspicion): max(min, max - (max - min) · ln(C + 1) / ln(K + 1)).
  */
 export class Suspicion {
   readonly #options: SuspicionOptions
   readonly #accusers = new Set<MemberId>()
   #shiftMs = 0
   #startedAtMs: number
-  /** When the suspect itself was last heard, since the suspicion began. */
-  heardAtMs: number | undefined
-  /** It was heard and began anew: that much grace there is once. */
+  /** When the last message from the suspect arrived during this suspicion. */
+  lastSeenAtMs: number | undefined
+  /** Whether the suspicion has used its single restart for a message from the suspect. */
   graced = false
 
   constructor(options: SuspicionOptions) {
@@ -28,7 +28,7 @@ export class Suspicion {
     this.#startedAtMs = options.startedAtMs
   }
 
-  /** Whether the accuser is news that others should hear: a first or a still wanted one. */
+  /** Adds an accuser. Returns true if it is new and still needed, so that it should be gossiped. */
   accuse(accuser: MemberId): boolean {
     if (this.#accusers.has(accuser) || this.#accusers.size > this.#options.confirmationsWanted) return false
     this.#accusers.add(accuser)
@@ -51,20 +51,20 @@ export class Suspicion {
     return this.#startedAtMs
   }
 
-  /** Adds time in which this member stood still: it could not hear the suspect, so that time does not count. */
+  /** Extends the deadline by a local pause, during which this member could not receive from the suspect. */
   shift(lagMs: number, nowMs: number): void {
     this.#shiftMs += Math.max(0, Math.min(lagMs, nowMs - this.#startedAtMs))
   }
 
-  /** Begins anew: after a sleep, or when the suspect was heard but has not objected yet. */
+  /** Restarts the timeout, after a suspend or if the suspect sent a message but has not refuted yet. */
   restart(nowMs: number): void {
     this.#startedAtMs = nowMs
     this.#shiftMs = 0
-    this.heardAtMs = undefined
+    this.lastSeenAtMs = undefined
   }
 }
 
-/** The suspicions of one member about others, and when the first of them runs out. */
+/** A member's suspicions of others, and their earliest deadline. */
 export class Suspicions {
   readonly #byId = new Map<MemberId, Suspicion>()
   #nextMs = Infinity
@@ -83,7 +83,7 @@ export class Suspicions {
     if (this.#byId.delete(id)) this.touch()
   }
 
-  /** A deadline may have moved. */
+  /** Invalidates the cached earliest deadline. */
   touch(): void {
     this.#stale = true
   }
@@ -97,7 +97,7 @@ export class Suspicions {
     return this.#nextMs
   }
 
-  /** Those that have run out. */
+  /** Returns the expired suspicions. */
   due(nowMs: number): (readonly [MemberId, Suspicion])[] {
     return this.nextMs > nowMs ? [] : [...this.#byId].filter(([, { deadlineMs }]) => deadlineMs <= nowMs)
   }
@@ -113,13 +113,14 @@ export class Suspicions {
   }
 }
 
-/** Accusations that wait for their subject, at most; the oldest make room. */
+/** Maximum held accusations. The oldest is evicted. */
 const EARLY_ACCUSATIONS_MAX = 1_024
 
 /**
- * Accusations of lives that their subjects have not begun, as far as we know. Accusations are not signed: were they
- * believed, one member could bury another in a life that it will never reach, where it cannot object. So they wait
- * until the subject itself speaks of that life, which those do that were overtaken by what is said of them.
+ * Holds accusations of versions that their subjects are not known to have reached. Accusations are unsigned, so
+ * accepting them would let one member declare another dead at a version that it never reaches and cannot refute. A
+ * held accusation applies once the subject announces that version, as happens when the accusation merely arrived
+ * first.
  */
 export class EarlyAccusations {
   readonly #bySubject = new Map<MemberId, Update>()
@@ -140,7 +141,9 @@ export class EarlyAccusations {
       this.#bySubject.delete(eldest.value)
   }
 
-  /** What is held against the life that the subject has now begun; what is about a former one is forgotten. */
+  /**
+   * Returns the held accusation for the version that the subject has now reached. Discards one for an earlier version.
+   */
   take(id: MemberId, life: Life): Update | undefined {
     const held = this.#bySubject.get(id)
     if (held === undefined || held.epoch > life.epoch) return undefined
@@ -150,8 +153,8 @@ export class EarlyAccusations {
 }
 
 /**
- * The union, sorted, cut to the lowest `ACCUSERS_MAX`. Sorting first makes the cut independent of the order in which
- * accusations arrive, so that members that heard the same hold the same.
+ * Returns the sorted union, truncated to the lowest `ACCUSERS_MAX`. Sorting first makes the result independent of
+ * arrival order, so that members converge.
  */
 export function mergeAccusers(a: readonly MemberId[], b: readonly MemberId[]): readonly MemberId[] {
   if (b.every(id => a.includes(id)) && a.length <= ACCUSERS_MAX) return a

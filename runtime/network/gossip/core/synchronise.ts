@@ -13,19 +13,19 @@ import { bucketOf, isLive } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import { pickMembers, sendDatagram } from './send.ts'
 import { digestIntervalMs } from './config.ts'
-import { newsOf } from './transitions.ts'
+import { shareableUpdateOf } from './transitions.ts'
 
-/** Acks in a row with another view than ours after which we do not wait for the schedule. */
+/** Consecutive acks with a different view hash that trigger an early comparison. */
 const MISMATCHES_WANTED = 2
 /**
- * Newcomers after which views are compared in the next period, and above which a comparison passes them on alone:
- * it carries each record once, where gossip carries each several times and few in a datagram.
+ * Above this many newcomers, views are compared in the next period, and the newcomers spread only by comparison. A
+ * comparison sends each record once, whereas gossip sends each several times and few per datagram.
  */
-const CROWD = 32
-/** Periods between two digests that a mismatch may cause. */
+const BULK_THRESHOLD = 32
+/** Minimum periods between digests triggered by a mismatch. */
 const QUIET_PERIODS = 2
 
-/** The scheduled comparison with a member at random. */
+/** Starts the scheduled anti-entropy comparison with a random member. */
 export function sendScheduledDigest(state: MemberState): void {
   const { config, nowMs, schedule, table } = state
   schedule.digestAtMs = nowMs + digestIntervalMs(config, table.live)
@@ -41,11 +41,11 @@ export function sendDigest(state: MemberState, to: MemberAddress): void {
   sendDatagram(state, to, { kind: 'digest', viewHash, buckets })
 }
 
-/** Counts acks with another view hash while we have nothing left to tell: then one of us has missed news. */
-export function noticeView(state: MemberState, from: Sender, { viewHash, subject }: AckMessage): void {
+/** Counts acks with a different view hash while the queue is empty, which means that one side missed an update. */
+export function trackViewMismatch(state: MemberState, from: Sender, { viewHash, subject }: AckMessage): void {
   if (subject !== undefined) return
-  // With so many to tell of, gossip is behind, and waiting for it would take longer than comparing.
-  const isBehind = state.queue.lives > CROWD
+  // With this many queued, gossip is slower than a comparison.
+  const isBehind = state.queue.aliveCount > BULK_THRESHOLD
   if (viewHash === state.table.viewHash || (state.queue.size > 0 && !isBehind)) {
     state.viewMismatches = 0
     return
@@ -56,10 +56,12 @@ export function noticeView(state: MemberState, from: Sender, { viewHash, subject
   sendDigest(state, from.address)
 }
 
-/** Answers a digest that differs with our records of the buckets that do. Strangers get nothing. */
+/**
+ * Responds to a differing digest with the records of the differing buckets. Ignores senders that are not live members.
+ */
 export function answerDigest(state: MemberState, from: Sender, digest: DigestMessage): void {
-  const asker = state.table.get(from.id)
-  if (asker === undefined || !isLive(asker)) return
+  const requester = state.table.get(from.id)
+  if (requester === undefined || !isLive(requester)) return
   const own = state.table.buckets
   const buckets: number[] = []
   for (let bucket = 0; bucket < DIGEST_BUCKETS; bucket++)
@@ -68,47 +70,48 @@ export function answerDigest(state: MemberState, from: Sender, digest: DigestMes
   const records = recordsIn(state, buckets)
   state.outputs.push({
     kind: 'stream',
-    to: asker.address,
+    to: requester.address,
     message: { kind: 'sync', buckets, records, wantsAnswer: true },
   })
 }
 
 export function applySync(state: MemberState, from: Sender, sync: SyncMessage): void {
-  const asker = state.table.get(from.id)
-  if (sync.wantsAnswer && asker !== undefined && isLive(asker)) {
-    // Collected first: what they believe of the dead must meet what we knew before they said it.
+  const requester = state.table.get(from.id)
+  if (sync.wantsAnswer && requester !== undefined && isLive(requester)) {
+    // Collect the response before merging, so that the peer gets this member's earlier view of the dead.
     const records = recordsIn(state, sync.buckets)
     const message: SyncMessage = { kind: 'sync', buckets: sync.buckets, records, wantsAnswer: false }
-    state.outputs.push({ kind: 'stream', to: asker.address, message })
+    state.outputs.push({ kind: 'stream', to: requester.address, message })
   }
-  takeOver(state, sync.records)
+  importRecords(state, sync.records)
 }
 
-/** Takes in what another holds. Few records are news to pass on; of many, comparing views does that. */
-export function takeOver(state: MemberState, records: readonly Update[]): void {
-  state.isTakingOver = records.filter(({ id }) => state.table.get(id)?.joined !== true).length > CROWD
+/** Merges another member's records. A few new ones are gossiped, but many spread only by view comparison. */
+export function importRecords(state: MemberState, records: readonly Update[]): void {
+  state.isImportingView =
+    records.filter(({ id }) => state.table.get(id)?.joined !== true).length > BULK_THRESHOLD
   for (const update of records) applyUpdate(state, update, 'sync')
-  state.isTakingOver = false
+  state.isImportingView = false
 }
 
-/** Many came at once: the next comparison of views comes soon. */
-export function noticeCrowd(state: MemberState): void {
+/** Schedules an early view comparison after many members joined at once. */
+export function scheduleSyncAfterBulkJoin(state: MemberState): void {
   const { config, nowMs, random, schedule } = state
-  if (state.newcomers <= CROWD) return
+  if (state.newcomers <= BULK_THRESHOLD) return
   state.newcomers = 0
   const soonMs = Math.max(nowMs, state.digestedAtMs + config.probeIntervalMs)
   const wantedMs = soonMs + random.fraction() * config.probeIntervalMs
   schedule.digestAtMs = Math.min(schedule.digestAtMs, wantedMs)
 }
 
-/** All that we would tell, of some buckets or of all. */
+/** Returns the shareable records of some buckets, or of all. */
 export function recordsIn(state: MemberState, buckets?: readonly number[]): readonly Update[] {
   const wanted = buckets === undefined ? undefined : new Set(buckets)
   const records: Update[] = []
   for (const record of state.table.records()) {
     if (records.length >= SYNC_RECORDS_MAX) break
     if (wanted !== undefined && !wanted.has(bucketOf(record.id))) continue
-    const update = newsOf(state, record)
+    const update = shareableUpdateOf(state, record)
     if (update !== undefined) records.push(update)
   }
   return records

@@ -1,14 +1,14 @@
 import { gossipRound, remind, sendDatagram } from './send.ts'
 import { heal, pingOnce, startProbe, superviseProbe } from './run-probe.ts'
-import { askSeeds } from './join.ts'
+import { contactSeeds } from './join.ts'
 import { announceSelf, departIfDone } from './own-record.ts'
 import { toView } from './member-record.ts'
 import { isRunning, type MemberState } from './member-state.ts'
-import { noticeCrowd, sendScheduledDigest } from './synchronise.ts'
+import { scheduleSyncAfterBulkJoin, sendScheduledDigest } from './synchronise.ts'
 import { becomeDead } from './transitions.ts'
 import { delayProbe, probeDueMs } from './probe.ts'
 
-/** Does what is due. The only place where silence becomes a fact. */
+/** Runs the work that is due. Timeouts expire only here. */
 export function tick(state: MemberState, loopLagMs: number): void {
   const { nowMs, schedule } = state
   const lagMs = Math.max(loopLagMs, nowMs - Math.min(state.owedTickMs, state.nextWakeMs))
@@ -16,11 +16,11 @@ export function tick(state: MemberState, loopLagMs: number): void {
   state.loopLagMs = Math.max(0, lagMs)
   if (state.queue.size === 0 && !state.log.hasWaiting) alignGossip(state)
   guardAgainstStall(state, lagMs)
-  sayNacks(state)
+  sendNacks(state)
   if (isRunning(state)) {
-    if (schedule.joinAtMs <= nowMs) askSeeds(state)
+    if (schedule.joinAtMs <= nowMs) contactSeeds(state)
     superviseProbe(state)
-    judgeSuspects(state)
+    expireSuspicions(state)
     verifyCandidates(state)
     if (schedule.probeAtMs <= nowMs) startProbe(state)
     if (schedule.digestAtMs <= nowMs) sendScheduledDigest(state)
@@ -29,7 +29,7 @@ export function tick(state: MemberState, loopLagMs: number): void {
   }
   if (schedule.forwardAtMs <= nowMs) {
     schedule.forwardAtMs = Infinity
-    // One in the time of a round: where news is dense it goes together, in few datagrams.
+    // At most one early round per gossip interval, so that bursts are batched into few datagrams.
     schedule.nextForwardMs = nowMs + state.config.gossipIntervalMs
     gossipRound(state, true)
   }
@@ -40,15 +40,15 @@ export function tick(state: MemberState, loopLagMs: number): void {
   if (schedule.reapAtMs <= nowMs) reap(state)
 }
 
-function judgeSuspects(state: MemberState): void {
+function expireSuspicions(state: MemberState): void {
   const { nowMs, suspicions, table } = state
   if (nowMs < state.mutedUntilMs) return
   for (const [id, suspicion] of suspicions.due(nowMs)) {
     const record = table.get(id)
     if (record?.status !== 'suspect') {
       suspicions.stop(id)
-    } else if (suspicion.heardAtMs !== undefined && !suspicion.graced) {
-      // It spoke to us since, so it lives; that it did not object says that it did not hear us.
+    } else if (suspicion.lastSeenAtMs !== undefined && !suspicion.graced) {
+      // The suspect has sent a message since, so it is alive and has missed the accusation.
       suspicion.graced = true
       suspicion.restart(nowMs)
       suspicions.touch()
@@ -57,7 +57,7 @@ function judgeSuspects(state: MemberState): void {
   }
 }
 
-function sayNacks(state: MemberState): void {
+function sendNacks(state: MemberState): void {
   for (const { requester, requesterSeq } of state.helping.due(state.nowMs))
     sendDatagram(state, requester, { kind: 'nack', seq: requesterSeq })
 }
@@ -74,7 +74,7 @@ function verifyCandidates(state: MemberState): void {
   for (const id of lost) {
     const record = table.get(id)
     if (record?.status !== 'candidate') continue
-    // One that had been a member stays buried, at the life that was claimed for it; a stranger is forgotten.
+    // A former member stays dead at the claimed version. An unknown one is dropped.
     if (record.joined) table.set({ ...record, status: 'dead', sinceMs: nowMs })
     else table.delete(id)
   }
@@ -87,16 +87,16 @@ function announceReturns(state: MemberState): void {
   }
 }
 
-/** After every input: what it left to do early, or that the farewell is over. */
+/** Runs after every input. Schedules early rounds and comparisons, and completes a graceful leave. */
 export function settle(state: MemberState): void {
   const { config, nowMs, queue, random, schedule } = state
   if (config.earlyForwardMs > 0 && schedule.forwardAtMs === Infinity && queue.hasUnsent)
     schedule.forwardAtMs = Math.max(nowMs, schedule.nextForwardMs) + random.fraction() * config.earlyForwardMs
-  noticeCrowd(state)
+  scheduleSyncAfterBulkJoin(state)
   departIfDone(state)
 }
 
-/** When the member wants its next tick; never in the past, so that lateness says something of the host alone. */
+/** Returns the time of the next tick. It is never in the past, so that lateness measures only the runtime's lag. */
 export function nextWakeMs(state: MemberState): number {
   const { helping, log, nowMs, queue, schedule } = state
   if (state.self.phase === 'left') return Infinity
@@ -110,7 +110,7 @@ export function nextWakeMs(state: MemberState): number {
   return Math.max(nowMs, wakeMs)
 }
 
-/** Rounds keep their phase while there is nothing to tell, without waking anyone. */
+/** Keeps the gossip rounds in phase while idle, without scheduling wakeups. */
 export function alignGossip({ config, nowMs, schedule }: MemberState): void {
   if (schedule.gossipAtMs > nowMs) return
   const missed = Math.floor((nowMs - schedule.gossipAtMs) / config.gossipIntervalMs) + 1
@@ -137,21 +137,20 @@ function runningWakeMs({
   )
 }
 
-/** Fraction of the direct timeout by which a tick may be late before it says something of us. */
+/** Tick lag that is ignored, as a fraction of the direct timeout. */
 const TOLERATED_LAG = 0.5
-/** Fraction of the period from which on standing still is more than a hiccup. */
+/** Lag from which a pause is a stall instead of a hiccup, as a fraction of the period. */
 const STALL_LAG = 0.5
-/** After a hiccup nobody is accused for so many times its length. */
+/** After a hiccup, accusations are suppressed for this multiple of its length. */
 const HICCUP_MUTE = 2
 
 /**
- * We stood still: a member that seems silent may have answered. Nothing that waits counts the time, and for a while
- * nobody is accused (restatedev/restate#5156 is what happens otherwise).
+ * Handles a local pause, during which responses may have been missed. Timeouts exclude the pause, and accusations are
+ * suppressed for a while (see restatedev/restate#5156 for the alternative).
  *
- * How much follows from it is a matter of its length. A host that shares its processors is a tenth of a second late
- * many times a minute: if each time cost it a whole period, it would never accuse anybody, and the dead would be found
- * by others or not at all. So a hiccup only delays, by its own measure; a stall also voids the open probe, says
- * something of our health, and silences us for a full period.
+ * A machine with shared CPUs is 100 ms late many times a minute. If each delay suppressed a whole period, the member
+ * would never detect a failure. A hiccup therefore only delays in proportion to its length. A stall also cancels the
+ * open probe, worsens local health and suppresses accusations for a full period.
  */
 function guardAgainstStall(state: MemberState, lagMs: number): void {
   const { config, nowMs, roundTrip } = state
@@ -174,7 +173,9 @@ function mute(state: MemberState, forMs: number): void {
   state.mutedUntilMs = Math.max(state.mutedUntilMs, state.nowMs + forMs)
 }
 
-/** The machine slept, nobody knows how long: nothing that we believe is fresh, and others may have buried us. */
+/**
+ * Recovers from a suspend of unknown length. The whole view is stale, and others may have declared this member dead.
+ */
 export function wakeFromSuspend(state: MemberState): void {
   const { config, nowMs, schedule, self } = state
   state.probe = undefined
@@ -189,18 +190,18 @@ export function wakeFromSuspend(state: MemberState): void {
   announceSelf(state)
 }
 
-/** How often the table is looked through. */
+/** Interval between scans of the table. */
 const REAP_INTERVAL_MS = 60_000
-/** An accusation of a member that was never introduced is kept for this long. */
+/** How long an accusation of an unknown member is retained. */
 const CANDIDATE_MS = 60_000
 
-/** Forgets tombstones whose time is over, of every kind, and strangers that never proved that they exist. */
+/** Removes expired tombstones of every kind, and candidates that were never verified. */
 function reap(state: MemberState): void {
   const { config, nowMs, schedule, table } = state
   schedule.reapAtMs = nowMs + Math.min(REAP_INTERVAL_MS, config.tombstoneMs)
   for (const record of table.changes()) {
     if (record.status === 'alive' || record.status === 'suspect') continue
-    // A former member keeps its tombstone behind the life that is claimed for it, however long we stood still.
+    // A former member that is now a candidate keeps the full tombstone time, even after a long pause.
     const isStranger = record.status === 'candidate' && !record.joined
     const keptMs = isStranger ? CANDIDATE_MS : config.tombstoneMs
     if (nowMs - record.sinceMs < keptMs) continue

@@ -5,18 +5,18 @@ import { mergeAccusers, Suspicion } from './suspicion.ts'
 import type { MemberAddress, MemberId, Update } from './messages.ts'
 import { confirmationsAmong, suspicionMinMs } from './config.ts'
 
-/** What is known of a member that is proven to live. */
-export interface Living extends Life {
+/** A member that is proven to be alive. */
+export interface AliveMember extends Life {
   readonly id: MemberId
   readonly address: MemberAddress
   readonly metaHash?: string
   readonly signature?: Uint8Array
 }
 
-/** Probers that a new suspicion may call, for each confirmation that it wants. */
+/** Expected extra probers of a new suspect, per required confirmation. */
 const CONFIRMERS_PER_CONFIRMATION = 2
 
-export function becomeAlive(state: MemberState, living: Living): void {
+export function becomeAlive(state: MemberState, living: AliveMember): void {
   const before = state.table.get(living.id)
   const record: MemberRecord = {
     ...living,
@@ -28,11 +28,11 @@ export function becomeAlive(state: MemberState, living: Living): void {
   store(state, record)
   state.suspicions.stop(living.id)
   state.candidates.remove(living.id)
-  tell(state, record)
+  enqueueUpdate(state, record)
   announceAlive(state, before, record)
 }
 
-/** Bound to the life it speaks of: any later life ends it. */
+/** Starts a suspicion of one version. Any later version ends it. */
 export function becomeSuspect(
   state: MemberState,
   before: MemberRecord,
@@ -58,14 +58,14 @@ export function becomeSuspect(
   }
   store(state, record)
   state.suspicions.start(record.id, suspicion)
-  tell(state, record)
+  enqueueUpdate(state, record)
   considerConfirming(state, record)
   const wasWaiting = state.damper.doubted(record.id, nowMs)
   if (!wasWaiting)
     state.events.push({ type: 'MEMBER_SUSPECT', member: toView(record), accusers: record.accusers })
 }
 
-/** Further accusers of the same life. */
+/** Adds further accusers of the same version. */
 export function confirmSuspect(
   state: MemberState,
   record: MemberRecord,
@@ -79,7 +79,7 @@ export function confirmSuspect(
   const confirmed = { ...record, accusers: merged }
   store(state, confirmed)
   state.suspicions.touch()
-  if (wanted.length > 0) tell(state, confirmed)
+  if (wanted.length > 0) enqueueUpdate(state, confirmed)
 }
 
 export function becomeDead(
@@ -88,7 +88,7 @@ export function becomeDead(
   life: Life,
   accusers: readonly MemberId[],
 ): void {
-  // A member that accused a former life has said nothing of this one.
+  // Accusers of an earlier version do not count for this one.
   const isSameSuspicion = before.status === 'suspect' && compareLives(before, life) === 0
   const record: MemberRecord = {
     ...withoutSignature(before),
@@ -98,7 +98,7 @@ export function becomeDead(
     accusers: mergeAccusers(isSameSuspicion ? before.accusers : [], accusers),
     sinceMs: state.nowMs,
   }
-  bury(state, record)
+  storeTombstone(state, record)
   if (!record.joined || before.status === 'left' || before.status === 'dead') return
   if (state.damper.died(record.id, state.nowMs))
     state.events.push({ type: 'MEMBER_DEAD', member: toView(record), accusers: record.accusers })
@@ -119,12 +119,12 @@ export function becomeLeft(state: MemberState, before: MemberRecord | undefined,
     joined: before?.joined ?? false,
     sinceMs: state.nowMs,
   }
-  bury(state, record)
+  storeTombstone(state, record)
   state.damper.forget(id)
   if (record.joined) state.events.push({ type: 'MEMBER_LEFT', member: toView(record) })
 }
 
-/** Someone speaks of a life that we cannot prove. It counts nowhere until it answers us. */
+/** Records an unverified version of a member. It is excluded from all counts until it responds. */
 export function becomeCandidate(
   state: MemberState,
   before: MemberRecord | undefined,
@@ -144,8 +144,8 @@ export function becomeCandidate(
   }
   store(state, record)
   if (record.address !== '') candidates.add(id, table.live, nowMs, random.fraction())
-  // An accusation of an unknown is kept and passed on: its subject may be known to others, and wants to object.
-  if (record.accusers.length > 0) tell(state, record)
+  // Forward an accusation of an unknown member. Others may know the member, and it needs the chance to refute.
+  if (record.accusers.length > 0) enqueueUpdate(state, record)
 }
 
 export function reportConflict(
@@ -163,28 +163,28 @@ export function store(state: MemberState, record: MemberRecord): void {
   if (slot !== undefined) state.order.insert(slot)
 }
 
-/** What others may hear of a member. Life without its subject's proof is not passed on where proofs are in use. */
-export function newsOf({ seal }: MemberState, record: MemberRecord): Update | undefined {
+/** Returns the update to share for a record. With signing, unsigned `alive` and `left` records are not shared. */
+export function shareableUpdateOf({ seal }: MemberState, record: MemberRecord): Update | undefined {
   const update = toUpdate(record)
   const needsProof = update?.state === 'alive' || update?.state === 'left'
   return needsProof && seal !== undefined && update.signature === undefined ? undefined : update
 }
 
-/** Queues what the record says. */
-export function tell(state: MemberState, record: MemberRecord): void {
-  const update = newsOf(state, record)
+/** Queues a record for gossip. */
+export function enqueueUpdate(state: MemberState, record: MemberRecord): void {
+  const update = shareableUpdateOf(state, record)
   if (update === undefined) return
-  // Many new members in one view are known to others already: they are not told on, and digests find what is missing.
-  if (state.isTakingOver && update.state === 'alive') state.queue.drop(update.id)
+  // Members imported in bulk are already known to others, so they are not gossiped. Digests repair any gaps.
+  if (state.isImportingView && update.state === 'alive') state.queue.drop(update.id)
   else state.queue.put(update)
 }
 
-function bury(state: MemberState, record: MemberRecord): void {
+function storeTombstone(state: MemberState, record: MemberRecord): void {
   store(state, record)
   state.suspicions.stop(record.id)
   state.candidates.remove(record.id)
   if (state.probe?.targetId === record.id) state.probe = undefined
-  tell(state, record)
+  enqueueUpdate(state, record)
 }
 
 function announceAlive(state: MemberState, before: MemberRecord | undefined, record: MemberRecord): void {
@@ -199,7 +199,7 @@ function announceAlive(state: MemberState, before: MemberRecord | undefined, rec
   else announceChange(state, before, record)
 }
 
-/** A living member moved, was started again, or has other metadata. */
+/** Emits `MEMBER_UPDATED` if a live member moved, restarted or changed its metadata. */
 export function announceChange(state: MemberState, before: MemberRecord, record: MemberRecord): void {
   if (differs(before, record)) state.events.push({ type: 'MEMBER_UPDATED', member: toView(record) })
 }
@@ -208,15 +208,15 @@ function differs(a: MemberRecord, b: MemberRecord): boolean {
   return a.epoch !== b.epoch || a.address !== b.address || a.metaHash !== b.metaHash
 }
 
-/** An accusation is not signed: the proof of life is of no use to its receivers. */
+/** Accusations are unsigned, so their receivers have no use for the `alive` signature. */
 function withoutSignature(record: MemberRecord): MemberRecord {
   const { signature: _, ...rest } = record
   return rest
 }
 
 /**
- * A few members probe a suspect next in place of their usual target: the dead are confirmed and the living
- * hear that they should object, both sooner, with no datagram more.
+ * Makes a few members probe a suspect next instead of their usual target. This confirms a death or prompts a
+ * refutation sooner, without extra datagrams.
  */
 function considerConfirming(state: MemberState, record: MemberRecord): void {
   if (record.accusers.includes(state.self.id)) return

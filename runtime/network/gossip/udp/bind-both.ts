@@ -4,7 +4,7 @@ import type { DatagramSocket } from './datagram-socket.ts'
 import type { GossipStreams } from './gossip-streams.ts'
 import type { StreamListener } from './gossip-sockets.ts'
 
-/** How often another port is tried when any will do. */
+/** Maximum attempts if any port is acceptable. */
 const ATTEMPTS_MAX = 16
 
 export interface BoundSockets<Streams = GossipStreams, Datagrams = DatagramSocket> {
@@ -14,8 +14,8 @@ export interface BoundSockets<Streams = GossipStreams, Datagrams = DatagramSocke
 }
 
 /**
- * UDP and TCP on one port, so that one address says how to reach a member. With port 0 the system chooses the TCP port,
- * and chooses again while the UDP port of that number is taken. Throws `KONOR_GOSSIP_BIND`.
+ * Binds UDP and TCP to one port, so that a member has a single address. With port 0, the system picks the TCP port,
+ * and picks again while that UDP port is taken. Throws `KONOR_GOSSIP_BIND`.
  */
 export async function bindBoth<Streams extends StreamListener, Datagrams>(
   address: GossipAddress,

@@ -1,34 +1,34 @@
 import { formatGossipAddress, type GossipAddress, readGossipAddress } from './gossip-address.ts'
 import type { DatagramPort, GossipSockets } from './gossip-sockets.ts'
-import { SEND_DATAGRAMS_PER_SECOND, SendBudget, SENDS_UNDER_WAY_MAX } from './udp-limits.ts'
+import { SEND_DATAGRAMS_PER_SECOND, TokenBucket, SENDS_IN_FLIGHT_MAX } from './udp-limits.ts'
 
 export interface DatagramStats {
   readonly datagramsIn: number
   readonly bytesIn: number
   readonly datagramsOut: number
   readonly bytesOut: number
-  /** The operating system refused, or the address is none. */
+  /** Sends that the operating system rejected or that had an invalid address. */
   readonly sendFailures: number
-  /** Beyond `SEND_DATAGRAMS_PER_SECOND` or `SENDS_UNDER_WAY_MAX`. */
+  /** Sends beyond `SEND_DATAGRAMS_PER_SECOND` or `SENDS_IN_FLIGHT_MAX`. */
   readonly sendsDropped: number
-  /** What the kernel granted. */
+  /** The size that the kernel granted. */
   readonly receiveBufferBytes: number
 }
 
-/** A UDP socket that sends at most so much and counts everything. */
+/** A rate-limited UDP socket with counters. */
 export class DatagramSocket {
   readonly #port: DatagramPort
   readonly #nowMs: () => number
-  readonly #budget: SendBudget
+  readonly #budget: TokenBucket
   readonly #counts = { inCount: 0, inBytes: 0, outCount: 0, outBytes: 0, failures: 0, dropped: 0 }
-  #underWay = 0
+  #inFlight = 0
   #closed = false
 
   private constructor(port: DatagramPort, nowMs: () => number) {
     this.#port = port
     this.#nowMs = nowMs
-    this.#budget = new SendBudget(SEND_DATAGRAMS_PER_SECOND, nowMs())
-    // A socket reports late errors of single sends here as well; they are counted where they are sent.
+    this.#budget = new TokenBucket(SEND_DATAGRAMS_PER_SECOND, nowMs())
+    // The socket reports asynchronous errors of individual sends here as well.
     port.onError(() => this.#counts.failures++)
   }
 
@@ -61,10 +61,10 @@ export class DatagramSocket {
     })
   }
 
-  /** Sends, or drops past a bound. `onFailed` hears of what the operating system refused, not of what was dropped. */
+  /** Sends a datagram, or drops it beyond a limit. Calls `onFailed` for a send failure, but not for a drop. */
   send(datagram: Uint8Array, to: string, onFailed: () => void): void {
     if (this.#closed) return
-    if (this.#underWay >= SENDS_UNDER_WAY_MAX || !this.#budget.take(this.#nowMs())) {
+    if (this.#inFlight >= SENDS_IN_FLIGHT_MAX || !this.#budget.take(this.#nowMs())) {
       this.#counts.dropped++
       return
     }
@@ -73,9 +73,9 @@ export class DatagramSocket {
       this.#counts.failures++
       return onFailed()
     }
-    this.#underWay++
+    this.#inFlight++
     this.#port.send(datagram, address, error => {
-      this.#underWay--
+      this.#inFlight--
       if (this.#closed) return
       if (error === null) {
         this.#counts.outCount++

@@ -3,7 +3,6 @@ export interface Deferred<T> {
   readonly resolve: (value: T) => void
 }
 
-/** A promise that somebody else settles. */
 export function deferred<T>(): Deferred<T> {
   let resolve: (value: T) => void = () => {}
   const promise = new Promise<T>(settle => {

@@ -4,9 +4,9 @@ import type { ByteStream } from './gossip-sockets.ts'
 
 const LENGTH_BYTES = 4
 
-/** Memory that all streams of a host share. */
+/** A memory budget shared by all streams of a host. */
 export interface UnfinishedBytes {
-  /** False when there is no room. */
+  /** Returns false if the budget is exhausted. */
   take(sizeBytes: number): boolean
   give(sizeBytes: number): void
 }
@@ -18,8 +18,8 @@ interface PendingRead {
 }
 
 /**
- * Reads a socket piece by piece. What arrives is held only up to what is being read, within the shared bound; the rest
- * stays with the kernel, and so with the sender.
+ * Reads a socket on demand. It buffers only what the current read needs, within the shared budget. The rest stays in
+ * the kernel, which applies backpressure to the sender.
  */
 export class FrameStream {
   readonly #socket: ByteStream
@@ -47,13 +47,13 @@ export class FrameStream {
     })
   }
 
-  /** Ends the stream unless what follows is done within this time. */
+  /** Closes the stream unless the next operations finish within `timeoutMs`. */
   limit(timeoutMs: number): void {
     this.#cancelTimeout()
     this.#cancelTimeout = this.#clock.startTimer(timeoutMs, () => this.#fail('timed out'))
   }
 
-  /** Exactly so many bytes. One read at a time. Throws `KONOR_GOSSIP_STREAM`. */
+  /** Reads exactly `sizeBytes`. Only one read may be pending. Throws `KONOR_GOSSIP_STREAM`. */
   read(sizeBytes: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#ended !== undefined) return reject(this.#ended)
@@ -62,7 +62,7 @@ export class FrameStream {
     })
   }
 
-  /** A frame: 4 bytes of length, then the bytes. A longer one is refused at its length. */
+  /** Reads a frame with a 4-byte length prefix. Rejects an oversized frame before reading its body. */
   async readFrame(sizeBytesMax: number): Promise<Buffer> {
     const sizeBytes = (await this.read(LENGTH_BYTES)).readUInt32BE(0)
     if (sizeBytes > sizeBytesMax)
@@ -78,7 +78,7 @@ export class FrameStream {
     this.#socket.write(framed(bytes))
   }
 
-  /** As `writeFrame`; resolves when there is room for more. Throws `KONOR_GOSSIP_STREAM`. */
+  /** Like `writeFrame`, but waits for the socket to drain. Throws `KONOR_GOSSIP_STREAM`. */
   async sendFrame(bytes: Uint8Array): Promise<void> {
     if (this.#ended !== undefined) throw this.#ended
     if (this.#socket.write(framed(bytes))) return
@@ -87,7 +87,7 @@ export class FrameStream {
     })
   }
 
-  /** Sends what was written and then closes; waits until the other side has closed too. */
+  /** Flushes and closes, and waits for the peer to close too. */
   async finish(): Promise<void> {
     if (this.#ended !== undefined) return
     await new Promise<void>(resume => {
@@ -112,7 +112,7 @@ export class FrameStream {
     this.#room = undefined
   }
 
-  /** Every stream is closed at last: an error is made only for one that had not ended before. */
+  /** Every stream closes eventually, so create an error only if it had not already ended. */
   #fail(what: string, cause?: unknown): void {
     if (this.#ended === undefined) this.end(streamFailed(what, cause))
   }

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 
-/** An address that datagrams go to: no name, so that nothing that members tell one another makes us ask a resolver. */
+/** An IP address and port. Host names are not allowed, so that no gossip message can trigger a DNS lookup. */
 export interface GossipAddress {
   readonly host: string
   readonly port: number
@@ -9,7 +9,7 @@ export interface GossipAddress {
 
 const PORT_MAX = 65_535
 
-/** Reads `IP:PORT`, an IPv6 address in brackets; undefined for anything else. */
+/** Parses `IP:PORT`, with an IPv6 address in brackets. Returns undefined for anything else. */
 export function readGossipAddress(text: string): GossipAddress | undefined {
   const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(text)
   const host = match?.[1] ?? match?.[2] ?? ''
@@ -19,7 +19,7 @@ export function readGossipAddress(text: string): GossipAddress | undefined {
   return { host, port }
 }
 
-/** As `readGossipAddress`; throws `KONOR_GOSSIP_ADDRESS`. */
+/** Like `readGossipAddress`, but throws `KONOR_GOSSIP_ADDRESS`. */
 export function parseGossipAddress(text: string): GossipAddress {
   const address = readGossipAddress(text)
   if (address !== undefined) return address
@@ -33,7 +33,7 @@ export function formatGossipAddress({ host, port }: GossipAddress): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** Whether it stands for all addresses of a machine, however it is written: nothing can be sent to it. */
+/** Whether the host is a wildcard address in any notation. A wildcard is not a valid destination. */
 export function isWildcard({ host }: GossipAddress): boolean {
   return /^[0:.]+$/.test(host)
 }

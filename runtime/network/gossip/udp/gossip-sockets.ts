@@ -1,15 +1,15 @@
 import type { CancelTimer } from '../../../lib/ports/clock.ts'
 import type { GossipAddress } from './gossip-address.ts'
 
-/** A connected TCP socket, as far as gossip uses one; `net.Socket` is one. Bytes arrive in order or not at all. */
+/** The part of a connected `net.Socket` that gossip uses. Bytes arrive in order or not at all. */
 export interface ByteStream {
-  /** The host at the other end; undefined when it is gone already. */
+  /** Undefined if the peer has already disconnected. */
   readonly remoteAddress?: string | undefined
-  /** False: taken, and nothing more should be written until `drain`. What is written before it connects waits. */
+  /** Always queues the bytes, even before the connection is established. After false, wait for `drain`. */
   write(bytes: Uint8Array): boolean
-  /** Closes the writing half behind what was written. The stream is over when both halves are. */
+  /** Closes the write side after flushing. The stream ends when both sides are closed. */
   end(): void
-  /** Ends both halves at once; what has not left is lost. */
+  /** Closes both sides immediately and discards unsent data. */
   destroy(): void
   pause(): void
   resume(): void
@@ -21,37 +21,37 @@ export interface ByteStream {
 
 /** A bound UDP socket. */
 export interface DatagramPort {
-  /** What the system granted. */
+  /** The size that the system granted. */
   readonly receiveBufferBytes: number
   onDatagram(handle: (datagram: Uint8Array, from: GossipAddress) => void): void
-  /** Late errors of single sends. */
+  /** Registers a handler for asynchronous send errors. */
   onError(handle: () => void): void
-  /** `done` is told whether the system took it, which says nothing of its arrival. */
+  /** `done` reports whether the system accepted the datagram, not whether it arrived. */
   send(datagram: Uint8Array, to: GossipAddress, done: (error: Error | null) => void): void
   close(): Promise<void>
 }
 
 export interface StreamListener {
   readonly port: number
-  /** Accepts nobody any more; resolves when every accepted stream is over too. */
+  /** Stops accepting connections, and resolves when all accepted streams have ended. */
   close(): Promise<void>
 }
 
 export interface StreamHandlers {
-  /** A connection, paused. */
+  /** Receives a new connection in the paused state. */
   onStream(stream: ByteStream): void
-  /** One could not be accepted; those that are open go on. */
+  /** Called if accepting a connection fails. Open connections are unaffected. */
   onError(): void
 }
 
-/** The network and the event loop below a gossip member: Node's, or simulated ones. */
+/** The network and event loop of a gossip member, either Node's or simulated. */
 export interface GossipSockets {
   /** Throws `KONOR_GOSSIP_BIND`. */
   bindDatagrams(address: GossipAddress): Promise<DatagramPort>
   /** Throws `KONOR_GOSSIP_BIND`. */
   listen(address: GossipAddress, handlers: StreamHandlers): Promise<StreamListener>
-  /** Begins to connect; `data` or `error` follows. */
+  /** Starts connecting. A `data` or `error` event follows. */
   dial(address: GossipAddress): ByteStream
-  /** Calls once, after the loop has looked at its sockets again. */
+  /** Calls `act` once, after the event loop has polled its sockets again. */
   nextTurn(act: () => void): CancelTimer
 }

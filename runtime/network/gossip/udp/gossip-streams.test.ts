@@ -13,7 +13,7 @@ import type { Speaker } from '../wire/packet-body.ts'
 import { PacketSealer } from '../wire/packet-sealer.ts'
 import { GossipStreams } from './gossip-streams.ts'
 import { nodeSockets } from './node-sockets.ts'
-import { RequestDesk } from './request-desk.ts'
+import { RequestDispatcher } from './request-dispatcher.ts'
 import { STREAMS_OUT_MAX } from './udp-limits.ts'
 
 const GROUP_KEY = new SeededRandom('streams').bytes(32)
@@ -23,13 +23,13 @@ interface End {
   readonly id: string
   readonly streams: GossipStreams
   readonly address: string
-  readonly heard: { readonly message: Message; readonly speaker: Speaker }[]
+  readonly received: { readonly message: Message; readonly speaker: Speaker }[]
 }
 
 async function open(t: TeardownContext, name: string, groupKey = GROUP_KEY): Promise<End> {
   const identity = createMemberIdentity(new SeededRandom(name).bytes(32))
   const keyring = createKeyring([groupKey])
-  const heard: End['heard'] = []
+  const received: End['received'] = []
   const self = () => ({ epoch: 1, incarnation: 2 })
   const sealer = new PacketSealer(keyring, nodeRandom)
   const streams = await GossipStreams.listen(
@@ -39,15 +39,15 @@ async function open(t: TeardownContext, name: string, groupKey = GROUP_KEY): Pro
       sockets: nodeSockets,
       clock: nodeClock,
       random: nodeRandom,
-      onMessage: (message, speaker) => heard.push({ message, speaker }),
-      desk: new RequestDesk(() => 0),
+      onMessage: (message, speaker) => received.push({ message, speaker }),
+      dispatcher: new RequestDispatcher(() => 0),
     },
   )
   t.teardown(() => streams.close())
-  return { id: identity.id, streams, address: `${LOOPBACK}:${streams.port}`, heard }
+  return { id: identity.id, streams, address: `${LOOPBACK}:${streams.port}`, received: received }
 }
 
-/** A server that is no member; gives its port. */
+/** Starts a server that is not a member, and returns its port. */
 async function listen(t: TeardownContext, answer: (socket: Socket) => void): Promise<number> {
   const server = createServer(answer).listen(0, LOOPBACK)
   await once(server, 'listening')
@@ -56,14 +56,14 @@ async function listen(t: TeardownContext, answer: (socket: Socket) => void): Pro
   return address !== null && typeof address === 'object' ? address.port : 0
 }
 
-test('a probe tells who is there, proven', async t => {
+test('a probe returns the authenticated identity of the peer', async t => {
   const [a, b] = [await open(t, 'a'), await open(t, 'b')]
   t.deepEqual(await a.streams.probe(b.address, 10_000), { id: b.id, epoch: 1, incarnation: 2 })
-  t.is(b.heard.length, 0)
+  t.is(b.received.length, 0)
   t.is(b.streams.stats.streamsIn, 1)
 })
 
-test('a message of a megabyte arrives whole, from whom it is', async t => {
+test('a one-megabyte message arrives intact with its sender', async t => {
   const [a, b] = [await open(t, 'a'), await open(t, 'b')]
   const record = (index: number): Update => {
     const signature = new Uint8Array(96).fill(index)
@@ -75,22 +75,22 @@ test('a message of a megabyte arrives whole, from whom it is', async t => {
     records: Array.from({ length: 8_000 }, (_, index) => record(index)),
   }
   await a.streams.send(b.address, message)
-  // It has been taken when `send` returns.
-  t.is(b.heard.length, 1)
-  t.is(b.heard[0]?.speaker.id, a.id)
-  t.deepEqual(b.heard[0]?.message, message)
+  // The peer has accepted it when `send` resolves.
+  t.is(b.received.length, 1)
+  t.is(b.received[0]?.speaker.id, a.id)
+  t.deepEqual(b.received[0]?.message, message)
 })
 
-test('a member without the key is not let in, and lets nobody in', async t => {
+test('a member without the key can neither connect nor accept connections', async t => {
   const [a, stranger] = [await open(t, 'a'), await open(t, 'x', new SeededRandom('guess').bytes(32))]
   await t.throwsAsync(stranger.streams.probe(a.address, 10_000), { code: 'KONOR_GOSSIP_STREAM' })
   await t.throwsAsync(a.streams.send(stranger.address, { kind: 'welcome', records: [] }), {
     code: 'KONOR_GOSSIP_STREAM',
   })
-  t.is(a.heard.length + stranger.heard.length, 0)
+  t.is(a.received.length + stranger.received.length, 0)
 })
 
-test('nobody there, somebody mute, and somebody who babbles are one coded error each', async t => {
+test('an absent, silent or garbage-sending peer each causes a coded error', async t => {
   const a = await open(t, 'a')
   const gone = await open(t, 'gone')
   await gone.streams.close()
@@ -103,7 +103,7 @@ test('nobody there, somebody mute, and somebody who babbles are one coded error 
   }
 })
 
-test('streams under way are bounded', async t => {
+test('limits concurrent outgoing streams', async t => {
   const a = await open(t, 'a')
   const port = await listen(t, socket => void socket.on('error', () => {}))
   const probes = Array.from({ length: STREAMS_OUT_MAX + 8 }, () =>
@@ -114,7 +114,7 @@ test('streams under way are bounded', async t => {
   t.is(a.streams.stats.streamsRefused, 8)
 })
 
-test('a peer that hangs up halfway, or sends any bytes at all, leaves nothing behind', async t => {
+test('a peer that disconnects midway or sends random bytes leaks nothing', async t => {
   const [a, b] = [await open(t, 'a'), await open(t, 'b')]
   const random = new SeededRandom('noise')
   for (let n = 0; n < 40; n++) {

@@ -9,7 +9,7 @@ import { REPLY_BYTES_MAX, REPLY_PIECES_MAX } from '../wire/wire-limits.ts'
 import { FrameStream, type UnfinishedBytes } from './frame-stream.ts'
 import { type GossipAddress, parseGossipAddress } from './gossip-address.ts'
 import type { ByteStream, GossipSockets, StreamListener } from './gossip-sockets.ts'
-import type { RequestDesk } from './request-desk.ts'
+import type { RequestDispatcher } from './request-dispatcher.ts'
 import {
   REQUEST_PROGRESS_TIMEOUT_MS,
   REQUESTS_OUT_MAX,
@@ -25,7 +25,7 @@ import {
 export interface StreamStats {
   readonly streamsIn: number
   readonly streamsOut: number
-  /** Streams that did not serve their purpose, either way. */
+  /** Failed streams in either direction. */
   readonly streamsFailed: number
   /** Beyond `STREAMS_IN_MAX` or `STREAMS_OUT_MAX`. */
   readonly streamsRefused: number
@@ -38,20 +38,19 @@ interface GossipStreamsOptions {
   readonly sockets: GossipSockets
   readonly clock: Clock
   readonly random: Random
-  /** A message of a member that has proven itself; `fromHost` is where it connected from. */
+  /** Receives a message from an authenticated member. `fromHost` is its source address. */
   readonly onMessage: (message: Message, speaker: Speaker, fromHost: string) => void
-  readonly desk: RequestDesk
-  /** From one piece of an answer to the next, either way; default `REQUEST_PROGRESS_TIMEOUT_MS`. */
+  readonly dispatcher: RequestDispatcher
+  /** Timeout between two pieces of a response, in either direction. Default: `REQUEST_PROGRESS_TIMEOUT_MS`. */
   readonly progressTimeoutMs?: number
 }
 
 /**
- * What does not go in datagrams: large messages, and the question which member is there when UDP gives no answer. A
- * connection serves one purpose: both sides prove their identity, the dialer may send one message or ask one question,
- * and it is closed.
+ * TCP streams for large messages, and for probing a member when UDP gets no response. Each connection is used once:
+ * both sides authenticate, the dialer may send one message or one request, and the connection closes.
  *
- * dialer: nonce · acceptor: nonce hello · dialer: hello [message] · acceptor: that it has taken the message
- * dialer: nonce · acceptor: nonce hello · dialer: hello request · acceptor: the pieces of the answer
+ * - Message: dialer: nonce · acceptor: nonce hello · dialer: hello [message] · acceptor: acknowledgement
+ * - Request: dialer: nonce · acceptor: nonce hello · dialer: hello request · acceptor: response pieces
  */
 export class GossipStreams {
   readonly #options: GossipStreamsOptions
@@ -59,11 +58,11 @@ export class GossipStreams {
   readonly #unfinished = sharedBytes(STREAM_UNFINISHED_BYTES_MAX)
   readonly #counts = { in: 0, out: 0, failed: 0, refused: 0, served: 0, requestsRefused: 0 }
   #server: StreamListener | undefined
-  /** Accepted, and not proven to be of a member yet; the eldest first. */
-  readonly #strangers = new Set<FrameStream>()
+  /** Accepted streams that are not yet authenticated, oldest first. */
+  readonly #unauthenticated = new Set<FrameStream>()
   #incoming = 0
   #outgoing = 0
-  #asking = 0
+  #requestsInFlight = 0
   #closed = false
 
   private constructor(options: GossipStreamsOptions) {
@@ -90,37 +89,39 @@ export class GossipStreams {
     return { ...streams, requestsServed: served, requestsRefused }
   }
 
-  /** Asks an address which member is there, and has it proven. Throws `KONOR_GOSSIP_STREAM`. */
+  /** Identifies and authenticates the member at an address. Throws `KONOR_GOSSIP_STREAM`. */
   probe(to: string, timeoutMs: number): Promise<Speaker> {
     return this.#dial(to, timeoutMs, undefined)
   }
 
-  /** Sends a message; it has been taken when this returns. Throws `KONOR_GOSSIP_STREAM`, `KONOR_GOSSIP_OVERSIZED`. */
+  /**
+   * Sends a message and resolves once the peer has accepted it. Throws `KONOR_GOSSIP_STREAM` or
+   * `KONOR_GOSSIP_OVERSIZED`.
+   */
   send(to: string, message: Message): Promise<Speaker> {
     return this.#dial(to, STREAM_MESSAGE_TIMEOUT_MS, message)
   }
 
   /**
-   * Asks a member something, and gives the pieces of its answer as they come; none when it has none. Ending the
-   * iteration early ends the stream. Throws `KONOR_GOSSIP_STREAM`, `KONOR_GOSSIP_REQUEST_REFUSED`,
-   * `KONOR_GOSSIP_ADDRESS`.
+   * Sends a request and yields the pieces of the response, if any. Ending the iteration early closes the stream.
+   * Throws `KONOR_GOSSIP_STREAM`, `KONOR_GOSSIP_REQUEST_REFUSED` or `KONOR_GOSSIP_ADDRESS`.
    */
   async *request(to: string, request: StreamRequest): AsyncGenerator<Uint8Array, void, undefined> {
-    if (this.#asking >= REQUESTS_OUT_MAX || this.#closed) {
+    if (this.#requestsInFlight >= REQUESTS_OUT_MAX || this.#closed) {
       this.#counts.refused++
       throw streamFailed('too many concurrent requests, or this host is closing')
     }
     const address = parseGossipAddress(to)
-    this.#asking++
+    this.#requestsInFlight++
     this.#counts.out++
     const stream = this.#follow(this.#options.sockets.dial(address))
     try {
-      yield* this.#ask(stream, request)
+      yield* this.#request(stream, request)
     } catch (thrown) {
       this.#counts.failed++
       throw thrown
     } finally {
-      this.#asking--
+      this.#requestsInFlight--
       this.#forget(stream)
     }
   }
@@ -155,15 +156,15 @@ export class GossipStreams {
   }
 
   async #introduce(stream: FrameStream, message: Message | undefined): Promise<Speaker> {
-    const { seal, speaker } = await this.#meet(stream)
+    const { seal, speaker } = await this.#handshake(stream)
     stream.writeFrame(message === undefined ? NOTHING : this.#sealed(seal, message))
     if (!seal.openTaken(await stream.readFrame(STREAM_HELLO_BYTES_MAX), speaker))
       throw streamFailed("the responder's identity does not match")
     return speaker
   }
 
-  /** Says hello to a dialer that has said hello. */
-  async #meet(stream: FrameStream): Promise<{ readonly seal: StreamSeal; readonly speaker: Speaker }> {
+  /** Runs the dialer's side of the handshake. */
+  async #handshake(stream: FrameStream): Promise<{ readonly seal: StreamSeal; readonly speaker: Speaker }> {
     const { credentials, random } = this.#options
     const nonce = random.bytes(STREAM_NONCE_BYTES)
     stream.write(nonce)
@@ -175,9 +176,9 @@ export class GossipStreams {
     return { seal, speaker }
   }
 
-  async *#ask(stream: FrameStream, request: StreamRequest): AsyncGenerator<Uint8Array, void, undefined> {
+  async *#request(stream: FrameStream, request: StreamRequest): AsyncGenerator<Uint8Array, void, undefined> {
     stream.limit(this.#progressTimeoutMs)
-    const { seal, speaker } = await this.#meet(stream)
+    const { seal, speaker } = await this.#handshake(stream)
     stream.writeFrame(seal.request(request))
     for (let index = 0; index < REPLY_PIECES_MAX; index++) {
       stream.limit(this.#progressTimeoutMs)
@@ -206,27 +207,27 @@ export class GossipStreams {
     this.#counts.in++
     const fromHost = socket.remoteAddress ?? ''
     const stream = this.#follow(socket)
-    this.#strangers.add(stream)
+    this.#unauthenticated.add(stream)
     try {
       stream.limit(STREAM_HELLO_TIMEOUT_MS)
       await this.#serve(stream, fromHost)
     } catch {
-      // Whatever a stranger or a broken line did: it is counted, and the stream is over.
+      // Any error from an unauthenticated peer or a broken connection is counted, and ends the stream.
       this.#counts.failed++
     } finally {
       this.#incoming--
-      this.#strangers.delete(stream)
+      this.#unauthenticated.delete(stream)
       this.#forget(stream)
     }
   }
 
-  /** A member proves its identity at once, so the stream that is open longest without a proof makes room for others. */
+  /** Members authenticate immediately, so the oldest unauthenticated stream is evicted at the limit. */
   #hasRoom(): boolean {
     if (this.#incoming < STREAMS_IN_MAX) return true
-    const [eldest] = this.#strangers
+    const [eldest] = this.#unauthenticated
     if (eldest === undefined) return false
     this.#counts.refused++
-    this.#strangers.delete(eldest)
+    this.#unauthenticated.delete(eldest)
     eldest.end()
     return true
   }
@@ -240,13 +241,13 @@ export class GossipStreams {
     stream.writeFrame(seal.hello())
     const speaker = seal.openHello(await stream.readFrame(STREAM_HELLO_BYTES_MAX))
     if (speaker === undefined) throw streamFailed('the caller is not a member')
-    this.#strangers.delete(stream)
+    this.#unauthenticated.delete(stream)
     stream.limit(STREAM_MESSAGE_TIMEOUT_MS)
     const packet = await stream.readFrame(STREAM_MESSAGE_BYTES_MAX)
     if (packet.length > 0) {
       const opened = seal.openMessage(packet, speaker)
       const request = opened === undefined ? seal.openRequest(packet, speaker) : undefined
-      if (request !== undefined) return this.#answer(stream, seal, request, speaker)
+      if (request !== undefined) return this.#respond(stream, seal, request, speaker)
       if (opened === undefined) throw streamFailed('invalid message')
       onMessage(opened.message, opened.speaker, fromHost)
     }
@@ -258,8 +259,13 @@ export class GossipStreams {
     return this.#options.progressTimeoutMs ?? REQUEST_PROGRESS_TIMEOUT_MS
   }
 
-  async #answer(stream: FrameStream, seal: StreamSeal, request: StreamRequest, from: Speaker): Promise<void> {
-    const opened = this.#options.desk.open(request.name, request.payload, from)
+  async #respond(
+    stream: FrameStream,
+    seal: StreamSeal,
+    request: StreamRequest,
+    from: Speaker,
+  ): Promise<void> {
+    const opened = this.#options.dispatcher.open(request.name, request.payload, from)
     if (typeof opened === 'string') {
       this.#counts.requestsRefused++
       stream.writeFrame(seal.reply({ index: 0, outcome: 'refused', bytes: Buffer.from(opened) }))
@@ -291,13 +297,13 @@ export class GossipStreams {
   }
 }
 
-/** The empty frame of a dialer that only asks which member is there. */
+/** The empty frame of a dialer that only probes. */
 const NOTHING = new Uint8Array()
 
-/** A piece of an answer with its header, tag, keyring digest and the fields around its bytes. */
+/** A response piece with its header, tag, keyring digest and surrounding fields. */
 const REPLY_FRAME_BYTES_MAX = REPLY_BYTES_MAX + 256
 
-/** The peer's word for why, for a log: short and without anything but letters. */
+/** Sanitizes the peer's rejection code for logging. */
 function codeOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.subarray(0, 32))
     .toString('latin1')

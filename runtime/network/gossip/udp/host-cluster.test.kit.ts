@@ -13,8 +13,8 @@ import { UdpHost } from './udp-host.ts'
 export const CLUSTER = 'c-loopback'
 export const GROUP_KEY = new SeededRandom('loopback').bytes(32)
 
-/** `fast` at a fifth of its times, so that a death is seen within seconds. */
-export const HASTY: GossipConfig = {
+/** The `fast` preset with shortened times, so that a death is detected within seconds. */
+export const QUICK_CONFIG: GossipConfig = {
   ...PRESETS.fast,
   probeIntervalMs: 200,
   directTimeoutMinMs: 40,
@@ -33,7 +33,7 @@ export interface HostOptions {
   readonly epoch?: number
 }
 
-/** A host, and all that it said. */
+/** A host and all of its events. */
 export interface Watched {
   readonly name: string
   readonly host: UdpHost<Member>
@@ -56,7 +56,7 @@ export async function startHost(
     random: nodeRandom,
     createMember: ({ id, address, nowMs, seal }) =>
       createMember({
-        config: options.config ?? HASTY,
+        config: options.config ?? QUICK_CONFIG,
         self: { id, epoch: options.epoch ?? 1, address },
         random: nodeRandom,
         nowMs,
@@ -70,11 +70,11 @@ export async function startHost(
   return { name: options.name, host, events }
 }
 
-/** Hosts that have found each other; they are closed when the test ends. */
+/** Starts hosts and waits until they know each other. They are closed when the test ends. */
 export async function startCluster(
   t: TeardownContext,
   count: number,
-  config: GossipConfig = HASTY,
+  config: GossipConfig = QUICK_CONFIG,
 ): Promise<Watched[]> {
   const watched: Watched[] = []
   for (let index = 0; index < count; index++) {
@@ -94,7 +94,7 @@ export async function startCluster(
   return watched
 }
 
-/** Names of the members that `by` heard such an event of. */
-export function toldOf(by: Watched, type: MemberEvent['type']): string[] {
+/** Returns the IDs of the members for which `by` emitted an event of this type. */
+export function membersWithEvent(by: Watched, type: MemberEvent['type']): string[] {
   return by.events.flatMap(event => (event.type === type && 'member' in event ? [event.member.id] : []))
 }

@@ -9,24 +9,21 @@ import { nodeSockets } from './node-sockets.ts'
 const hasIPv6 = Object.values(networkInterfaces()).some(all => all?.some(({ family }) => family === 'IPv6'))
 const testWithIPv6 = hasIPv6 ? test : testWithout('This machine has no IPv6.')
 
-testWithIPv6(
-  'a socket on :: sends to IPv4 members and hears them by the addresses that all know',
-  async t => {
-    const both = await nodeSockets.bindDatagrams({ host: '::', port: 0 })
-    t.teardown(() => both.close())
-    const member = createSocket('udp4').bind(0, '127.0.0.1')
-    t.teardown(() => member.close())
-    await once(member, 'listening')
-    member.on('message', (datagram, { address, port }) => member.send(datagram, port, address))
-    const to = { host: '127.0.0.1', port: member.address().port }
-    const heard = new Promise(resolve => both.onDatagram((_, from) => resolve(from)))
-    const refused = await new Promise(resolve => both.send(Buffer.from('hello'), to, resolve))
-    t.is(refused, null)
-    t.deepEqual(await heard, to)
-  },
-)
+testWithIPv6('a socket on :: exchanges datagrams with IPv4 members under their plain addresses', async t => {
+  const both = await nodeSockets.bindDatagrams({ host: '::', port: 0 })
+  t.teardown(() => both.close())
+  const member = createSocket('udp4').bind(0, '127.0.0.1')
+  t.teardown(() => member.close())
+  await once(member, 'listening')
+  member.on('message', (datagram, { address, port }) => member.send(datagram, port, address))
+  const to = { host: '127.0.0.1', port: member.address().port }
+  const received = new Promise(resolve => both.onDatagram((_, from) => resolve(from)))
+  const refused = await new Promise(resolve => both.send(Buffer.from('hello'), to, resolve))
+  t.is(refused, null)
+  t.deepEqual(await received, to)
+})
 
-test('an address that is taken costs no descriptor, however often it is tried', async t => {
+test('repeatedly failing to bind a taken address leaks no descriptor', async t => {
   const holder = createSocket('udp4').bind(0, '127.0.0.1')
   t.teardown(() => holder.close())
   await once(holder, 'listening')
@@ -35,6 +32,6 @@ test('an address that is taken costs no descriptor, however often it is tried', 
   const before = descriptors()
   for (let tries = 0; tries < 100; tries++)
     await t.throwsAsync(nodeSockets.bindDatagrams(taken), { code: 'KONOR_GOSSIP_BIND' })
-  // Other tests of this process may open some meanwhile.
+  // Other tests in this process may open some meanwhile.
   t.true(descriptors() - before < 50)
 })

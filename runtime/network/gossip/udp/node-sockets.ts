@@ -17,7 +17,7 @@ export const nodeSockets: GossipSockets = {
   },
 }
 
-/** For a host that is an IP address. Node's `isIPv6` takes milliseconds at its first calls, which slow a start. */
+/** `host` must be an IP address. Avoids Node's `isIPv6`, whose first calls take milliseconds and slow the start. */
 function isSix(host: string): boolean {
   return host.includes(':')
 }
@@ -26,11 +26,11 @@ async function bindDatagrams(address: GossipAddress): Promise<DatagramPort> {
   const socket = createSocket({
     type: isSix(address.host) ? 'udp6' : 'udp4',
     recvBufferSize: RECEIVE_BUFFER_BYTES,
-    // Every address is a number: the resolver of the system, and its thread pool, have no part in it.
+    // All addresses are numeric, so bypass the system resolver and its thread pool.
     lookup: (host, _options, done) => done(null, host, isSix(host) ? 6 : 4),
   })
   try {
-    // Waited for before it is asked for: with that lookup the socket listens at once.
+    // Subscribe before binding, because with this `lookup` the socket listens immediately.
     const listening = once(socket, 'listening')
     socket.bind(address.port, address.host)
     await listening
@@ -43,7 +43,7 @@ async function bindDatagrams(address: GossipAddress): Promise<DatagramPort> {
 
 const MAPPED_PREFIX = '::ffff:'
 
-/** What the system calls a host on some socket, and what members call it. */
+/** Translates between the socket's and the members' notation of a host. */
 interface HostNames {
   toSystem(host: string): string
   toMembers(host: string): string
@@ -51,7 +51,10 @@ interface HostNames {
 
 const plain: HostNames = { toSystem: host => host, toMembers: host => host }
 
-/** A socket on `::` speaks with IPv4 members too, by names (RFC 4291, 2.5.5.2) that no other member knows. */
+/**
+ * A socket on `::` also reaches IPv4 members, through IPv4-mapped addresses (RFC 4291, 2.5.5.2) that other members do
+ * not use.
+ */
 const mapped: HostNames = {
   toSystem: host => (isIPv4(host) ? `${MAPPED_PREFIX}${host}` : host),
   toMembers(host) {
@@ -91,7 +94,7 @@ async function listen(
   } catch (cause) {
     throw new KonorError('KONOR_GOSSIP_BIND', `cannot bind TCP ${formatGossipAddress(address)}`, { cause })
   }
-  // Connections that could not be accepted, for want of descriptors mostly.
+  // Accept failures, usually from running out of file descriptors.
   server.on('error', onError)
   server.on('connection', onStream)
   const bound = server.address()

@@ -6,12 +6,18 @@ import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { formatGossipAddress, parseGossipAddress } from './gossip-address.ts'
-import { HASTY, startCluster, startHost, toldOf, type Watched } from './host-cluster.test.kit.ts'
+import {
+  QUICK_CONFIG,
+  startCluster,
+  startHost,
+  membersWithEvent,
+  type Watched,
+} from './host-cluster.test.kit.ts'
 import { STREAMS_IN_MAX } from './udp-limits.ts'
 
 interface Wire {
   readonly address: string
-  /** What it passed on, with its addressee. */
+  /** The forwarded datagrams and their destinations. */
   readonly seen: { readonly datagram: Buffer; readonly to: string }[]
 }
 
@@ -22,7 +28,7 @@ async function openSocket(t: TeardownContext): Promise<Socket> {
   return socket
 }
 
-/** Somebody on the wire: passes on all that goes to or comes from one member, and keeps a copy. */
+/** Starts a wiretap that forwards and records all traffic to and from one member. */
 async function tap(t: TeardownContext, target: () => string): Promise<Wire> {
   const front = await openSocket(t)
   const backs = new Map<string, Socket>()
@@ -57,7 +63,7 @@ function sendAll(socket: Socket, datagrams: readonly Uint8Array[], to: Watched):
 const troubles = (of: Watched) =>
   of.events.filter(({ type }) => ['MEMBER_DEAD', 'MEMBER_LEFT', 'MEMBER_CONFLICT'].includes(type))
 
-test('somebody on the wire can read nothing, and what they recorded does nothing', async t => {
+test('an eavesdropper can read nothing, and replaying recorded packets has no effect', async t => {
   const seed = await startHost({ name: 'seed' })
   t.teardown(() => seed.host.close())
   const wire = await tap(t, () => seed.host.address)
@@ -89,7 +95,7 @@ test('somebody on the wire can read nothing, and what they recorded does nothing
   t.is(seed.host.stats.inputsFailed, 0)
 })
 
-test('without the key nobody joins, kills or floods', async t => {
+test('an outsider without the key cannot join, kill members or flood them', async t => {
   const [first, second, third] = await startCluster(t, 3)
   if (!first || !second || !third) return t.fail()
   const keyless = await startHost({ name: 'keyless', groupKey: new SeededRandom('guess').bytes(32) })
@@ -102,7 +108,7 @@ test('without the key nobody joins, kills or floods', async t => {
   let repliedBytes = 0
   outsider.on('message', datagram => (repliedBytes += datagram.length))
   const random = new SeededRandom('flood')
-  // What anybody on the wire can see of packets, with a session and a counter that could be.
+  // A plausible packet header, built from what is visible on the wire.
   const header = () => {
     const session = Buffer.from(random.bytes(8))
     const flags = random.fraction() < 0.5 ? '00' : '02'
@@ -125,7 +131,7 @@ test('without the key nobody joins, kills or floods', async t => {
   crowd.forEach(socket => socket.destroy())
   const failed = first.host.stats.streamsFailed
   const caller = connect(port, name).on('error', () => {})
-  // A nonce, and a frame that claims to be of 4 GiB.
+  // A nonce, and a frame that claims a length of 4 GiB.
   caller.write(Buffer.alloc(64, 0xff))
   await pollUntil('the caller was cut off', () => first.host.stats.streamsFailed > failed)
   t.teardown(() => void caller.destroy())
@@ -135,36 +141,36 @@ test('without the key nobody joins, kills or floods', async t => {
     const { refused } = first.host.stats.channel
     return refused.limited > 0 && refused.unsealed > 0 && refused['unknown-key'] > 0 && refused.foreign > 0
   })
-  // The cluster goes on: each is probed and answers.
+  // The cluster still works: probes continue and get responses.
   const probes = third.events.length
   await pollUntil('the members go on', () => third.events.length > probes + 10)
-  // Under a key of a pair that it may have forgotten it asks which member is there, so often a second and no more.
+  // A packet under a pair key that it may have forgotten triggers a challenge, but only at a limited rate.
   t.true(repliedBytes < sentBytes / 10, `${sentBytes} bytes brought ${repliedBytes}`)
   t.is(first.host.stats.channel.sessionsKnown, 2)
   for (const one of [first, second, third]) {
     t.is(one.host.member.liveCount, 3)
     t.deepEqual(troubles(one), [])
-    t.is(toldOf(one, 'MEMBER_JOINED').length, 2)
+    t.is(membersWithEvent(one, 'MEMBER_JOINED').length, 2)
     t.is(one.host.stats.inputsFailed, 0)
   }
   for (const stranger of [keyless, foreign]) t.is(stranger.host.member.liveCount, 1)
 })
 
-test('strangers that hold every stream make room for a member', async t => {
+test('unauthenticated streams are evicted to make room for a member', async t => {
   const [first, second] = await startCluster(t, 2)
   if (!first || !second) return t.fail()
   const { host, port } = parseGossipAddress(first.host.address)
   const crowd = Array.from({ length: 2 * STREAMS_IN_MAX }, () => connect(port, host).on('error', () => {}))
   t.teardown(() => void crowd.forEach(socket => socket.destroy()))
-  // On a busy machine the first have been given up before the last come.
+  // On a busy machine, the first streams time out before the last connect.
   await pollUntil('all streams are taken', () => first.host.stats.streamsRefused > 0)
   const pieces = second.host.request(first.host.address, 'nothing', new Uint8Array())[Symbol.asyncIterator]()
-  // It was heard, and told that nobody serves this.
+  // The request got through, and was rejected because it has no handler.
   await t.throwsAsync(pieces.next(), { code: 'KONOR_GOSSIP_REQUEST_REFUSED' })
 })
 
-test('the stream says who is there, to members alone', async t => {
-  const [first, second] = await startCluster(t, 2, { ...HASTY, digestIntervalMs: 300 })
+test('members exchange the welcome over a stream without failures', async t => {
+  const [first, second] = await startCluster(t, 2, { ...QUICK_CONFIG, digestIntervalMs: 300 })
   if (!first || !second) return t.fail()
   await pollUntil(
     'a welcome went by stream',

@@ -15,8 +15,8 @@ interface Envelope {
 type Untimed<I> = I extends unknown ? Omit<I, 'nowMs'> : never
 
 /**
- * The core alone, on a socket of Node: messages as JSON, unsigned and in the clear, so for a network without strangers
- * only. It shows all that a host must do; `udp/` does the same with encryption, streams and bounds.
+ * Runs only the core on a Node socket, with unsigned plaintext JSON messages, so it needs a trusted network. It
+ * demonstrates everything that a runtime must do. `udp/` adds encryption, streams and limits.
  */
 export class PlainHost {
   readonly member: Member
@@ -32,7 +32,7 @@ export class PlainHost {
     this.address = `127.0.0.1:${socket.address().port}`
     this.member = createMember({
       config,
-      // A real host keeps the epoch on its disk and raises it at each start.
+      // A real runtime persists the epoch and increments it at each start.
       self: { id, epoch: 1, address: this.address },
       random: { fraction: Math.random },
       nowMs: performance.now(),
@@ -54,12 +54,12 @@ export class PlainHost {
     return new PlainHost(socket, id, config, onEvent)
   }
 
-  /** Gives the member one input, does what it says, and waits for its next tick. */
+  /** Passes one input to the member, performs its outputs and schedules the next tick. */
   give(input: Untimed<Input>): void {
     if (this.#closed) return
     const { outputs, events } = this.member.step({ ...input, nowMs: performance.now() })
     for (const output of outputs) {
-      // No streams here: what they carry fits a datagram in a small cluster, and a probe by stream may be left out.
+      // No streams are needed. In a small cluster their messages fit in a datagram, and stream probes are optional.
       if (output.kind === 'stream-probe') continue
       const { id, epoch, incarnation } = this.member.self
       const envelope: Envelope = { from: { id, epoch, incarnation }, message: output.message }
@@ -81,7 +81,7 @@ export class PlainHost {
     const dueMs = this.member.nextWakeMs
     if (dueMs === Infinity) return
     const tick = (): void => this.give({ kind: 'tick', loopLagMs: Math.max(0, performance.now() - dueMs) })
-    // Not at once: what has arrived must be read first, or a busy process takes the living for dead.
+    // Read pending datagrams first. Otherwise a busy process would declare live members dead.
     const readFirst = (): void => void setImmediate(() => setImmediate(tick))
     this.#timer = setTimeout(readFirst, Math.max(0, dueMs - performance.now()))
   }

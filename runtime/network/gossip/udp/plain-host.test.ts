@@ -4,13 +4,13 @@ import type { MemberEvent } from '../core/step.ts'
 import { PlainHost } from './plain-host.test.kit.ts'
 import { PRESETS } from '../core/config.ts'
 
-const HASTY = { ...PRESETS.fast, probeIntervalMs: 200, gossipIntervalMs: 50, digestIntervalMs: 1_000 }
+const QUICK_CONFIG = { ...PRESETS.fast, probeIntervalMs: 200, gossipIntervalMs: 50, digestIntervalMs: 1_000 }
 
-test('the core runs on a plain socket, with nothing else of this project', async t => {
-  const told: MemberEvent[] = []
+test('the core runs on a plain socket without the rest of the project', async t => {
+  const events: MemberEvent[] = []
   const hosts: PlainHost[] = []
   for (const digit of ['a', 'b', 'c']) {
-    const host = await PlainHost.start(digit.repeat(32), HASTY, event => void told.push(event))
+    const host = await PlainHost.start(digit.repeat(32), QUICK_CONFIG, event => void events.push(event))
     t.teardown(() => host.close())
     hosts.push(host)
     const [first] = hosts
@@ -22,6 +22,6 @@ test('the core runs on a plain socket, with nothing else of this project', async
   await pollUntil('the others hear its farewell', () =>
     hosts.slice(0, 2).every(({ member }) => member.liveCount === 2),
   )
-  t.true(told.some(({ type }) => type === 'MEMBER_LEFT'))
-  t.false(told.some(({ type }) => type === 'MEMBER_DEAD'))
+  t.true(events.some(({ type }) => type === 'MEMBER_LEFT'))
+  t.false(events.some(({ type }) => type === 'MEMBER_DEAD'))
 })

@@ -16,11 +16,11 @@ import { REPLY_BYTES_MAX, REQUEST_BYTES_MAX } from '../wire/wire-limits.ts'
 import { FrameStream } from './frame-stream.ts'
 import { GossipStreams } from './gossip-streams.ts'
 import { nodeSockets } from './node-sockets.ts'
-import { RequestDesk, type RequestHandler } from './request-desk.ts'
+import { RequestDispatcher, type RequestHandler } from './request-dispatcher.ts'
 import {
   REQUESTS_IN_MAX,
-  REQUESTS_IN_OF_ONE_MAX,
-  REQUESTS_OF_ONE_PER_SECOND,
+  REQUESTS_IN_PER_MEMBER_MAX,
+  MEMBER_REQUESTS_PER_SECOND,
   REQUESTS_OUT_MAX,
 } from './udp-limits.ts'
 
@@ -35,13 +35,13 @@ function credentialsOf(name: string) {
   return { clusterId: 'c', identity, keyring, sealer, self: () => ({ epoch: 1, incarnation: 0 }) }
 }
 
-/** A member with a clock that a test moves. */
+/** Starts a member with a clock that the test controls. */
 async function open(t: TeardownContext, name: string, clock: Clock = nodeClock) {
   const credentials = credentialsOf(name)
   const time = { nowMs: 0 }
-  const desk = new RequestDesk(() => time.nowMs)
+  const dispatcher = new RequestDispatcher(() => time.nowMs)
   const ports = { sockets: nodeSockets, clock, random: nodeRandom }
-  const options = { ...ports, credentials, onMessage: () => {}, desk, progressTimeoutMs: 10_000 }
+  const options = { ...ports, credentials, onMessage: () => {}, dispatcher, progressTimeoutMs: 10_000 }
   const streams = await GossipStreams.listen({ host: LOOPBACK, port: 0 }, options)
   t.teardown(() => streams.close())
   const ask = async (of: { address: string }, what = 'echo', payload = Uint8Array.of(1)) => {
@@ -49,10 +49,17 @@ async function open(t: TeardownContext, name: string, clock: Clock = nodeClock) 
     for await (const piece of streams.request(of.address, { name: what, payload })) pieces.push(piece)
     return pieces
   }
-  return { id: credentials.identity.id, streams, desk, time, ask, address: `${LOOPBACK}:${streams.port}` }
+  return {
+    id: credentials.identity.id,
+    streams,
+    dispatcher: dispatcher,
+    time,
+    ask,
+    address: `${LOOPBACK}:${streams.port}`,
+  }
 }
 
-/** Gives a piece and then waits until the test lets it go on. */
+/** Returns a handler that yields one piece and then waits until it is released. */
 function held(): { handler: RequestHandler; begun: () => number; ended: () => number; release: () => void } {
   let [begun, ended] = [0, 0]
   let release = (): void => {}
@@ -73,29 +80,29 @@ function held(): { handler: RequestHandler; begun: () => number; ended: () => nu
   }
 }
 
-test('an answer arrives in its pieces, from whom it is, and may have none', async t => {
+test('a response arrives in zero or more pieces, and the handler sees the requester', async t => {
   const [a, b] = [await open(t, 'a'), await open(t, 'b')]
-  const askers: string[] = []
-  b.desk.serve('echo', async function* (payload, from) {
-    askers.push(from.id)
+  const requesters: string[] = []
+  b.dispatcher.serve('echo', async function* (payload, from) {
+    requesters.push(from.id)
     for (let n = 0; n < 40; n++) yield Buffer.alloc(REPLY_BYTES_MAX, (payload[0] ?? 0) + n)
   })
-  b.desk.serve('nothing', async function* () {})
+  b.dispatcher.serve('nothing', async function* () {})
   const pieces = await a.ask(b, 'echo', Uint8Array.of(7))
   t.is(pieces.length, 40)
   t.true(pieces.every((piece, n) => piece.length === REPLY_BYTES_MAX && piece[99] === 7 + n))
-  t.deepEqual(askers, [a.id])
+  t.deepEqual(requesters, [a.id])
   t.deepEqual(await a.ask(b, 'nothing', Buffer.alloc(REQUEST_BYTES_MAX)), [])
   t.is(b.streams.stats.requestsServed, 2)
-  // Membership goes on beside it.
+  // Membership probes still work.
   t.is((await a.streams.probe(b.address, 10_000)).id, b.id)
 })
 
-test('an unknown name is refused with a code, and a handler that breaks ends its stream alone', async t => {
+test('an unknown name is rejected with a code, and a failing handler closes only its own stream', async t => {
   const [a, b] = [await open(t, 'a'), await open(t, 'b')]
   const refused = { code: 'KONOR_GOSSIP_REQUEST_REFUSED', message: /unknown/ }
   await t.throwsAsync(a.ask(b, 'who-is-this'), refused)
-  b.desk.serve('bad', async function* () {
+  b.dispatcher.serve('bad', async function* () {
     yield Uint8Array.of(1)
     throw new RangeError('no')
   })
@@ -105,46 +112,46 @@ test('an unknown name is refused with a code, and a handler that breaks ends its
   t.is((await a.streams.probe(b.address, 10_000)).id, b.id)
 })
 
-test('one member gets no more than its share at once, all together no more than the bound', async t => {
+test('limits concurrent requests per member and in total', async t => {
   const server = await open(t, 'server')
   const wait = held()
-  server.desk.serve('wait', wait.handler)
+  server.dispatcher.serve('wait', wait.handler)
   const members = await Promise.all(
-    Array.from({ length: REQUESTS_IN_MAX / REQUESTS_IN_OF_ONE_MAX + 1 }, (_, n) => open(t, `m${n}`)),
+    Array.from({ length: REQUESTS_IN_MAX / REQUESTS_IN_PER_MEMBER_MAX + 1 }, (_, n) => open(t, `m${n}`)),
   )
   const [first, ...others] = members
   if (first === undefined) return t.fail()
-  const mine = Array.from({ length: REQUESTS_IN_OF_ONE_MAX }, () => first.ask(server, 'wait'))
-  await pollUntil('mine are served', () => wait.begun() === REQUESTS_IN_OF_ONE_MAX)
+  const mine = Array.from({ length: REQUESTS_IN_PER_MEMBER_MAX }, () => first.ask(server, 'wait'))
+  await pollUntil('mine are served', () => wait.begun() === REQUESTS_IN_PER_MEMBER_MAX)
   await t.throwsAsync(first.ask(server, 'wait'), { message: /busy/ })
   const theirs = others.flatMap(one =>
-    Array.from({ length: REQUESTS_IN_OF_ONE_MAX }, () => one.ask(server, 'wait')),
+    Array.from({ length: REQUESTS_IN_PER_MEMBER_MAX }, () => one.ask(server, 'wait')),
   )
   const settled = Promise.allSettled(theirs)
   await pollUntil('it is full', () => wait.begun() === REQUESTS_IN_MAX)
   await pollUntil('the rest is refused', () => server.streams.stats.requestsRefused === 3)
   wait.release()
-  t.is((await settled).filter(({ status }) => status === 'rejected').length, REQUESTS_IN_OF_ONE_MAX)
+  t.is((await settled).filter(({ status }) => status === 'rejected').length, REQUESTS_IN_PER_MEMBER_MAX)
   await Promise.all(mine)
   t.is(wait.ended(), REQUESTS_IN_MAX)
 })
 
-test('a member that asks without end is refused, until time has passed, and harms no other', async t => {
+test('rate-limits a member without affecting others, and recovers over time', async t => {
   const [a, b, server] = [await open(t, 'a'), await open(t, 'b'), await open(t, 'server')]
-  server.desk.serve('echo', async function* (payload) {
+  server.dispatcher.serve('echo', async function* (payload) {
     yield payload
   })
-  for (let n = 0; n < REQUESTS_OF_ONE_PER_SECOND; n++) t.is((await a.ask(server)).length, 1)
+  for (let n = 0; n < MEMBER_REQUESTS_PER_SECOND; n++) t.is((await a.ask(server)).length, 1)
   await t.throwsAsync(a.ask(server), { message: /rate/ })
   t.is((await b.ask(server)).length, 1)
   server.time.nowMs += 1_000
   t.is((await a.ask(server)).length, 1)
 })
 
-test('a peer that goes away in the middle ends the answer; a full host asks no more', async t => {
+test('a disconnect ends the response, and outgoing requests are limited', async t => {
   const [a, server] = [await open(t, 'a'), await open(t, 'server')]
   const wait = held()
-  server.desk.serve('endless', async function* () {
+  server.dispatcher.serve('endless', async function* () {
     for await (const piece of wait.handler(Uint8Array.of(), { id: a.id, epoch: 1, incarnation: 0 }))
       for (;;) yield Buffer.concat([piece, Buffer.alloc(REPLY_BYTES_MAX - 1)])
   })
@@ -162,8 +169,8 @@ test('a peer that goes away in the middle ends the answer; a full host asks no m
   t.is(a.streams.stats.streamsRefused, 1)
 })
 
-test('neither who reads nothing nor who answers nothing holds a stream for ever', async t => {
-  // Time passes only once the handshakes are over: on a loaded machine they would be what takes too long.
+test('a stream times out if the peer stops reading or never responds', async t => {
+  // Advance time only after the handshakes. On a loaded machine, they would otherwise time out first.
   const clock = new VirtualClock()
   const inTime = (what: string, holds: () => boolean) =>
     pollUntil(what, () => {
@@ -172,7 +179,7 @@ test('neither who reads nothing nor who answers nothing holds a stream for ever'
     })
   const [a, mute, server] = [await open(t, 'a', clock), await open(t, 'mute'), await open(t, 'server', clock)]
   const wait = held()
-  mute.desk.serve('wait', wait.handler)
+  mute.dispatcher.serve('wait', wait.handler)
   let isRefused = false
   const asked = a.ask(mute, 'wait').finally(() => (isRefused = true))
   const refusal = t.throwsAsync(asked, { code: 'KONOR_GOSSIP_STREAM', message: /timed out/ })
@@ -182,7 +189,7 @@ test('neither who reads nothing nor who answers nothing holds a stream for ever'
   wait.release()
   await pollUntil('the handler was told', () => wait.ended() === 1)
   let isOver = false
-  server.desk.serve('endless', async function* () {
+  server.dispatcher.serve('endless', async function* () {
     try {
       for (;;) yield Buffer.alloc(REPLY_BYTES_MAX)
     } finally {
@@ -196,8 +203,8 @@ test('neither who reads nothing nor who answers nothing holds a stream for ever'
   await answer.return()
 })
 
-/** A member that takes a connection, introduces itself properly and then answers as the test says. */
-async function liar(
+/** Starts a member that completes the handshake and then responds as the test specifies. */
+async function startFaultyPeer(
   t: TeardownContext,
   answer: (seal: StreamSeal, stream: FrameStream) => void,
 ): Promise<string> {
@@ -224,7 +231,7 @@ async function liar(
   return `${LOOPBACK}:${address !== null && typeof address === 'object' ? address.port : 0}`
 }
 
-test('pieces out of order, twice, altered, of another kind or too long end the stream with a coded error', async t => {
+test('reordered, duplicate, altered, mistyped or oversized pieces close the stream with a coded error', async t => {
   const a = await open(t, 'a')
   const piece = (index: number) => ({ index, outcome: 'more' as const, bytes: Uint8Array.of(index) })
   const lies: ((seal: StreamSeal, stream: FrameStream) => void)[] = [
@@ -240,15 +247,15 @@ test('pieces out of order, twice, altered, of another kind or too long end the s
     },
   ]
   for (const lie of lies) {
-    const address = await liar(t, lie)
+    const address = await startFaultyPeer(t, lie)
     await t.throwsAsync(a.ask({ address }), { code: 'KONOR_GOSSIP_STREAM' })
   }
   t.is(a.streams.stats.streamsFailed, lies.length)
 })
 
-test('a caller that hangs after its hello, and one that babbles, take nothing from others', async t => {
+test('callers that hang in the handshake or send garbage do not affect others', async t => {
   const [a, server] = [await open(t, 'a'), await open(t, 'server')]
-  server.desk.serve('echo', async function* (payload) {
+  server.dispatcher.serve('echo', async function* (payload) {
     yield payload
   })
   for (let n = 0; n < 8; n++) {

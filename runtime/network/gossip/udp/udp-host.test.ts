@@ -1,9 +1,9 @@
 import test from 'ava'
 import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
-import { startCluster, startHost, toldOf, type Watched } from './host-cluster.test.kit.ts'
+import { startCluster, startHost, membersWithEvent, type Watched } from './host-cluster.test.kit.ts'
 
-test('five find each other; one that falls silent is declared dead by all, one that leaves is not', async t => {
+test('five members converge, and all declare a silent one dead but not one that leaves', async t => {
   const [first, second, third, silent, leaver] = await startCluster(t, 5)
   if (!first || !second || !third || !silent || !leaver) return t.fail()
   for (const { host } of [first, second, third]) {
@@ -12,7 +12,7 @@ test('five find each other; one that falls silent is declared dead by all, one t
   }
   const silentId = silent.host.member.self.id
   const leaverId = leaver.host.member.self.id
-  // A first message to a member waits for a handshake, and a leaver that stood still is gone before that ends.
+  // The first message to a member waits for a handshake, and a paused leaver could exit before it completes.
   await pollUntil('all have spoken with each other', () =>
     [first, second, third, silent, leaver].every(({ host }) => host.rotation(Infinity).peers === 4),
   )
@@ -28,15 +28,15 @@ test('five find each other; one that falls silent is declared dead by all, one t
     { onTimeout: () => JSON.stringify(rest.map(one => [statusesOf(one), one.events.slice(-20)])) },
   )
   for (const one of rest) {
-    t.deepEqual(toldOf(one, 'MEMBER_DEAD'), [silentId])
-    t.deepEqual(toldOf(one, 'MEMBER_LEFT'), [leaverId])
+    t.deepEqual(membersWithEvent(one, 'MEMBER_DEAD'), [silentId])
+    t.deepEqual(membersWithEvent(one, 'MEMBER_LEFT'), [leaverId])
     t.is(one.host.stats.inputsFailed, 0)
     t.is(one.host.stats.oversized, 0)
     t.is(one.host.member.liveCount, 3)
   }
 })
 
-test('keys rotate under load and nobody is dropped', async t => {
+test('keys rotate under load without dropping a member', async t => {
   const members = await startCluster(t, 4)
   const next = new SeededRandom('next key').bytes(32)
   let sent = 0
@@ -44,7 +44,7 @@ test('keys rotate under load and nobody is dropped', async t => {
     for (const { host } of members) host.broadcast('load', Buffer.from(`${sent++}`))
   }, 20)
   t.teardown(() => clearInterval(load))
-  // Everyone looks at the packets of everyone else: which members were heard since the step began, and with which keys.
+  // Waits until every member has seen the expected keys from every other member since this step started.
   const everyone = async (what: string, count: 'sameKeys' | 'samePrimary') => {
     const beganMs = performance.now()
     await pollUntil(what, () =>
@@ -77,7 +77,7 @@ test('keys rotate under load and nobody is dropped', async t => {
   }
 })
 
-test('an address that is taken, or is none, is said with its code', async t => {
+test('reports a taken or invalid address with its code', async t => {
   const one = await startHost({ name: 'one' })
   t.teardown(() => one.host.close())
   await t.throwsAsync(startHost({ name: 'two', bind: one.host.address }), { code: 'KONOR_GOSSIP_BIND' })
@@ -85,7 +85,7 @@ test('an address that is taken, or is none, is said with its code', async t => {
   await t.throwsAsync(startHost({ name: 'two', advertise: 'nowhere' }), { code: 'KONOR_GOSSIP_ADDRESS' })
 })
 
-test('a process that comes again at the same address is a new session of the same member', async t => {
+test('a process that restarts at the same address is a new session of the same member', async t => {
   const [seed, other] = await startCluster(t, 2)
   if (!seed || !other) return t.fail()
   const { address } = other.host

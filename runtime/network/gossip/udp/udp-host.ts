@@ -14,28 +14,28 @@ import { DatagramSocket, type DatagramStats } from './datagram-socket.ts'
 import { formatGossipAddress, parseGossipAddress } from './gossip-address.ts'
 import { GossipStreams, type StreamStats } from './gossip-streams.ts'
 import type { GossipSockets } from './gossip-sockets.ts'
-import { HonestDeadline } from './honest-deadline.ts'
+import { DrainingDeadline } from './draining-deadline.ts'
 import { nodeSockets } from './node-sockets.ts'
-import { ParcelDesk, type ParcelKeeper } from './parcel-desk.ts'
-import { RequestDesk, type RequestHandler } from './request-desk.ts'
+import { EnvelopeExchange, type EnvelopeStore } from './envelope-exchange.ts'
+import { RequestDispatcher, type RequestHandler } from './request-dispatcher.ts'
 import { INPUTS_WAITING_MAX } from './udp-limits.ts'
 
 export interface UdpHostOptions<M extends MemberPort> {
-  /** `IP:PORT` to bind; port 0 for any. */
+  /** The `IP:PORT` to bind. Port 0 selects a free port. */
   readonly bind: string
-  /** What others are told; left out, what was bound. Port 0 stands for the port that was bound. */
+  /** The address advertised to others. Default: the bound address. Port 0 means the bound port. */
   readonly advertise?: string
   readonly clusterId: string
   readonly identity: MemberIdentity
   readonly keyring: Keyring
   readonly clock: Clock
   readonly random: Random
-  /** Makes the core when its address is known. */
+  /** Creates the core once its address is known. */
   readonly createMember: (boot: MemberBoot) => M
-  /** Called with each event, in order; may use the host. */
+  /** Called for each event, in order. It may call back into the host. */
   readonly onEvent: (event: MemberEvent) => void
   readonly logger?: Logger
-  /** The network below; default: UDP and TCP of this machine. */
+  /** Default: this machine's UDP and TCP. */
   readonly sockets?: GossipSockets
 }
 
@@ -45,31 +45,31 @@ export interface HostStats extends DatagramStats, StreamStats {
   readonly suspends: number
   readonly loopLagMaxMs: number
   readonly drainsCutShort: number
-  /** Inputs that the core or a handler threw on, and those past `INPUTS_WAITING_MAX`. */
+  /** Inputs for which the core or a handler threw, and inputs beyond `INPUTS_WAITING_MAX`. */
   readonly inputsFailed: number
   readonly inputsDropped: number
-  /** Messages that did not fit a datagram. */
+  /** Messages that did not fit in a datagram. */
   readonly oversized: number
 }
 
-/** After an input that failed: the member goes on, and does not spin. */
+/** Delay after a failed input, so that the member does not spin. */
 const RETRY_MS = 1_000
 
-/** An input without its time, which the host knows. */
+/** An input without its time, which the host adds. */
 type Untimed<I> = I extends unknown ? Omit<I, 'nowMs'> : never
 
-/** A member of the cluster on UDP and TCP. */
+/** Runs a cluster member on UDP and TCP. */
 export class UdpHost<M extends MemberPort = MemberPort> {
-  /** Where others reach it, `IP:PORT`. */
+  /** The advertised `IP:PORT`. */
   readonly address: MemberAddress
   readonly member: M
   readonly keyring: Keyring
   readonly #options: UdpHostOptions<M>
   readonly #sockets: BoundSockets
   readonly #channel: PacketChannel
-  readonly #desk: RequestDesk
-  readonly #parcels: ParcelDesk
-  readonly #deadline: HonestDeadline
+  readonly #dispatcher: RequestDispatcher
+  readonly #envelopes: EnvelopeExchange
+  readonly #deadline: DrainingDeadline
   readonly #logger: Logger
   readonly #waiting: Untimed<Input>[] = []
   readonly #counts = { ticks: 0, suspends: 0, lagMaxMs: 0, failed: 0, dropped: 0, oversized: 0 }
@@ -81,8 +81,8 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#options = options
     this.#sockets = parts.sockets
     this.#channel = parts.channel
-    this.#desk = parts.desk
-    this.#parcels = new ParcelDesk({
+    this.#dispatcher = parts.dispatcher
+    this.#envelopes = new EnvelopeExchange({
       clusterId,
       keyring: options.keyring,
       admits: from => parts.channel.admitsStranger(from, clock.monotonicMs()),
@@ -91,7 +91,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#logger = options.logger ?? silentLogger
     this.keyring = options.keyring
     this.address = parts.address
-    this.#deadline = new HonestDeadline({
+    this.#deadline = new DrainingDeadline({
       clock,
       nextTurn: parts.nextTurn,
       onDue: lagMs => this.#tick(lagMs),
@@ -118,38 +118,45 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#deadline.set(this.member.nextWakeMs)
   }
 
-  /** Binds UDP and TCP and brings the member to life, alone. Throws `KONOR_GOSSIP_ADDRESS`, `KONOR_GOSSIP_BIND`. */
+  /** Binds UDP and TCP and starts the member without joining. Throws `KONOR_GOSSIP_ADDRESS` or `KONOR_GOSSIP_BIND`. */
   static async start<M extends MemberPort>(options: UdpHostOptions<M>): Promise<UdpHost<M>> {
     const bind = parseGossipAddress(options.bind)
     const advertised =
       options.advertise === undefined ? { ...bind, port: 0 } : parseGossipAddress(options.advertise)
-    // The sockets are bound before the member is made, as its address is theirs; a connection that comes in between is
-    // refused.
-    let living: HostSide | undefined
-    const alive = (): HostSide => {
-      if (living === undefined) throw new Error('The host cannot serve requests before its member exists.')
-      return living
+    // The member needs the bound address, so the sockets are bound first. A connection that arrives in between is
+    // rejected.
+    let callbacks: HostCallbacks | undefined
+    const alive = (): HostCallbacks => {
+      if (callbacks === undefined) throw new Error('The host cannot serve requests before its member exists.')
+      return callbacks
     }
     const { clusterId, identity, keyring, random, clock, sockets: network = nodeSockets } = options
     const self = () => alive().self()
     const channel = new PacketChannel({ clusterId, identity, keyring, random, self })
     const credentials = { clusterId, identity, keyring, sealer: channel.sealer, self }
     const onMessage = (message: Message, speaker: Speaker) => alive().onStream(message, speaker)
-    const desk = new RequestDesk(() => clock.monotonicMs())
+    const dispatcher = new RequestDispatcher(() => clock.monotonicMs())
     const sockets = await bindBoth(
       bind,
       address =>
-        GossipStreams.listen(address, { sockets: network, credentials, clock, random, onMessage, desk }),
+        GossipStreams.listen(address, {
+          sockets: network,
+          credentials,
+          clock,
+          random,
+          onMessage,
+          dispatcher,
+        }),
       address => DatagramSocket.bind(network, address, () => clock.monotonicMs()),
     )
     const address = formatGossipAddress({
       ...advertised,
       port: advertised.port === 0 ? sockets.port : advertised.port,
     })
-    const begin = (side: HostSide): void => {
-      living = side
+    const begin = (side: HostCallbacks): void => {
+      callbacks = side
     }
-    return new UdpHost(options, { sockets, channel, desk, address, begin, nextTurn: network.nextTurn })
+    return new UdpHost(options, { sockets, channel, dispatcher, address, begin, nextTurn: network.nextTurn })
   }
 
   get stats(): HostStats {
@@ -168,21 +175,21 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     }
   }
 
-  /** How far the peers heard within `withinMs` are with the keys of this member. */
+  /** Returns the key rotation progress of the peers seen within `withinMs`. */
   rotation(withinMs: number): Rotation {
-    return rotationOf(this.keyring.state, this.#heardWithin(withinMs))
+    return rotationOf(this.keyring.state, this.#seenWithin(withinMs))
   }
 
-  /** The same of each of them. */
+  /** Like `rotation`, but per peer. */
   peerKeys(withinMs: number): PeerKeys[] {
-    return peerKeysOf(this.keyring.state, this.#heardWithin(withinMs))
+    return peerKeysOf(this.keyring.state, this.#seenWithin(withinMs))
   }
 
   join(seeds: readonly MemberAddress[]): void {
     this.#step({ kind: 'join', seeds })
   }
 
-  /** Says farewell; `SELF_LEFT` tells when it is out. */
+  /** Starts a graceful leave. `SELF_LEFT` signals its completion. */
   leave(): void {
     this.#step({ kind: 'leave' })
   }
@@ -196,43 +203,43 @@ export class UdpHost<M extends MemberPort = MemberPort> {
   }
 
   /**
-   * Asks another member something of the application; its answer in pieces. Throws `KONOR_GOSSIP_STREAM`,
+   * Sends an application request to another member and yields the response in pieces. Throws `KONOR_GOSSIP_STREAM` or
    * `KONOR_GOSSIP_REQUEST_REFUSED`.
    */
   request(to: MemberAddress, name: string, payload: Uint8Array): AsyncIterable<Uint8Array> {
     return this.#sockets.streams.request(to, { name, payload })
   }
 
-  /** Answers what other members ask under this name. */
+  /** Registers the handler for requests with this name. */
   serve(name: string, handler: RequestHandler): void {
-    this.#desk.serve(name, handler)
+    this.#dispatcher.serve(name, handler)
   }
 
-  /** Hands out the keeper's parcels from now on, and tells it the answers to `askForParcel`. */
-  keepParcels(keeper: ParcelKeeper): void {
-    this.#parcels.keeper = keeper
+  /** Serves the store's key envelopes, and passes it the responses to `requestEnvelope`. */
+  serveEnvelopes(store: EnvelopeStore): void {
+    this.#envelopes.store = store
   }
 
-  /** Asks once, whatever group key the member at that address has. */
-  askForParcel(to: MemberAddress, label: Uint8Array): void {
-    this.#parcels.ask(to, label)
+  /** Sends one request, which works regardless of the peer's group key. */
+  requestEnvelope(to: MemberAddress, label: Uint8Array): void {
+    this.#envelopes.request(to, label)
   }
 
-  /** Falls silent at once, as a crash would; say `leave` before to part in peace. */
+  /** Stops immediately, like a crash. Call `leave` first for a graceful leave. */
   async close(): Promise<void> {
     this.#closed = true
     this.#deadline.stop()
     await Promise.all([this.#sockets.datagrams.close(), this.#sockets.streams.close()])
   }
 
-  #heardWithin(withinMs: number) {
+  #seenWithin(withinMs: number) {
     const sinceMs = this.#options.clock.monotonicMs() - withinMs
-    return [...this.#channel.peers()].filter(({ heardAtMs }) => heardAtMs >= sinceMs)
+    return [...this.#channel.peers()].filter(({ lastSeenAtMs: heardAtMs }) => heardAtMs >= sinceMs)
   }
 
   #takeDatagram(datagram: Uint8Array, from: MemberAddress): void {
     this.#deadline.noteRead()
-    if (this.#parcels.take(datagram, from)) return
+    if (this.#envelopes.take(datagram, from)) return
     const receipt = this.#channel.receive(datagram, from, this.#options.clock.monotonicMs())
     for (const reply of receipt.replies) this.#sockets.datagrams.send(reply, from, () => {})
     if (receipt.verdict === 'message')
@@ -242,7 +249,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
   #takeStream(message: Message, speaker: Speaker): void {
     this.#deadline.noteRead()
     const address = this.#channel.addressOf(speaker.id)
-    // It answered no challenge over UDP, so there is nowhere to answer to; it will come again when it has.
+    // The sender has not passed a UDP challenge, so it has no verified address. It retries after that.
     if (address === undefined) return void this.#counts.dropped++
     this.#step({ kind: 'message', from: { ...speaker, address }, message })
   }
@@ -253,7 +260,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#step({ kind: 'tick', loopLagMs: lagMs })
   }
 
-  /** One input after the other: a handler that asks for something while an input is taken waits for its end. */
+  /** Processes inputs sequentially. An input from an event handler is queued until the current one completes. */
   #step(input: Untimed<Input>): void {
     if (this.#waiting.length >= INPUTS_WAITING_MAX) {
       this.#counts.dropped++
@@ -275,7 +282,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
       for (const output of outputs) this.#do(output, nowMs)
       for (const event of events) this.#options.onEvent(event)
     } catch (error) {
-      // A defect of the core or of a handler; one message must not end the process that it came to.
+      // A bug in the core or a handler. One message must not crash the process.
       this.#counts.failed++
       this.#deadline.set(Math.max(this.member.nextWakeMs, nowMs + RETRY_MS))
       this.#logger.error({ error, input: input.kind }, 'cannot handle a gossip input')
@@ -317,8 +324,8 @@ export class UdpHost<M extends MemberPort = MemberPort> {
   }
 }
 
-/** The living half that sockets and channel need, once there is a member. */
-interface HostSide {
+/** The callbacks that the sockets and the channel need once the member exists. */
+interface HostCallbacks {
   readonly self: () => { readonly epoch: number; readonly incarnation: number }
   readonly onStream: (message: Message, speaker: Speaker) => void
 }
@@ -326,24 +333,24 @@ interface HostSide {
 interface HostParts {
   readonly sockets: BoundSockets
   readonly channel: PacketChannel
-  readonly desk: RequestDesk
+  readonly dispatcher: RequestDispatcher
   readonly address: MemberAddress
-  readonly begin: (side: HostSide) => void
+  readonly begin: (side: HostCallbacks) => void
   readonly nextTurn: GossipSockets['nextTurn']
 }
 
-/** What the host needs of the membership core: one pure step, and its own id and address. */
+/** The part of the membership core that the host needs: a pure step function and its identity. */
 export interface MemberPort {
   readonly self: { readonly id: MemberId; readonly epoch: number; readonly incarnation: number }
-  /** When it next wants a tick. */
+  /** When the next tick is due. */
   readonly nextWakeMs: number
   step(input: Input): StepResult
 }
 
-/** What is known only when the sockets are bound. */
+/** The values that are known only after the sockets are bound. */
 export interface MemberBoot {
   readonly id: MemberId
-  /** Where others reach this member. */
+  /** The advertised address. */
   readonly address: string
   readonly nowMs: number
   readonly seal: RecordSeal

@@ -1,48 +1,48 @@
-/** The kernel keeps this many received bytes for us while the loop is busy. It may grant less (rmem_max). */
+/** Kernel receive buffer for times when the event loop is busy. The kernel may grant less (rmem_max). */
 export const RECEIVE_BUFFER_BYTES = 2 * 1024 * 1024
-/** Turns of the event loop, each with a look at the socket, before a deadline may decide anything. */
+/** Minimum event loop turns, each of which polls the socket, before a deadline fires. */
 export const DRAIN_TURNS_MIN = 2
-/** Turns after which it decides although datagrams still come: a flood must not stop detection for ever. */
+/** Turns after which a deadline fires even if datagrams still arrive, so that a flood cannot block detection. */
 export const DRAIN_TURNS_MAX = 64
-/** The longest sleep of the loop. How late it wakes shows how late this process runs. */
+/** Maximum timer interval. Each timer's lateness is a sample of the event loop lag. */
 export const LAG_SAMPLE_MS = 250
-/** Wall time that passed beyond monotonic time: the machine slept. */
+/** Wall time gained over monotonic time that indicates a suspend. */
 export const SUSPEND_DRIFT_MS = 1_000
-/** Datagrams sent a second, and in one burst: far above what any preset needs. */
+/** Send rate and burst size, far above what any preset needs. */
 export const SEND_DATAGRAMS_PER_SECOND = 5_000
-/** Datagrams that the operating system has not taken yet. */
-export const SENDS_UNDER_WAY_MAX = 4_096
-/** Inputs that event handlers may add before the one that they handle is done. */
+/** Maximum datagrams that the operating system has not yet accepted. */
+export const SENDS_IN_FLIGHT_MAX = 4_096
+/** Maximum inputs that event handlers may queue during the current input. */
 export const INPUTS_WAITING_MAX = 1_024
-/** Streams at once, each way. */
+/** Maximum concurrent streams in each direction. */
 export const STREAMS_IN_MAX = 64
 export const STREAMS_OUT_MAX = 32
-/** Connections that the kernel holds until we accept them. */
+/** The kernel's accept backlog. */
 export const STREAM_BACKLOG = 128
-/** Longest first frame: before it verifies nothing longer is read from anyone. */
+/** Maximum size of the first frame. Nothing longer is read before authentication. */
 export const STREAM_HELLO_BYTES_MAX = 512
-/** Longest sealed message: 65,536 signed records fit. */
+/** Maximum size of an encrypted message. It fits 65,536 signed records. */
 export const STREAM_MESSAGE_BYTES_MAX = 16 * 1024 * 1024
-/** Unfinished messages of all streams together. */
+/** Total memory for the partial messages of all streams. */
 export const STREAM_UNFINISHED_BYTES_MAX = 32 * 1024 * 1024
-/** From connecting to the proof of identity. */
+/** Timeout from connection to authentication. */
 export const STREAM_HELLO_TIMEOUT_MS = 2_000
-/** From then to the end of the message. */
+/** Timeout from authentication to the end of the message. */
 export const STREAM_MESSAGE_TIMEOUT_MS = 10_000
-/** Requests that this member serves at once, for all and for one other, and those that it has under way itself. */
+/** Maximum concurrent requests: served in total, served per member, and outgoing. */
 export const REQUESTS_IN_MAX = 8
-export const REQUESTS_IN_OF_ONE_MAX = 2
+export const REQUESTS_IN_PER_MEMBER_MAX = 2
 export const REQUESTS_OUT_MAX = 8
-/** Requests a second, of all members and of one; as many in one burst. */
+/** Request rate and burst size, in total and per member. */
 export const REQUESTS_PER_SECOND = 64
-export const REQUESTS_OF_ONE_PER_SECOND = 8
-/** Members whose requests are counted; past it the one that asked least recently is forgotten. */
+export const MEMBER_REQUESTS_PER_SECOND = 8
+/** Maximum tracked requesters. The least recent one is evicted. */
 export const REQUESTERS_MAX = 1_024
-/** From one piece of an answer to the next, either way. Not a bound on the whole: that is of its pieces. */
+/** Timeout between two pieces of a response, in either direction. The piece limit bounds the total time. */
 export const REQUEST_PROGRESS_TIMEOUT_MS = 10_000
 
-/** A bound on what is sent a second: tokens that come back with time, one second's worth at most. */
-export class SendBudget {
+/** A token bucket that holds at most one second's worth of tokens. */
+export class TokenBucket {
   readonly #perSecond: number
   #tokens: number
   #filledAtMs: number
@@ -53,7 +53,7 @@ export class SendBudget {
     this.#filledAtMs = nowMs
   }
 
-  /** Whether one more may go now. */
+  /** Takes a token. Returns false if none is available. */
   take(nowMs: number): boolean {
     const gained = ((nowMs - this.#filledAtMs) / 1_000) * this.#perSecond
     this.#tokens = Math.min(this.#perSecond, this.#tokens + gained)

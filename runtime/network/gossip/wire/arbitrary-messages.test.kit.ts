@@ -17,7 +17,7 @@ const accusations = fc.record({
   incarnation: numbers,
   accusers: fc.array(ids, { maxLength: 5 }),
 })
-const lives = fc.record(
+const aliveUpdates = fc.record(
   {
     state: fc.constant('alive'),
     id: ids,
@@ -29,14 +29,14 @@ const lives = fc.record(
   },
   { requiredKeys: ['state', 'id', 'epoch', 'incarnation'] },
 )
-const farewells = fc.record(
+const leaveUpdates = fc.record(
   { state: fc.constant('left'), id: ids, epoch: numbers, incarnation: numbers, signature: bytes(96, 96) },
   { requiredKeys: ['state', 'id', 'epoch', 'incarnation'] },
 )
 
-/** Whatever is signed is said by its signer. */
+/** A signed update has its signer's ID. */
 export const updates = fc
-  .oneof(accusations, lives, farewells)
+  .oneof(accusations, aliveUpdates, leaveUpdates)
   .map(update => update as Update)
   .map(update =>
     update.signature === undefined
@@ -97,7 +97,7 @@ const ofKind = {
   error: fc.record({ kind: fc.constant('error'), code: fc.stringMatching(/^[a-z-]{1,32}$/) }),
 }
 
-/** Any message of the core, with every field present or not. */
+/** Any core message, with and without its optional fields. */
 export const messages: fc.Arbitrary<Message> = fc
   .oneof(...Object.values(ofKind))
   .map(message => message as Message)

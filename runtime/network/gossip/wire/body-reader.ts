@@ -6,8 +6,8 @@ const ID_BYTES = 16
 const UINT32_MAX = 2 ** 32 - 1
 
 /**
- * Takes the fields of an array in their order, each with its bounds. Throws `KONOR_GOSSIP_MALFORMED`, which names the
- * field. `end` refuses what was not asked for: a field that one side does not read must not mean anything to another.
+ * Reads the fields of an array in order and checks their bounds. Throws `KONOR_GOSSIP_MALFORMED` with the field's
+ * name. `end` rejects extra fields, so that a field that one side ignores cannot have a meaning for another.
  */
 export class BodyReader {
   readonly #fields: readonly CborValue[]
@@ -78,14 +78,14 @@ export class BodyReader {
     return (value as readonly CborValue[]).map(read)
   }
 
-  /** What `read` takes, or undefined where the field is null. */
+  /** Returns the result of `read`, or undefined if the field is null. */
   optional<T>(read: () => T): T | undefined {
     if (this.#fields[this.#at] !== null) return read()
     this.#at++
     return undefined
   }
 
-  /** A field to be read by a reader of its own. */
+  /** Returns the raw field, for a nested reader. */
   value(): CborValue {
     return this.#next()
   }

@@ -1,36 +1,34 @@
-/** Why a datagram changed nothing. */
+/** Why a datagram was rejected. */
 export type PacketRefusal =
-  /** Too short, too long, or without our magic. */
+  /** Too short, too long, or without the magic bytes. */
   | 'foreign'
-  /** Another version of the protocol. */
+  /** A different protocol version. */
   | 'version'
-  /** Sealed under a key that is not installed. */
+  /** Encrypted with a key that is not installed. */
   | 'unknown-key'
   /**
-   * Its tag does not verify: damaged, forged, of another cluster, for a former session, or by a sender without the key.
+   * The tag is invalid: damaged, forged, from another cluster, for an earlier session, or from a sender without the
+   * key.
    */
   | 'unsealed'
-  /** Taken before, or too old to tell. */
+  /** Already received, or older than the replay window. */
   | 'replayed'
-  /** Our own packet came back. */
+  /** This member's own packet. */
   | 'reflected'
-  /** A stranger, and its source has used up its share. */
+  /** From an unknown sender whose source exceeded its rate limit. */
   | 'limited'
-  /**
-   * Of a session that is not known, not at this address, or not under the key of the pair: it was asked to prove its
-   * identity.
-   */
+  /** The session is unknown, at another address, or did not use the pair key. It was challenged. */
   | 'unproven'
-  /** An echo that is late, of another address, or without the key of its id. */
+  /** An echo that is late, is for another address, or lacks the key of its ID. */
   | 'disproven'
-  /** Authentic, and not of the protocol. */
+  /** Authentic, but violates the protocol. */
   | 'malformed'
-  /** Of a session that speaks for another member. */
+  /** The session claims a different member's ID. */
   | 'impostor'
-  /** A kind of a later version. */
+  /** A message kind from a later version. */
   | 'unknown-kind'
 
-/** Counters of a channel since it was made. */
+/** A channel's cumulative counters. */
 export interface ChannelStats {
   readonly packetsSealed: number
   readonly packetsTaken: number

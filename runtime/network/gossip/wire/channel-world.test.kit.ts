@@ -9,17 +9,17 @@ import { WIRE_VERSION } from './wire-limits.ts'
 
 export const CLUSTER = 'c-test'
 export const GROUP_KEY = new SeededRandom('group key').bytes(32)
-/** More packets than any station of a test seals. */
+/** More packets than any test station encrypts. */
 const COUNTER_BEFORE = 10_000
 export const OTHER_KEY = new SeededRandom('other key').bytes(32)
 
-/** One member: its channel, and what its core would have been given. */
+/** One member's channel, and the messages that its core would have received. */
 export interface Station {
   readonly address: string
   readonly channel: PacketChannel
   readonly keyring: Keyring
   readonly identity: MemberIdentity
-  readonly heard: Message[]
+  readonly received: Message[]
   readonly receipts: Receipt[]
 }
 
@@ -42,10 +42,10 @@ export function station(name: string, options: StationOptions = {}): Station {
     self: () => ({ epoch: 1, incarnation: 0 }),
     ...(options.sessionsMax === undefined ? {} : { sessionsMax: options.sessionsMax }),
   })
-  return { address: `${name}:7602`, channel, keyring, identity, heard: [], receipts: [] }
+  return { address: `${name}:7602`, channel, keyring, identity, received: [], receipts: [] }
 }
 
-/** What a member with the group key seals in the session of another, in whose name it speaks. */
+/** Forges a packet in the victim's session, as a member with the group key could. */
 export function sealedByInsider(
   victim: Station,
   message: Message | Handshake,
@@ -59,7 +59,7 @@ export function sealedByInsider(
   return sealPacket(packetKeyOf(GROUP_KEY, session), header, Buffer.from(CLUSTER), body)
 }
 
-/** What a member with the group key reads of what others said. */
+/** Decrypts a packet as any member with the group key could. */
 export function openedWithGroupKey(datagram: Uint8Array): PacketBody | undefined {
   const header = readHeader(datagram)
   if (header === undefined) return undefined
@@ -67,22 +67,22 @@ export function openedWithGroupKey(datagram: Uint8Array): PacketBody | undefined
   return body === undefined ? undefined : decodeBody(body)
 }
 
-/** A datagram on its way. */
+/** A datagram in flight. */
 export interface Flight {
   readonly from: string
   readonly to: Station
   readonly datagram: Uint8Array
 }
 
-/** Delivers one datagram; gives what goes back. */
+/** Delivers one datagram and returns the replies. */
 export function deliver({ from, to, datagram }: Flight, nowMs: number): readonly Uint8Array[] {
   const receipt = to.channel.receive(datagram, from, nowMs)
   to.receipts.push(receipt)
-  if (receipt.verdict === 'message') to.heard.push(receipt.message)
+  if (receipt.verdict === 'message') to.received.push(receipt.message)
   return receipt.replies
 }
 
-/** Sends a message and lets both sides answer until nobody has anything to say; gives all that flew. */
+/** Sends a message and delivers all replies until both sides are quiet. Returns every datagram. */
 export function talk(a: Station, b: Station, message: Message, nowMs = 0): Flight[] {
   const flown: Flight[] = []
   const queue: Flight[] = [{ from: a.address, to: b, datagram: a.channel.seal(message, b.address, nowMs) }]

@@ -22,24 +22,24 @@ import {
 } from './golden-packets.ts'
 import * as limits from './wire-limits.ts'
 
-// From the compiled test back to the page of the repository.
+// The reference page, relative to the compiled test.
 const PAGE = fileURLToPath(new URL('../../../../../docs/reference/gossip-protocol.md', import.meta.url))
 const BEGIN = '<!-- golden packets: generated -->\n'
 const END = '<!-- end of golden packets -->'
 
-test('the reference shows the packets that are sent', t => {
+test('the reference page shows the current golden packets', t => {
   const page = readFileSync(PAGE, 'utf8')
   const [before, rest] = [page.slice(0, page.indexOf(BEGIN) + BEGIN.length), page.slice(page.indexOf(END))]
   const current = `${before}\n${renderGoldenPackets(goldenPackets())}\n${rest}`
-  // After a wanted change of the protocol: KONOR_ACCEPT=1, and read the difference.
+  // After an intended protocol change, run with KONOR_ACCEPT=1 and review the diff.
   if (process.env['KONOR_ACCEPT'] === '1') writeFileSync(PAGE, current)
   t.is(readFileSync(PAGE, 'utf8'), current)
 })
 
 const PAIR_INFO = 'konorkestra/gossip/pair/v1'
 
-/** The X25519 of the two sessions of the page, by the seeds that it gives. */
-function agreedByTheBook(): Buffer {
+/** Computes the X25519 shared secret of the page's two sessions from its seeds. */
+function sharedSecretPerReference(): Buffer {
   const [privateKey, peer] = [0x33, 0x44].map(fill =>
     createPrivateKey({
       key: Buffer.concat([Buffer.from('302e020100300506032b656e04220420', 'hex'), Buffer.alloc(32, fill)]),
@@ -51,8 +51,8 @@ function agreedByTheBook(): Buffer {
   return diffieHellman({ privateKey, publicKey: createPublicKey(peer) })
 }
 
-/** Opens a packet by the words of the reference alone: it shares no code with what sealed it. */
-function openByTheBook(packet: Buffer): { counter: bigint; flags: number; body: Buffer } {
+/** Decrypts a packet using only the reference. It shares no code with the sealer. */
+function openPerReference(packet: Buffer): { counter: bigint; flags: number; body: Buffer } {
   const keyIdOf = (key: Uint8Array) => Buffer.from(hkdfSync('sha256', key, '', 'kid', 4)).toString('hex')
   const key = [GOLDEN_KEY, GOLDEN_SECOND_KEY].find(key => keyIdOf(key) === packet.toString('hex', 4, 8))
   if (key === undefined || packet.toString('latin1', 0, 2) !== 'KO' || packet[2] !== 1)
@@ -62,7 +62,7 @@ function openByTheBook(packet: Buffer): { counter: bigint; flags: number; body: 
   const packetKey = Buffer.from(
     (packet.readUInt8(3) & 2) === 0
       ? hkdfSync('sha256', key, session, 'pkt v1', 32)
-      : hkdfSync('sha256', Buffer.concat([agreedByTheBook(), key]), pairSalt, PAIR_INFO, 32),
+      : hkdfSync('sha256', Buffer.concat([sharedSecretPerReference(), key]), pairSalt, PAIR_INFO, 32),
   )
   const nonce = Buffer.concat([Buffer.alloc(4), packet.subarray(16, 24)])
   const decipher = createDecipheriv('aes-256-gcm', packetKey, nonce, { authTagLength: 16 })
@@ -72,7 +72,7 @@ function openByTheBook(packet: Buffer): { counter: bigint; flags: number; body: 
   return { counter: packet.readBigUInt64BE(16), flags: packet.readUInt8(3), body }
 }
 
-test('a reader written from the reference alone opens every packet of the page', t => {
+test('a reader written only from the reference decrypts every packet on the page', t => {
   const page = readFileSync(PAGE, 'utf8')
   const hexes = [...page.matchAll(/^packet ([0-9a-f\s]+)```/gm)].map(
     match => match[1]?.replace(/\s/g, '') ?? '',
@@ -80,10 +80,10 @@ test('a reader written from the reference alone opens every packet of the page',
   const goldens = goldenPackets()
   t.is(hexes.length, goldens.length)
   for (const [index, golden] of goldens.entries()) {
-    const { counter, flags, body } = openByTheBook(Buffer.from(hexes[index] ?? '', 'hex'))
+    const { counter, flags, body } = openPerReference(Buffer.from(hexes[index] ?? '', 'hex'))
     t.is(counter, BigInt(index + 1))
     const last = index === goldens.length - 1
-    // Handshakes and errors are under the group key; the last is of a sender with two keys.
+    // Handshakes and errors use the group key. The last packet is from a sender with two keys.
     const unpaired = index < 3 || golden.name === 'error'
     t.is(flags, (last ? 1 : 0) | (unpaired ? 0 : 2))
     const ids = [GOLDEN_KEY, GOLDEN_SECOND_KEY]
@@ -101,7 +101,7 @@ test('a reader written from the reference alone opens every packet of the page',
   }
 })
 
-test('a verifier written from the reference alone accepts the signed record of the page', t => {
+test('a verifier written only from the reference accepts the signed record on the page', t => {
   const join = goldenPackets().find(({ name }) => name === 'join')
   const body = decode(Buffer.from(join?.bodyHex ?? '', 'hex')) as [number, Buffer, number, number, unknown[]]
   const [state, id, epoch, incarnation, address, metaHash, proof] = body[4] as [
@@ -133,7 +133,7 @@ test('a verifier written from the reference alone accepts the signed record of t
   t.true(verify(null, statement, key, proof.subarray(32)))
 })
 
-test('the reference says the bounds that hold', t => {
+test('the reference lists the actual limits', t => {
   const page = readFileSync(PAGE, 'utf8')
   for (const bound of [
     DATAGRAM_BYTES_MAX,

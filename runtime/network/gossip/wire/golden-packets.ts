@@ -8,10 +8,10 @@ import { encodeBody, type Handshake } from './packet-body.ts'
 import { PacketSealer } from './packet-sealer.ts'
 import { askedBy, createSessionKey, proveSession } from './session-keys.ts'
 
-/** One packet whose every byte is given by the protocol and the constants below. */
+/** A test vector, fully determined by the protocol and the constants below. */
 export interface GoldenPacket {
   readonly name: string
-  /** The body in the notation of the page: JSON, byte strings as `h'…'`. */
+  /** The decoded body. The page shows it as JSON, with byte strings as `h'…'`. */
   readonly body: CborValue
   readonly bodyHex: string
   readonly packetHex: string
@@ -29,19 +29,19 @@ const PEER_COOKIE = new Uint8Array(16).fill(0xc1)
 const PEER_SESSION = Uint8Array.of(8, 7, 6, 5, 4, 3, 2, 1)
 const PEER_KEY_SECRET = new Uint8Array(32).fill(0x44)
 
-/** What is said to a member that may not know us, under the group key alone. */
+/** Kinds that use only the group key, because the receiver may not know the sender. */
 const UNPAIRED: ReadonlySet<string> = new Set(['handshake', 'error'])
 
-/** A sealer draws its session, and then the secret of the session's key. */
+/** A sealer draws its session ID and then the secret of its session key. */
 const fixed: Random = {
   bytes: count => (count === SESSION.length ? SESSION : new Uint8Array(count).fill(0x33)),
   fraction: () => 0,
 }
 
 /**
- * A packet of every kind that travels in a datagram, sealed one after the other by one session (so counters run from
- * 1), handshakes and errors under the group key and the others under the key of the pair, and at the end one under a
- * keyring of two keys. Programs in other languages are tested against them.
+ * Returns a packet of every datagram kind, encrypted in order by one session, so counters start at 1. Handshakes and
+ * errors use the group key, and the others the pair key. The last packet uses a keyring with two keys. Implementations
+ * in other languages are tested against them.
  */
 export function goldenPackets(): GoldenPacket[] {
   const identity = createMemberIdentity(SEED)
@@ -114,7 +114,7 @@ function goldenMessages(
   ]
 }
 
-/** The packets as a part of a Markdown page. */
+/** Renders the packets as Markdown. */
 export function renderGoldenPackets(packets: readonly GoldenPacket[]): string {
   return packets
     .map(({ name, body, bodyHex, packetHex }, index) =>
@@ -133,7 +133,7 @@ function cut(hex: string): string {
   return (hex.match(/.{1,100}/g) ?? []).join('\n       ')
 }
 
-/** Byte strings have no JSON: they are shown in the notation of RFC 8949, section 8. */
+/** JSON has no byte strings, so they use the notation of RFC 8949, section 8. */
 function asShown(_key: string, value: unknown): unknown {
   return value instanceof Uint8Array ? `h'${hexOf(value)}'` : value
 }

@@ -6,7 +6,7 @@ import { createKeyring, keyringDigest, rotationOf } from './keyring.ts'
 import { keyIdOf } from './packet-cipher.ts'
 import { KEYS_MAX } from './wire-limits.ts'
 
-test('keys are installed, used and removed, in this order only', t => {
+test('keys must be installed, used and removed in that order', t => {
   const keyring = createKeyring([GROUP_KEY])
   const first = keyIdOf(GROUP_KEY)
   const second = keyIdOf(OTHER_KEY)
@@ -21,14 +21,14 @@ test('keys are installed, used and removed, in this order only', t => {
   t.throws(() => keyring.install(new Uint8Array(16)), { code: 'KONOR_GOSSIP_KEY_INVALID' })
 })
 
-test('a keyring holds so many keys and no more', t => {
+test('a keyring rejects keys beyond its limit', t => {
   const keyring = createKeyring([GROUP_KEY])
   for (let n = 1; n < KEYS_MAX; n++) keyring.install(new SeededRandom(n).bytes(32))
   t.throws(() => keyring.install(OTHER_KEY), { code: 'KONOR_GOSSIP_KEYS_FULL' })
   t.notThrows(() => keyring.install(GROUP_KEY))
 })
 
-test('the digest names the set of keys, in whatever order they came', t => {
+test('the digest identifies the set of keys regardless of their order', t => {
   const keys = [1, 2, 3, 4].map(n => new SeededRandom(n).bytes(32))
   fc.assert(
     fc.property(fc.shuffledSubarray(keys, { minLength: 4 }), ([first = GROUP_KEY, ...more]) => {
@@ -39,7 +39,7 @@ test('the digest names the set of keys, in whatever order they came', t => {
   t.not(createKeyring([GROUP_KEY]).state.digest, createKeyring([GROUP_KEY, OTHER_KEY]).state.digest)
 })
 
-test('a rotation in any interleaving of its steps drops no packet', t => {
+test('a rotation drops no packet in any interleaving of its steps', t => {
   const first = keyIdOf(GROUP_KEY)
   const second = keyIdOf(OTHER_KEY)
   const steps: readonly ((member: Station) => void)[] = [
@@ -58,7 +58,7 @@ test('a rotation in any interleaving of its steps drops no packet', t => {
             members.every(to => {
               if (from === to) return true
               talk(from, to, { ...PING, seq: ++seq }, 0)
-              const last = to.heard.at(-1)
+              const last = to.received.at(-1)
               return last?.kind === 'ping' && last.seq === seq
             }),
           )
@@ -66,7 +66,7 @@ test('a rotation in any interleaving of its steps drops no packet', t => {
         for (const index of order) {
           const step = done[index] ?? 0
           const member = members[index]
-          // A step begins only when everyone has finished the one before: this is what the digests are for.
+          // A step starts only after every member has finished the previous one. The digests make that observable.
           if (member === undefined || step >= steps.length || Math.min(...done) < step) continue
           steps[step]?.(member)
           done[index] = step + 1
@@ -79,7 +79,7 @@ test('a rotation in any interleaving of its steps drops no packet', t => {
   )
 })
 
-test('everyone sees how far a rotation is', t => {
+test("a member sees its peers' progress in a rotation", t => {
   const [a, b] = [station('a'), station('b')]
   const progress = () => rotationOf(a.keyring.state, a.channel.peers())
   talk(a, b, PING)

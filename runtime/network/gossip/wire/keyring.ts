@@ -5,32 +5,35 @@ import { keyIdOf } from './packet-cipher.ts'
 import { GROUP_KEY_BYTES, KEY_ID_BYTES, KEYS_MAX } from './wire-limits.ts'
 import type { PeerSession } from './session-table.ts'
 
-/** What others may see of a keyring: the ids of its keys, never the keys. */
+/** The public view of a keyring: key IDs, never keys. */
 export interface KeyringState {
   readonly primary: string
   /** The ids of all keys, sorted. */
   readonly keyIds: readonly string[]
-  /** Of the ids: two keyrings with one digest hold the same keys. 8 hexadecimal digits. */
+  /** Digest of the IDs, as 8 hexadecimal digits. Keyrings with equal digests hold the same keys. */
   readonly digest: string
 }
 
 /**
- * The group keys of a member: all of them open packets, the primary one seals. A rotation is `install` everywhere,
- * `use` everywhere, `remove` everywhere, each step only after the one before has reached every member: so every packet
- * on the way is sealed under a key that its receiver holds, and nobody is dropped.
+ * A member's group keys. All of them decrypt, and the primary one encrypts. A rotation runs `install`, `use` and
+ * `remove` in order, and completes each step on every member before the next. Every packet in flight then uses a key
+ * that its receiver has, so no member is dropped.
  */
 export interface Keyring {
   readonly state: KeyringState
-  /** Adds a key that opens packets from now on. Again is no change. Throws `KONOR_GOSSIP_KEYS_FULL`. */
+  /** Adds a key for decryption. Idempotent. Throws `KONOR_GOSSIP_KEYS_FULL`. */
   install(groupKey: Uint8Array): string
-  /** Seals with an installed key from now on. Throws `KONOR_GOSSIP_KEY_INVALID`. */
+  /** Makes an installed key the primary one. Throws `KONOR_GOSSIP_KEY_INVALID`. */
   use(keyId: string): void
-  /** Forgets a key. Absent is no change; the primary one is refused with `KONOR_GOSSIP_KEY_INVALID`. */
+  /** Removes a key if it is present. Throws `KONOR_GOSSIP_KEY_INVALID` for the primary key. */
   remove(keyId: string): void
   find(keyId: string): Uint8Array | undefined
 }
 
-/** A keyring with its first key as the primary one. Throws `KONOR_GOSSIP_KEY_INVALID`, `KONOR_GOSSIP_KEYS_FULL`. */
+/**
+ * Creates a keyring whose primary key is `groupKeys[0]`. Throws `KONOR_GOSSIP_KEY_INVALID` or
+ * `KONOR_GOSSIP_KEYS_FULL`.
+ */
 export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]]): Keyring {
   const keys = new Map<string, Uint8Array>()
   let state: KeyringState = { primary: '', keyIds: [], digest: '' }
@@ -54,7 +57,7 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
         'KONOR_GOSSIP_KEYS_FULL',
         `the keyring already has ${KEYS_MAX} keys: remove unused keys`,
       )
-    // A copy: the caller may wipe its key.
+    // Copy, because the caller may wipe its key.
     keys.set(keyId, Uint8Array.from(groupKey))
     become(state.primary)
     return keyId
@@ -81,7 +84,7 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
   }
 }
 
-/** The digest of a set of key ids: the first 4 bytes of SHA-256 over the sorted ids (4 bytes each). */
+/** Returns the first 4 bytes of the SHA-256 of the sorted key IDs (4 bytes each). */
 export function keyringDigest(keyIds: readonly string[]): string {
   const ids = Buffer.from(keyIds.toSorted().join(''), 'hex')
   return createHash('sha256')
@@ -94,35 +97,35 @@ function invalid(message: string): KonorError {
   return new KonorError('KONOR_GOSSIP_KEY_INVALID', message)
 }
 
-/** How far the peers are with the keys that this member has. */
+/** The peers' progress in a key rotation, relative to this member. */
 export interface Rotation {
   readonly peers: number
-  /** Peers with exactly our keys: `install` is through, or `remove` is, when they are all. */
+  /** Peers with exactly this member's keys. `install` or `remove` is complete when this equals `peers`. */
   readonly sameKeys: number
-  /** Peers that seal with our primary key: `use` is through when they are all. */
+  /** Peers with this member's primary key. `use` is complete when this equals `peers`. */
   readonly samePrimary: number
 }
 
-/** One peer, and whether it holds what this member holds. */
+/** Whether one peer's keys match this member's. */
 export interface PeerKeys {
   readonly id: MemberId
   readonly sameKeys: boolean
   readonly samePrimary: boolean
   /** Monotonic time of its newest packet. */
-  readonly heardAtMs: number
+  readonly lastSeenAtMs: number
 }
 
-/** What the newest packet of each peer says of its keys. */
+/** Compares each peer's keys, as of its newest packet, with this member's. */
 export function peerKeysOf(own: KeyringState, peers: Iterable<Readonly<PeerSession>>): PeerKeys[] {
-  return Array.from(peers, ({ id, keyringDigest, keyId, heardAtMs }) => ({
+  return Array.from(peers, ({ id, keyringDigest, keyId, lastSeenAtMs: heardAtMs }) => ({
     id,
     sameKeys: keyringDigest === own.digest,
     samePrimary: keyId === own.primary,
-    heardAtMs,
+    lastSeenAtMs: heardAtMs,
   }))
 }
 
-/** Counts the peers by what their newest packets say of their keys; digests alone travel, never keys. */
+/** Counts peers by the key state in their newest packets. Packets carry only digests, never keys. */
 export function rotationOf(own: KeyringState, peers: Iterable<Readonly<PeerSession>>): Rotation {
   let [count, sameKeys, samePrimary] = [0, 0, 0]
   for (const { keyringDigest, keyId } of peers) {

@@ -14,13 +14,13 @@ const plain: Update = {
 }
 const signed = { ...plain, signature: signRecord(identity, 'c-1', plain) }
 
-test('a record of its subject verifies, whoever relays it and with whichever accusers', t => {
+test('a record signed by its subject verifies regardless of relay and accusers', t => {
   t.is(signed.signature.length, 96)
   t.true(verifyRecord('c-1', signed))
   t.true(verifyRecord('c-1', { ...signed, accusers: [other.id] }))
 })
 
-test('no field of it can be another', t => {
+test('changing any signed field fails verification', t => {
   const { address: _address, ...homeless } = signed
   const lies: readonly Update[] = [
     { ...signed, state: 'left' },
@@ -33,7 +33,7 @@ test('no field of it can be another', t => {
     plain,
     { ...signed, signature: signed.signature.subarray(1) },
     { ...signed, signature: new Uint8Array(96) },
-    // The right sentence, said by somebody else.
+    // The right statement with the wrong signer.
     { ...signed, signature: signRecord(other, 'c-1', plain) },
   ]
   for (const lie of lies) t.false(verifyRecord('c-1', lie))

@@ -6,24 +6,24 @@ import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-
 export const PUBLIC_KEY_BYTES = 32
 const SEED_BYTES = 32
 const SIGNATURE_BYTES = 64
-/** A proof is the public key and the signature that it verifies: a member that sees it first needs no other source. */
+/** A proof is a public key followed by its signature, so a member can verify it without prior knowledge. */
 export const PROOF_BYTES = PUBLIC_KEY_BYTES + SIGNATURE_BYTES
 const ID_BYTES = 16
 
-/** Whether `proof` is of the member called `id` and of just this statement. */
+/** Whether `proof` is member `id`'s signature of exactly this statement. */
 export type VerifyProof = (proof: Uint8Array, id: MemberId, statement: Uint8Array) => boolean
 
-/** A member is the holder of an Ed25519 key. Name and address are attributes, never identity. */
+/** A member is identified by an Ed25519 key. Its name and address are only attributes. */
 export interface MemberIdentity {
-  /** The first 16 bytes of SHA-256 over the public key, as hex. */
+  /** The first 16 bytes of the SHA-256 of the public key, as hex. */
   readonly id: MemberId
-  /** Public key and Ed25519 signature (RFC 8032) of `statement`, 96 bytes. */
+  /** Returns the public key and the Ed25519 signature (RFC 8032) of `statement`, 96 bytes in total. */
   prove(statement: Uint8Array): Uint8Array
-  /** Holds others to theirs. */
+  /** Verifies other members' proofs. */
   readonly verify: VerifyProof
 }
 
-/** The identity of an Ed25519 seed of 32 bytes (of a 64-byte secret key, its first half). */
+/** Creates the identity for a 32-byte Ed25519 seed, or for the first half of a 64-byte secret key. */
 export function createMemberIdentity(seed: Uint8Array): MemberIdentity {
   const privateKey = privateKeyOf('Ed25519', seed.subarray(0, SEED_BYTES))
   const publicKey = publicBytesOf(privateKey)
@@ -41,7 +41,7 @@ export function memberIdOf(publicKey: Uint8Array): MemberId {
     .slice(0, ID_BYTES * 2)
 }
 
-/** Whether `proof` is of the member called `id` and of just this statement. */
+/** Whether `proof` is member `id`'s signature of exactly this statement. */
 export function verifyProof(proof: Uint8Array, id: MemberId, statement: Uint8Array): boolean {
   if (proof.length !== PROOF_BYTES) return false
   const publicKey = proof.subarray(0, PUBLIC_KEY_BYTES)
@@ -50,8 +50,8 @@ export function verifyProof(proof: Uint8Array, id: MemberId, statement: Uint8Arr
 }
 
 /**
- * What a member's own word is about: canonical CBOR of `["konor record v1", cluster id, state, id, epoch, incarnation,
- * address or null, metadata hash or null]`. A member that relays a record can change none of it.
+ * Returns the signed form of a record: the canonical CBOR of `["konor record v1", cluster id, state, id, epoch,
+ * incarnation, address or null, metadata hash or null]`. A relaying member cannot change any of it.
  */
 function recordStatement(clusterId: string, update: Update): Uint8Array {
   return encodeCanonical([
@@ -66,21 +66,21 @@ function recordStatement(clusterId: string, update: Update): Uint8Array {
   ])
 }
 
-/** The signature that the subject puts into its own `alive` and `left`: 96 bytes, public key first. */
+/** Signs the subject's own `alive` or `left` update. The result is 96 bytes, public key first. */
 export function signRecord(identity: MemberIdentity, clusterId: string, update: Update): Uint8Array {
   return identity.prove(recordStatement(clusterId, update))
 }
 
 /**
- * Whether the subject itself said this. It costs about a tenth of a millisecond: ask only when the record would
- * supersede what is held.
+ * Whether the subject signed this update. It costs about 0.1 ms, so call it only if the update would supersede the
+ * stored record.
  */
 export function verifyRecord(clusterId: string, update: Update, verify: VerifyProof = verifyProof): boolean {
   if (update.signature === undefined) return false
   return verify(update.signature, update.id, recordStatement(clusterId, update))
 }
 
-/** The seal of a member's core: it signs as this identity and believes nothing that its subject has not signed. */
+/** Creates the core's `RecordSeal`, which signs as this identity and accepts only records signed by their subject. */
 export function createRecordSeal(identity: MemberIdentity, clusterId: string): RecordSeal {
   return {
     sign: update => signRecord(identity, clusterId, update),

@@ -18,11 +18,11 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { BodyReader } from './body-reader.ts'
 import { memberIdOf, PROOF_BYTES, PUBLIC_KEY_BYTES } from './member-identity.ts'
 
-/** Updates in one datagram: the shortest takes 21 bytes, so this bounds nothing that fits. */
+/** Maximum updates per datagram. The shortest takes 21 bytes, so no valid datagram reaches this limit. */
 const UPDATES_MAX = 64
 const ERROR_CODE_LENGTH_MAX = 64
 
-/** The fields of a message after kind and sender, in the order of the wire. */
+/** Returns the fields of a message after kind and sender, in wire order. */
 export function fieldsOf(message: Message): readonly CborValue[] {
   switch (message.kind) {
     case 'ping': {
@@ -57,7 +57,7 @@ export function fieldsOf(message: Message): readonly CborValue[] {
   }
 }
 
-/** The message of a kind, from its fields. Throws `KONOR_GOSSIP_MALFORMED`. */
+/** Reads a message of this kind from its fields. Throws `KONOR_GOSSIP_MALFORMED`. */
 export function readFields(kind: MessageKind, reader: BodyReader): Message {
   switch (kind) {
     case 'ping':
@@ -165,9 +165,9 @@ const STATES: readonly RecordState[] = (Object.keys(RECORD_STATE_RANKS) as Recor
 )
 
 /**
- * `[state, id?, epoch, incarnation, …]`, then the accusers of an accusation; address, metadata hash and proof of a
- * life; the proof of a farewell; what is absent as null. A proof begins with the key that the id is a digest of, so
- * beside a proof the id is null.
+ * Encodes `[state, id?, epoch, incarnation, …]`, followed by the accusers (`suspect`, `dead`), the address, metadata
+ * hash and proof (`alive`), or the proof (`left`). Absent fields are null. The ID is null if there is a proof, because
+ * it derives from the proof's key.
  */
 function updateToCbor(update: Update): CborValue {
   const { accusers = [], address = null, epoch, id, incarnation, metaHash, signature = null, state } = update
@@ -179,7 +179,7 @@ function updateToCbor(update: Update): CborValue {
   return [...head, accusers.map(accuser => Buffer.from(accuser, 'hex'))]
 }
 
-/** Reads one update. Throws `KONOR_GOSSIP_MALFORMED`. Whether its signature verifies is asked later, if at all. */
+/** Decodes one update without verifying its signature. Throws `KONOR_GOSSIP_MALFORMED`. */
 function updateFromCbor(value: CborValue): Update {
   const reader = new BodyReader(value, 'update')
   const state = STATES[reader.uint('state', STATES.length - 1)] ?? 'alive'
@@ -205,7 +205,7 @@ function updateFromCbor(value: CborValue): Update {
   }
 }
 
-/** The member that an update is about: named by its id, or by the key of its proof, never by both. */
+/** Returns an update's subject, which is identified by either its ID or its proof's key, never both. */
 function subjectOf(id: MemberId | undefined, proof: Uint8Array | undefined): MemberId {
   if (id !== undefined && proof === undefined) return id
   if (id === undefined && proof !== undefined) return memberIdOf(proof.subarray(0, PUBLIC_KEY_BYTES))

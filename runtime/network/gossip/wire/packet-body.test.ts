@@ -10,17 +10,17 @@ import { messages, speakers } from './arbitrary-messages.test.kit.ts'
 import { decodeBody, encodeBody, type Handshake } from './packet-body.ts'
 import { BODY_BYTES_MAX, KEY_ID_BYTES, PACKET_OVERHEAD_BYTES } from './wire-limits.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
+const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const speaker = { id: 'ab'.repeat(16), epoch: 3, incarnation: 1 }
 
-test('every message comes back as it went', t => {
+test('every message round-trips', t => {
   fc.assert(
     fc.property(speakers, messages, (speaker, message) => {
       t.deepEqual(decodeBody(encodeBody(speaker, message)), { speaker, message })
     }),
-    { numRuns: 100 * MORE },
+    { numRuns: 100 * SCALE },
   )
   const handshake: Handshake = {
     kind: 'handshake',
@@ -34,18 +34,18 @@ test('every message comes back as it went', t => {
   t.deepEqual(decodeBody(encodeBody(speaker, bare)).message, bare)
 })
 
-test('a message takes just the bytes that the core reckons, and there is room for a keyring digest', t => {
+test('a message has exactly the size that the core estimates, with room for a keyring digest', t => {
   fc.assert(
     fc.property(speakers, messages, (speaker, message) => {
       const packetBytes = encodeBody(speaker, message).length + PACKET_OVERHEAD_BYTES
       return packetBytes === messageSizeBytes(message, speaker) && packetBytes <= messageSizeBytes(message)
     }),
-    { numRuns: 100 * MORE },
+    { numRuns: 100 * SCALE },
   )
   t.true(KEY_ID_BYTES <= DATAGRAM_SPARE_BYTES)
 })
 
-test('a kind of a later version is ignored, whatever its fields', t => {
+test('ignores a kind from a later version regardless of its fields', t => {
   const later = encodeCanonical([77, Buffer.from(speaker.id, 'hex'), 3, 1, ['new', { field: 1.5 }]])
   t.deepEqual(decodeBody(later), { speaker, message: { kind: 'unknown' } })
 })
@@ -59,7 +59,7 @@ const isMalformed = (bytes: Uint8Array): boolean => {
   }
 }
 
-/** Whether decoding gives a message or the one coded error, and nothing else. */
+/** Whether decoding either returns a message or throws the coded error. */
 const isOrderly = (bytes: Uint8Array): boolean => {
   try {
     decodeBody(bytes)
@@ -69,8 +69,8 @@ const isOrderly = (bytes: Uint8Array): boolean => {
   }
 }
 
-test('random bytes, changed bodies and cut bodies give a message or the coded error', t => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: BODY_BYTES_MAX }), isOrderly), { numRuns: 500 * MORE })
+test('random, mutated and truncated bodies decode to a message or the coded error', t => {
+  fc.assert(fc.property(fc.uint8Array({ maxLength: BODY_BYTES_MAX }), isOrderly), { numRuns: 500 * SCALE })
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 6 })
   fc.assert(
     fc.property(messages, changes, (message, changes) => {
@@ -78,7 +78,7 @@ test('random bytes, changed bodies and cut bodies give a message or the coded er
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte
       return isOrderly(bytes)
     }),
-    { numRuns: 500 * MORE },
+    { numRuns: 500 * SCALE },
   )
   t.notThrows(() =>
     fc.assert(
@@ -86,7 +86,7 @@ test('random bytes, changed bodies and cut bodies give a message or the coded er
         const bytes = encodeBody(speaker, message)
         return isMalformed(bytes.subarray(0, cut % bytes.length))
       }),
-      { numRuns: 100 * MORE },
+      { numRuns: 100 * SCALE },
     ),
   )
 })
@@ -97,14 +97,14 @@ const strays = fc.oneof(
   fc.constant<CborValue>(Array<CborValue>(70).fill(0)),
 )
 
-test('a field of another type or beyond its bounds gives a message or the coded error', t => {
+test('a mistyped or out-of-bounds field decodes to a message or the coded error', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(messages, fc.array(fc.nat(), { maxLength: 4 }), strays, (message, path, stray) => {
         const value = decodeCbor(encodeBody(speaker, message))
         return isOrderly(encodeCanonical(replaceAt(value, path, stray)))
       }),
-      { numRuns: 500 * MORE },
+      { numRuns: 500 * SCALE },
     ),
   )
 })
@@ -118,7 +118,7 @@ function replaceAt(value: CborValue, path: readonly number[], stray: CborValue):
   return items
 }
 
-test('missing and surplus fields, other encodings and wrong fields are refused', t => {
+test('rejects missing, extra and invalid fields and non-canonical encodings', t => {
   const bodies: readonly (readonly [string, CborValue])[] = [
     ['a surplus field', [3, new Uint8Array(16), 1, 0, 7, 1]],
     ['a missing field', [3, new Uint8Array(16), 1, 0]],
@@ -149,7 +149,7 @@ test('missing and surplus fields, other encodings and wrong fields are refused',
     ['nothing', []],
   ]
   for (const [what, body] of bodies) t.true(isMalformed(encodeCanonical(body)), what)
-  // The same nack with its seq in a wider head than it needs.
+  // The same nack with a non-minimal encoding of its `seq`.
   const nack: Message = { kind: 'nack', seq: 7 }
   const wide = Buffer.concat([encodeBody(speaker, nack).subarray(0, -1), Buffer.from([0x18, 7])])
   t.true(isMalformed(wide))

@@ -9,14 +9,14 @@ import { fieldsOf, readFields } from './message-fields.ts'
 import { SESSION_KEY_BYTES } from './session-keys.ts'
 import { COOKIE_BYTES } from './wire-limits.ts'
 
-/** The number of the kind that two hosts settle between them; the core never sees it. */
+/** The wire number of the handshake between two hosts. The core never sees it. */
 export const HANDSHAKE_KIND = 10
 const KIND_NUMBER_MAX = 255
 const KINDS = new Map<number, MessageKind>(
   Object.entries(MESSAGE_KIND_NUMBERS).map(([kind, number]) => [number, kind as MessageKind]),
 )
 
-/** The sender: the first fields of every body after its kind. */
+/** The sender, whose fields follow the kind in every body. */
 export interface Speaker {
   readonly id: MemberId
   readonly epoch: number
@@ -24,19 +24,20 @@ export interface Speaker {
 }
 
 /**
- * How two sessions come to know each other: `challenge` asks for these bytes back, `echo` gives back what was asked,
- * with `proof` that the speaker has the key of its id. A message may do both; one that does neither asks to be asked.
+ * The challenge-response handshake between two sessions. `challenge` requests an echo of its bytes. `echo` returns
+ * them, with a `proof` that the sender has the key of its ID. A message may have both. On a stream, one with neither
+ * is the acceptor's acknowledgement.
  */
 export interface Handshake {
   readonly kind: 'handshake'
-  /** The session's X25519 public key. It is the session's for sure only where a proof is with it. */
+  /** The session's X25519 public key. It is authenticated only if a proof accompanies it. */
   readonly key: Uint8Array
   readonly challenge?: Uint8Array
   readonly echo?: Uint8Array
   readonly proof?: Uint8Array
 }
 
-/** A kind of a later version: its fields mean nothing here. */
+/** A message kind from a later version. Its fields are ignored. */
 export interface UnknownKind {
   readonly kind: 'unknown'
 }
@@ -46,7 +47,7 @@ export interface PacketBody {
   readonly message: Message | Handshake | UnknownKind
 }
 
-/** A body: canonical CBOR of `[kind, id, epoch, incarnation, …fields]`, what is absent as null. */
+/** Encodes the canonical CBOR of `[kind, id, epoch, incarnation, …fields]`, with null for absent fields. */
 export function encodeBody(speaker: Speaker, message: Message | Handshake): Uint8Array {
   const { id, epoch, incarnation } = speaker
   const [kind, fields] =
@@ -57,9 +58,9 @@ export function encodeBody(speaker: Speaker, message: Message | Handshake): Uint
 }
 
 /**
- * Reads a body. A kind that this version does not know is `unknown` and no error, so that a later version can add some.
- * Throws `KONOR_GOSSIP_MALFORMED` for everything else that is not exactly of the protocol: other encodings of the same
- * value, missing or surplus fields, numbers, texts and lists beyond their bounds.
+ * Decodes a body. An unrecognized kind becomes `unknown`, so that later versions can add kinds. Throws
+ * `KONOR_GOSSIP_MALFORMED` for any other deviation: non-canonical encodings, missing or extra fields, and values out
+ * of bounds.
  */
 export function decodeBody(bytes: Uint8Array): PacketBody {
   const reader = new BodyReader(decoded(bytes), 'body')

@@ -19,31 +19,31 @@ import { PacketSealer } from './packet-sealer.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { AMPLIFICATION_MAX, SOURCE_BURST_PACKETS } from './wire-limits.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
+const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
-test('strangers prove themselves to one another, and the request that began it arrives', t => {
+test('two unknown members complete a handshake, and the request that started it arrives', t => {
   const [a, b] = [station('a'), station('b')]
   const flown = talk(a, b, PING)
-  t.deepEqual(b.heard, [PING])
+  t.deepEqual(b.received, [PING])
   // A challenge, echo and challenge, echo, and the ping.
   t.is(flown.length, 4)
   t.is(a.channel.stats.sessionsKnown, 1)
   t.is(b.channel.stats.sessionsKnown, 1)
   t.is(talk(b, a, PING).length, 1)
-  t.deepEqual(a.heard, [PING])
+  t.deepEqual(a.received, [PING])
   const receipt = a.receipts.at(-1)
   t.is(receipt?.verdict === 'message' ? receipt.sender.id : '', b.identity.id)
   t.is(receipt?.verdict === 'message' ? receipt.sender.address : '', 'b:7602')
 })
 
-test('to a stranger nothing is said but who asks, whatever the message', t => {
+test('sends only a handshake to an unknown address, whatever the message', t => {
   const a = station('a')
   const datagram = a.channel.seal(NACK, 'b:7602', 0)
   t.is(openedWithGroupKey(datagram)?.message.kind, 'handshake')
 })
 
-test('nothing of a stranger reaches the core, whatever its kind', t => {
+test('no message from an unverified session reaches the core', t => {
   const b = station('b')
   for (const message of [PING, NACK]) {
     const receipt = b.channel.receive(sealedByInsider(station('a'), message), 'a:7602', 0)
@@ -53,42 +53,42 @@ test('nothing of a stranger reaches the core, whatever its kind', t => {
   t.is(b.channel.stats.sessionsKnown, 0)
 })
 
-test('whatever flew once is refused when it comes again, from anywhere', t => {
+test('rejects every replayed datagram, from any address', t => {
   const [a, b] = [station('a'), station('b')]
   const flown = [...talk(a, b, PING), ...talk(a, b, NACK), ...talk(b, a, PING)]
-  const heard = [a.heard.length, b.heard.length]
+  const received = [a.received.length, b.received.length]
   for (const flight of flown)
     for (const from of [flight.from, 'elsewhere:1']) {
       const receipt = flight.to.channel.receive(flight.datagram, from, 1)
       t.is(receipt.verdict === 'refused' ? receipt.reason : receipt.verdict, 'replayed')
     }
-  t.deepEqual([a.heard.length, b.heard.length], heard)
+  t.deepEqual([a.received.length, b.received.length], received)
 })
 
-test('a recording of a whole meeting does nothing to a process that was started anew', t => {
+test('a recorded session has no effect on a restarted process', t => {
   const [a, b] = [station('a'), station('b')]
   const recording = [...talk(a, b, PING), ...talk(a, b, NACK)].filter(({ to }) => to === b)
   const again = station('b', { seed: 'second start' })
   for (const flight of recording) deliver({ ...flight, to: again }, 5)
-  t.deepEqual(again.heard, [])
+  t.deepEqual(again.received, [])
   t.is(again.channel.stats.sessionsKnown, 0)
 })
 
-test('an echo that was recorded does not bring back a session that went', t => {
+test('a replayed echo does not revive an evicted session', t => {
   const [a, b] = [station('a'), station('b', { sessionsMax: 1 })]
   const recording = talk(a, b, PING).filter(({ to }) => to === b)
   talk(station('c'), b, PING)
   t.is(b.channel.stats.sessionsKnown, 1)
-  const heard = b.heard.length
+  const received = b.received.length
   for (const flight of recording) deliver(flight, 1)
-  t.is(b.heard.length, heard)
+  t.is(b.received.length, received)
   t.is(b.channel.stats.sessionsAdmitted, 2)
-  // The session itself, which lives, is let in again.
+  // The live session itself is admitted again.
   talk(a, b, { ...PING, seq: 8 }, 2)
-  t.is(b.heard.length, heard + 1)
+  t.is(b.received.length, received + 1)
 })
 
-test('any changed bit is refused, and so is any shortened packet', t => {
+test('rejects any flipped bit and any truncated packet', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const datagram = a.channel.seal(NACK, b.address, 0)
@@ -98,14 +98,14 @@ test('any changed bit is refused, and so is any shortened packet', t => {
       changed[bit >> 3] = (changed[bit >> 3] ?? 0) ^ (1 << (bit & 7))
       return b.channel.receive(changed, a.address, 0).verdict === 'refused'
     }),
-    { numRuns: 100 * MORE },
+    { numRuns: 100 * SCALE },
   )
   for (let length = 0; length < datagram.length; length++)
     t.is(b.channel.receive(datagram.subarray(0, length), a.address, 0).verdict, 'refused')
   t.is(b.channel.receive(datagram, a.address, 0).verdict, 'message')
 })
 
-test('another cluster with the same key is refused, and so is another key', t => {
+test('rejects another cluster with the same key, and another key', t => {
   const b = station('b')
   const foreign = station('x', { clusterId: 'c-other' })
   const keyless = station('y', { groupKey: OTHER_KEY })
@@ -114,26 +114,26 @@ test('another cluster with the same key is refused, and so is another key', t =>
   t.is(b.channel.stats.packetsSealed, 0)
 })
 
-test('a member that takes over the address of a session has to prove first that it is there', t => {
+test('a session at a new address must first prove that it is reachable there', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const moved = { ...a, address: 'a:9000' }
-  const before = b.heard.length
+  const before = b.received.length
   const receipt = b.channel.receive(a.channel.seal(NACK, b.address, 0), 'thief:1', 0)
   t.like(receipt, { reason: 'unproven' })
   talk(moved, b, { ...PING, seq: 9 })
-  t.is(b.heard.length, before + 1)
+  t.is(b.received.length, before + 1)
   t.is([...b.channel.peers()][0]?.address, 'a:9000')
   t.is(b.channel.stats.sessionsKnown, 1)
 })
 
-test('a holder of the group key cannot speak for another member', t => {
+test('a holder of the group key cannot impersonate another member', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const mallory = station('m')
   talk(mallory, b, PING)
-  const heard = b.heard.length
-  // Mallory's session with the id of a: a proof is asked for, and only the key of a can make it.
+  const received = b.received.length
+  // Mallory's session claims the ID of `a`. The challenge requires a proof that only the key of `a` can create.
   const context = Buffer.from(CLUSTER)
   const sealer = new PacketSealer(createKeyring([GROUP_KEY]), new SeededRandom('mallory'))
   const speaker = { id: a.identity.id, epoch: 1, incarnation: 0 }
@@ -147,10 +147,10 @@ test('a holder of the group key cannot speak for another member', t => {
   const key = sealer.publicKey
   const echo = b.channel.receive(lie({ kind: 'handshake', key, echo: new Uint8Array(16), proof }), 'm:2', 0)
   t.like(echo, { reason: 'disproven' })
-  t.is(b.heard.length, heard)
+  t.is(b.received.length, received)
 })
 
-test('replies to who has proven nothing are at most three times as long, whatever comes', t => {
+test('replies to an unverified sender are at most three times the size of its packet', t => {
   const b = station('b')
   const context = Buffer.from(CLUSTER)
   const big = 2 ** 53 - 1
@@ -180,7 +180,7 @@ test('replies to who has proven nothing are at most three times as long, whateve
   )
 })
 
-test('strangers from one host are looked at so often and no more; known sessions are not held up', t => {
+test('rate-limits unknown sessions per host without delaying known ones', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const keyring = createKeyring([GROUP_KEY])
@@ -194,10 +194,10 @@ test('strangers from one host are looked at so often and no more; known sessions
   t.is(b.channel.stats.refused.limited, 1_000 - answered)
   t.is(b.channel.stats.sessionsKnown, 1)
   t.is(talk(a, b, NACK).length, 1)
-  t.deepEqual(b.heard, [PING, NACK])
+  t.deepEqual(b.received, [PING, NACK])
 })
 
-test('another version is told ours, in fewer bytes than it sent', t => {
+test('responds to another version with a version error that is no larger than the packet', t => {
   const [a, b] = [station('a'), station('b')]
   const datagram = Uint8Array.from(a.channel.seal({ ...PING, heartbeat: new Uint8Array(90) }, b.address, 0))
   datagram[2] = 9
@@ -205,12 +205,12 @@ test('another version is told ours, in fewer bytes than it sent', t => {
   t.like(receipt, { reason: 'version' })
   t.is(receipt.replies.length, 1)
   t.true((receipt.replies[0]?.length ?? 0) <= datagram.length)
-  const heard = a.channel.receive(receipt.replies[0] ?? new Uint8Array(), b.address, 0)
-  // It is an authentic error of a stranger: counted, and never answered.
-  t.is(heard.replies.length, 0)
+  const received = a.channel.receive(receipt.replies[0] ?? new Uint8Array(), b.address, 0)
+  // An authentic error from an unknown session is counted but never answered.
+  t.is(received.replies.length, 0)
 })
 
-test('what does not fit a datagram is refused where it is sealed', t => {
+test('seal throws for a message that does not fit in a datagram', t => {
   const a = station('a')
   const update = { state: 'alive', id: 'ab'.repeat(16), epoch: 1, incarnation: 0 } as const
   const gossip = (count: number) => ({
@@ -221,7 +221,7 @@ test('what does not fit a datagram is refused where it is sealed', t => {
   t.true(a.channel.seal(gossip(40), 'b:1', 0).length <= DATAGRAM_BYTES_MAX)
 })
 
-test('random bytes and random changes never throw and never pass', t => {
+test('random and mutated datagrams never throw and are never accepted', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const datagram = a.channel.seal(PING, b.address, 0)
@@ -241,21 +241,21 @@ test('random bytes and random changes never throw and never pass', t => {
       fc.nat(100_000),
       (bytes, nowMs) => b.channel.receive(bytes, a.address, nowMs).verdict === 'refused',
     ),
-    { numRuns: 200 * MORE },
+    { numRuns: 200 * SCALE },
   )
-  t.is(b.heard.length, 1)
+  t.is(b.received.length, 1)
   t.is(b.channel.stats.sessionsKnown, 1)
 })
 
-test('two that meet at once and over and over end with one session each', t => {
+test('repeated restarts and handshakes leave one session per peer', t => {
   const [a, b] = [station('a'), station('b')]
   for (let n = 0; n < 20; n++) {
     const restarted = station('b', { seed: `start ${n}` })
     talk(a, restarted, { ...PING, seq: n }, n)
-    t.deepEqual(restarted.heard, [{ ...PING, seq: n }])
+    t.deepEqual(restarted.received, [{ ...PING, seq: n }])
     talk(restarted, a, { ...PING, seq: 100 + n }, n)
-    t.like(a.heard.at(-1), { seq: 100 + n })
+    t.like(a.received.at(-1), { seq: 100 + n })
   }
   t.is(a.channel.stats.sessionsKnown, 1)
-  t.is(b.heard.length, 0)
+  t.is(b.received.length, 0)
 })

@@ -13,9 +13,9 @@ import {
   createCookies,
   createSourceLimiter,
   HeldRequests,
-  Knocks,
+  InitialChallenges,
   type SourceLimiter,
-} from './strangers.ts'
+} from './unverified-peers.ts'
 import { type Keyring, keyringDigest } from './keyring.ts'
 import type { MemberIdentity } from './member-identity.ts'
 import { decodeBody, encodeBody, type Handshake, type PacketBody, type Speaker } from './packet-body.ts'
@@ -30,13 +30,13 @@ export interface PacketChannelOptions {
   readonly identity: MemberIdentity
   readonly keyring: Keyring
   readonly random: Random
-  /** Epoch and incarnation that this member has now. */
+  /** Returns this member's current epoch and incarnation. */
   readonly self: () => { readonly epoch: number; readonly incarnation: number }
   /** Default `SESSIONS_MAX`. */
   readonly sessionsMax?: number
 }
 
-/** What a datagram was. `replies` go, as they are, to where it came from. */
+/** The result of receiving a datagram. Send `replies` unchanged to its source. */
 export type Receipt =
   | {
       readonly verdict: 'message'
@@ -49,18 +49,18 @@ export type Receipt =
 
 type Replies = readonly Uint8Array[]
 
-/** A packet, and the session that it names if it is known. */
+/** A packet, and its session if that is known. */
 interface Arrival {
   readonly header: PacketHeader
   readonly peer: PeerSession | undefined
-  /** Sealed under the key of its session and ours; else any member may have sealed it. */
+  /** Encrypted with the pair key of the two sessions. Otherwise any member could have encrypted it. */
   readonly paired: boolean
   readonly from: MemberAddress
   readonly sizeBytes: number
   readonly nowMs: number
 }
 
-/** As above, and authentic. */
+/** An `Arrival` that was decrypted and authenticated. */
 interface Opened extends Arrival {
   readonly body: Uint8Array
 }
@@ -68,13 +68,13 @@ interface Opened extends Arrival {
 const NO_REPLIES: Replies = []
 
 /**
- * Messages to datagrams and back, without clock or socket: `seal` what is to be sent, give `receive` what arrived.
+ * Converts messages to datagrams (`seal`) and back (`receive`), without a clock or socket.
  *
- * A message reaches the caller only from a session that has answered a challenge of ours: it lives now (no recording),
- * can be reached at its address (no borrowed one), and speaks for its member (it signed). It is sealed under a key that
- * only that session and ours have, so no other member can say it. Under the group key go handshakes, which have no
- * effect but that two sessions come to know each other. Everything else costs
- * bounded work, no memory, and at most `AMPLIFICATION_MAX` times its own bytes in replies.
+ * A message reaches the caller only from a session that has passed a challenge. That proves that the session is live
+ * (no replay), is reachable at its address (no spoofing), and belongs to its member (signature). Messages use a key
+ * that only the two sessions have, so no other member can forge them. Only handshakes use the group key, and their
+ * only effect is to establish a session. Any other input costs bounded work, no memory, and at most
+ * `AMPLIFICATION_MAX` times its size in replies.
  */
 export class PacketChannel {
   readonly #options: PacketChannelOptions
@@ -83,7 +83,7 @@ export class PacketChannel {
   readonly #cookies: Cookies
   readonly #limiter: SourceLimiter
   readonly #sessions: SessionTable
-  readonly #knocks: Knocks
+  readonly #initialChallenges: InitialChallenges
   readonly #held = new HeldRequests()
   readonly #refused = noRefusals()
   readonly #counts = { sealed: 0, taken: 0, handshakes: 0, again: 0, admitted: 0 }
@@ -93,22 +93,22 @@ export class PacketChannel {
     this.#context = Buffer.from(options.clusterId, 'utf8')
     this.#sealer = new PacketSealer(options.keyring, options.random)
     this.#cookies = createCookies(options.random)
-    this.#knocks = new Knocks(this.#cookies)
+    this.#initialChallenges = new InitialChallenges(this.#cookies)
     this.#limiter = createSourceLimiter(options.random.bytes(32))
     this.#sessions = new SessionTable(() => this.#cookies.renew(), options.sessionsMax)
   }
 
-  /** 16 hexadecimal digits, drawn when the channel was made. */
+  /** 16 random hexadecimal digits, chosen when the channel is created. */
   get session(): string {
     return this.#sealer.session
   }
 
-  /** Seals the packets of streams too: one session and one counter for all that this process says. */
+  /** Also encrypts stream packets, so that the process has one session and one counter. */
   get sealer(): PacketSealer {
     return this.#sealer
   }
 
-  /** Where a member has proven to be. */
+  /** Returns a member's verified address. */
   addressOf(id: MemberId): MemberAddress | undefined {
     return this.#sessions.addressOf(id)
   }
@@ -126,35 +126,37 @@ export class PacketChannel {
     }
   }
 
-  /** The sessions that are known, the one heard of least recently first. */
+  /** Returns the known sessions, least recently seen first. */
   peers(): Iterable<Readonly<PeerSession>> {
     return this.#sessions.values()
   }
 
   /**
-   * A datagram with this message; to an address where nobody is known yet, one that asks which member is there instead.
-   * Throws `KONOR_GOSSIP_OVERSIZED` when it would be longer than 1,200 bytes.
+   * Returns the datagram for a message, or a challenge if no session is known at the address. Throws
+   * `KONOR_GOSSIP_OVERSIZED` if it would exceed 1,200 bytes.
    */
   seal(message: Message, to: MemberAddress, nowMs: number): Uint8Array {
     const body = this.#encode(message)
     this.#held.note(message, to, nowMs)
     const peer = this.#sessions.at(to)
-    if (peer === undefined) return this.#handshake({ challenge: this.#knocks.issue(to, nowMs) }, undefined)
+    if (peer === undefined)
+      return this.#handshake({ challenge: this.#initialChallenges.issue(to, nowMs) }, undefined)
     this.#counts.sealed++
     return this.#sealer.seal(body, this.#context, peer.pair)
   }
 
-  /** Takes in a datagram, hostile or not; never throws. `host` of `from` bounds what strangers may cause. */
+  /** Processes an untrusted datagram and never throws. Unknown senders are rate-limited by the host part of `from`. */
   receive(datagram: Uint8Array, from: MemberAddress, nowMs: number): Receipt {
     const opened = this.#open(datagram, from, nowMs)
     if ('verdict' in opened) return opened
     const { peer, paired } = opened
-    // What any member could have sealed moves no window and says nothing of the peer: else it could be shut out.
+    // A packet under the group key must not update the replay window or the peer's state. Otherwise any member could
+    // lock the peer out.
     if (paired && peer?.window.take(opened.header.counter) !== true) return this.#refuse('replayed')
     const body = this.#read(opened)
     if (body === undefined) return this.#refuse('malformed')
     if (peer !== undefined && peer.id !== body.speaker.id) return this.#refuse('impostor')
-    if (peer !== undefined && paired) this.#heard(peer, opened)
+    if (peer !== undefined && paired) this.#recordPeerKeys(peer, opened)
     const { message, speaker } = body
     if (message.kind === 'handshake') return this.#settle(message, speaker, opened)
     if (peer === undefined || !paired || peer.address !== from) return this.#challenge(message.kind, opened)
@@ -163,12 +165,12 @@ export class PacketChannel {
     return { verdict: 'message', sender: { ...speaker, address: from }, message, replies: NO_REPLIES }
   }
 
-  /** Whether one more packet that proves nothing may be looked at from this address; it is counted against its host. */
+  /** Applies the per-host rate limit to one unauthenticated packet. Returns whether to process it. */
   admitsStranger(from: MemberAddress, nowMs: number): boolean {
     return this.#limiter.admits(hostOf(from), nowMs)
   }
 
-  /** Checks what costs nothing first, and the tag before anything is read, kept or answered. */
+  /** Runs the cheap checks first, and verifies the tag before anything is parsed, stored or answered. */
   #open(datagram: Uint8Array, from: MemberAddress, nowMs: number): Opened | Receipt {
     const header = datagram.length > DATAGRAM_BYTES_MAX ? undefined : readHeader(datagram)
     if (header === undefined) return this.#refuse('foreign')
@@ -186,9 +188,13 @@ export class PacketChannel {
       if (body !== undefined) return { ...arrival, body }
     }
     if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
-    // Nobody's, or for a session that this process had before it was started anew: the sender has to meet us first.
+    // The session is unknown, or the packet is for this process's session from before a restart. The sender must
+    // handshake first.
     if (paired)
-      return this.#refuse(peer === undefined ? 'unproven' : 'unsealed', this.#ask(arrival, undefined))
+      return this.#refuse(
+        peer === undefined ? 'unproven' : 'unsealed',
+        this.#challengeReplies(arrival, undefined),
+      )
     const body = openPacket(packetKeyOf(groupKey, header.session), datagram, this.#context)
     return body === undefined ? this.#refuse('unsealed') : { ...arrival, body }
   }
@@ -203,8 +209,8 @@ export class PacketChannel {
     }
   }
 
-  /** What the packet says of its sender's keys. */
-  #heard(peer: PeerSession, { header, body, nowMs }: Opened): void {
+  /** Records the sender's key state from a packet. */
+  #recordPeerKeys(peer: PeerSession, { header, body, nowMs }: Opened): void {
     const hasDigest = (header.flags & FLAG_KEYRING_DIGEST) !== 0
     peer.keyId = header.keyId
     peer.keyringDigest = hasDigest
@@ -213,38 +219,40 @@ export class PacketChannel {
     this.#sessions.touch(peer, nowMs)
   }
 
-  /** Another version cannot be read, so nothing about it is known but its length: the answer is no longer. */
+  /** Only the length of another version's packet is known, so the reply is limited by that length. */
   #otherVersion(datagram: Uint8Array, from: MemberAddress, nowMs: number): Receipt {
     if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
-    return this.#refuse('version', this.#within(datagram.length, [this.#seal(VERSION_ERROR, undefined)]))
+    return this.#refuse(
+      'version',
+      this.#limitAmplification(datagram.length, [this.#seal(VERSION_ERROR, undefined)]),
+    )
   }
 
-  /** An authentic packet of a session that has proven nothing: it is asked to, and sends its message again. */
+  /** Challenges an unverified session that sent an authentic packet. It then resends its message. */
   #challenge(kind: PacketBody['message']['kind'], opened: Opened): Receipt {
-    // An error informs and is never answered: two sides that fail each other would never stop.
+    // Never respond to an error, or two failing sides would loop forever.
     if (kind === 'error') return this.#refuse('unproven')
-    return this.#refuse('unproven', this.#ask(opened, pairOf(opened)))
+    return this.#refuse('unproven', this.#challengeReplies(opened, pairOf(opened)))
   }
 
-  #ask({ header, from, sizeBytes, nowMs }: Arrival, pair: PairKeys | undefined): Replies {
+  #challengeReplies({ header, from, sizeBytes, nowMs }: Arrival, pair: PairKeys | undefined): Replies {
     const challenge = this.#cookies.issue(header.session, from, nowMs)
-    return this.#within(sizeBytes, [this.#handshake({ challenge }, pair)])
+    return this.#limitAmplification(sizeBytes, [this.#handshake({ challenge }, pair)])
   }
 
   #settle(handshake: Handshake, speaker: Speaker, opened: Opened): Receipt {
     const { from, sizeBytes, nowMs } = opened
     const wasProven = opened.peer !== undefined && opened.peer.address === from
-    // An echo from where it is known to be may still tell that what went elsewhere has reached it.
+    // An echo from the known address may still show that a packet sent to another address reached the session.
     const answered = this.#prove(handshake, speaker, opened)
     const proven = wasProven || answered
     const replies =
       handshake.challenge === undefined ? [] : [this.#answer(handshake.challenge, proven, opened)]
     if (!proven) {
       if (replies.length === 0) return this.#refuse('disproven')
-      return { verdict: 'handshake', replies: this.#within(sizeBytes, replies) }
+      return { verdict: 'handshake', replies: this.#limitAmplification(sizeBytes, replies) }
     }
-    // The session was settled just now, or the peer had lost it: either way it dropped our request, which is sent
-    // again.
+    // The session is new or the peer had lost it. Either way the peer dropped the held request, so resend it.
     const request = !wasProven || handshake.challenge !== undefined ? this.#held.take(from, nowMs) : undefined
     const peer = this.#sessions.find(opened.header.session)
     if (request !== undefined && peer !== undefined) {
@@ -254,13 +262,13 @@ export class PacketChannel {
     return { verdict: 'handshake', replies }
   }
 
-  /** Whether the session has answered a challenge of ours just now; it is known from then on. */
+  /** Returns whether the session has just passed a challenge, and admits it if so. */
   #prove({ key, echo, proof }: Handshake, speaker: Speaker, opened: Opened): boolean {
     const { header, from, nowMs, peer } = opened
     if (echo === undefined || proof === undefined) return false
     const { session, counter } = header
     const { clusterId, identity } = this.#options
-    const knockedAt = this.#knocks.addressOf(echo, nowMs)
+    const knockedAt = this.#initialChallenges.addressOf(echo, nowMs)
     if (knockedAt === undefined && !this.#cookies.verify(echo, session, from, nowMs)) return false
     const claim: SessionClaim = { clusterId, session, counter, key, asked: askedBy(echo, this.session) }
     if (!verifySession(identity, proof, speaker.id, claim)) return false
@@ -269,7 +277,8 @@ export class PacketChannel {
       return false
     }
     if (peer !== undefined) {
-      // Another member may pass such an echo on: it moves nobody, and only tells that the session hears us there.
+      // Another member could relay such an echo, so it does not move the session. It shows only that the address
+      // reaches it.
       if (opened.paired) this.#sessions.move(peer, from, nowMs)
       else this.#sessions.reachedAt(from, session)
       return true
@@ -279,11 +288,11 @@ export class PacketChannel {
     const admitted = this.#sessions.admit({ session, id: speaker.id, address: from, counter, pair }, nowMs)
     if (admitted === undefined) return false
     this.#counts.admitted++
-    this.#heard(admitted, opened)
+    this.#recordPeerKeys(admitted, opened)
     return true
   }
 
-  /** Gives the echo that was asked for, and asks in turn if need be. */
+  /** Returns the requested echo, with a challenge of its own if needed. */
   #answer(cookie: Uint8Array, proven: boolean, opened: Opened): Uint8Array {
     const { header, from, nowMs } = opened
     const { identity, clusterId } = this.#options
@@ -319,8 +328,8 @@ export class PacketChannel {
     return body
   }
 
-  /** Replies to an address that has proven nothing, as far as they may go there. */
-  #within(causeBytes: number, replies: readonly Uint8Array[]): Replies {
+  /** Applies the anti-amplification limit to replies to an unverified address. */
+  #limitAmplification(causeBytes: number, replies: readonly Uint8Array[]): Replies {
     const totalBytes = replies.reduce((sum, reply) => sum + reply.length, 0)
     return totalBytes <= causeBytes * AMPLIFICATION_MAX ? replies : NO_REPLIES
   }
@@ -333,10 +342,7 @@ export class PacketChannel {
 
 const VERSION_ERROR: Message = { kind: 'error', code: 'version' }
 
-/**
- * An answer goes under the kind of key that the question came under: a member that has lost our session could open no
- * other.
- */
+/** A reply uses the same kind of key as the request, because a member that lost this session can decrypt no other. */
 function pairOf({ peer, paired }: Opened): PairKeys | undefined {
   return paired ? peer?.pair : undefined
 }

@@ -1,4 +1,4 @@
-// One sealed packet: its cipher, its header, and how its key is derived.
+// Packet encryption: the cipher, the header and key derivation.
 
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import {
@@ -15,8 +15,9 @@ const NONCE_BYTES = 12
 const OPTIONS = { authTagLength: TAG_BYTES }
 
 /**
- * Seals a body: header, AES-256-GCM ciphertext, tag. Associated data are the header and then `context` (the cluster's
- * id in UTF-8; on a stream also what binds it to the connection). The nonce is four zero bytes and the counter.
+ * Encrypts a body as header, AES-256-GCM ciphertext and tag. The associated data is the header followed by `context`,
+ * which is the UTF-8 cluster ID, plus the connection binding on a stream. The nonce is four zero bytes and the
+ * counter.
  */
 export function sealPacket(
   packetKey: Uint8Array,
@@ -34,7 +35,7 @@ export function sealPacket(
   return packet
 }
 
-/** The body of a packet with a header, or undefined when it is not what a holder of the key sealed. */
+/** Decrypts a packet's body. Returns undefined unless a holder of the key encrypted it. */
 export function openPacket(
   packetKey: Uint8Array,
   packet: Uint8Array,
@@ -50,7 +51,7 @@ export function openPacket(
   try {
     decipher.final()
   } catch {
-    // The one thing that `final` refuses is a tag that does not verify, which is an answer and no failure.
+    // `final` throws only for an invalid tag, which is an expected result.
     return undefined
   }
   return body
@@ -71,8 +72,8 @@ const COUNTER_AT = SESSION_AT + SESSION_BYTES
 const HIGH_WORD = 2 ** 32
 
 /**
- * The 24 bytes before every ciphertext: `KO`, version, flags, key id (4), session (8), counter (8), numbers
- * big-endian. Magic, version, flags and key id keep their places in every version of the protocol.
+ * The 24-byte packet header: `KO`, version, flags, key ID (4), session (8) and counter (8), with big-endian numbers.
+ * Magic, version, flags and key ID have the same positions in every protocol version.
  */
 export interface PacketHeader {
   readonly version: number
@@ -84,7 +85,7 @@ export interface PacketHeader {
   readonly counter: number
 }
 
-/** Reads the header; undefined for what cannot be a packet of ours, whatever its version. */
+/** Parses the header. Returns undefined if the datagram is not a gossip packet of any version. */
 export function readHeader(datagram: Uint8Array): PacketHeader | undefined {
   if (datagram.length < PACKET_OVERHEAD_BYTES) return undefined
   const bytes = Buffer.from(datagram.buffer, datagram.byteOffset, HEADER_BYTES)
@@ -98,7 +99,6 @@ export function readHeader(datagram: Uint8Array): PacketHeader | undefined {
   }
 }
 
-/** Writes the header into the first 24 bytes of `packet`. */
 function writeHeader(packet: Buffer, header: PacketHeader): void {
   packet.writeUInt16BE(MAGIC, 0)
   packet.writeUInt8(header.version, VERSION_AT)
@@ -111,15 +111,15 @@ function writeHeader(packet: Buffer, header: PacketHeader): void {
 
 const NO_SALT = Buffer.alloc(0)
 
-/** The name of a group key on the wire: 8 hexadecimal digits of HKDF-SHA256(key, no salt, "kid"). */
+/** Returns a group key's wire ID: 8 hexadecimal digits of HKDF-SHA256(key, no salt, "kid"). */
 export function keyIdOf(groupKey: Uint8Array): string {
   return Buffer.from(hkdfSync('sha256', groupKey, NO_SALT, 'kid', KEY_ID_BYTES)).toString('hex')
 }
 
 /**
- * The key of what a sender says to members that it has not met: HKDF-SHA256(group key, salt = session, "pkt v1"). Each
- * session has its own, so that counters can be nonces: under one shared key with random nonces a large group reaches
- * the limit of AES-GCM in days. Every member can derive it, so it proves no more than membership.
+ * Derives the key for packets to members without a handshake: HKDF-SHA256(group key, salt = session, "pkt v1"). A key
+ * per session lets counters serve as nonces. With one shared key and random nonces, a large group would reach the
+ * AES-GCM limit within days. Every member can derive it, so it proves only membership.
  */
 export function packetKeyOf(groupKey: Uint8Array, session: string): Uint8Array {
   const salt = Buffer.from(session, 'hex')
@@ -127,8 +127,8 @@ export function packetKeyOf(groupKey: Uint8Array, session: string): Uint8Array {
 }
 
 /**
- * The key of what one session says to another that it has met: HKDF-SHA256(X25519 of both || group key, salt = session
- * of the sender || session of the receiver, "konorkestra/gossip/pair/v1").
+ * Derives the key for packets from one session to another after their handshake: HKDF-SHA256(X25519 shared secret ||
+ * group key, salt = sender session || receiver session, "konorkestra/gossip/pair/v1").
  */
 export function pairKeyOf(
   shared: Uint8Array,

@@ -5,28 +5,29 @@ import { packetKeyOf, sealPacket } from './packet-cipher.ts'
 import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey } from './session-keys.ts'
 import { COUNTER_MAX, KEY_ID_BYTES, KEYS_MAX, SESSION_BYTES, WIRE_VERSION } from './wire-limits.ts'
 
-/** Flag: the body begins with the 4-byte digest of the sender's keyring. */
+/** Flag: the body starts with the 4-byte digest of the sender's keyring. */
 export const FLAG_KEYRING_DIGEST = 1
-/** Flag: sealed under the key of the two sessions, and not under what every member can derive. */
+/** Flag: encrypted with the pair key of the two sessions, instead of a key that every member can derive. */
 export const FLAG_PAIR_KEY = 2
 
-/** Sessions of others whose keys with ours are remembered; past it the one that was asked for first goes. */
+/** Maximum cached pair keys. The oldest is evicted. */
 export const PAIRS_REMEMBERED_MAX = 1_024
 
 /**
- * Seals what this process sends. Its session and the session's key are drawn at random when it starts and its counter
- * never repeats, so no nonce is used twice under a key, whatever happens to clocks and disks.
+ * Encrypts this process's packets. The session ID and key are random per start and the counter never repeats, so no
+ * nonce is reused under a key, regardless of clocks and disks.
  *
- * A sender with one key says with the key id of its packets which keyring it has. During a rotation it has more, and
- * then puts the digest of its keyring before every body: so everyone sees how far the rotation is, and pays nothing
- * between rotations.
+ * With one key, the header's key ID identifies the sender's keyring. During a rotation, the sender prefixes each body
+ * with its keyring digest. Peers can thus track a rotation, with no overhead at other times.
  */
 export class PacketSealer {
   readonly session: string
   readonly #sessionKey: SessionKey
   readonly #keyring: Keyring
   readonly #packetKeys = new Map<string, Uint8Array>()
-  /** By session and public key. Every stream with a member asks for the same pair, and agreeing is dear. */
+  /**
+   * Keyed by session and public key. Every stream with a member needs the same pair, and key agreement is expensive.
+   */
   readonly #pairs = new Map<string, PairKeys>()
   #counter = 0
 
@@ -41,12 +42,11 @@ export class PacketSealer {
     return this.#sessionKey.publicKey
   }
 
-  /** The counter that the next packet will have. */
   get nextCounter(): number {
     return this.#counter + 1
   }
 
-  /** The keys with a session whose proof verified; undefined for a public key that no honest peer has. */
+  /** Returns the pair keys for a verified session, or undefined for an invalid public key. */
   pairWith(peerSession: string, peerPublicKey: Uint8Array): PairKeys | undefined {
     const name = peerSession + Buffer.from(peerPublicKey).toString('latin1')
     const known = this.#pairs.get(name)
@@ -60,14 +60,14 @@ export class PacketSealer {
     return pair
   }
 
-  /** Bytes that go before every body now. */
+  /** Current size of the body prefix. */
   get prefixBytes(): number {
     return this.#keyring.state.keyIds.length > 1 ? KEY_ID_BYTES : 0
   }
 
   /**
-   * A packet under the primary key and, where the receiver is known, under the key of the pair. Throws
-   * `KONOR_GOSSIP_SESSION_EXHAUSTED` after 2^48 of them.
+   * Encrypts a packet under the primary key, combined with the pair key if the receiver is known. Throws
+   * `KONOR_GOSSIP_SESSION_EXHAUSTED` after 2^48 packets.
    */
   seal(body: Uint8Array, context: Uint8Array, pair?: PairKeys): Uint8Array {
     if (this.#counter >= COUNTER_MAX)

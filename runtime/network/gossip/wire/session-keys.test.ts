@@ -31,7 +31,7 @@ const GOSSIP: Message = {
   updates: [{ state: 'dead', id: 'ab'.repeat(16), epoch: 1, incarnation: 0, accusers: [] }],
 }
 
-test('an insider at the address of another can make nothing count as said by it', t => {
+test("an insider at another member's address cannot send messages in its name", t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const before = [...b.channel.peers()].map(peer => ({ ...peer }))
@@ -47,57 +47,57 @@ test('an insider at the address of another can make nothing count as said by it'
     t.like(receipt, { verdict: 'refused', reason: 'unproven' })
     const repliedBytes = receipt.replies.reduce((sum, { length }) => sum + length, 0)
     t.true(repliedBytes <= AMPLIFICATION_MAX * datagram.length)
-    // Neither does saying that it is sealed for the two make it so.
+    // Setting the pair key flag does not help either.
     const marked = Uint8Array.from(datagram)
     marked[3] = 2
     t.like(b.channel.receive(marked, a.address, 5), { verdict: 'refused', reason: 'unsealed' })
   }
-  t.deepEqual(b.heard, [PING])
+  t.deepEqual(b.received, [PING])
   t.deepEqual([...b.channel.peers()], before)
-  // Nor was its session shut out by the counters that were claimed.
+  // The forged counters did not lock out the victim's session.
   t.is(talk(a, b, NACK, 6).length, 1)
-  t.deepEqual(b.heard, [PING, NACK])
+  t.deepEqual(b.received, [PING, NACK])
 })
 
-test('an insider that passes handshakes on chooses neither keys nor counters', t => {
+test('an insider that relays handshakes cannot choose keys or counters', t => {
   const [a, b] = [station('a'), station('b')]
   const knock = a.channel.seal(PING, b.address, 0)
   const [answer = new Uint8Array()] = b.channel.receive(knock, a.address, 0).replies
   const [echo = new Uint8Array()] = a.channel.receive(answer, b.address, 0).replies
-  const said = openedWithGroupKey(echo)?.message
-  if (said?.kind !== 'handshake') return t.fail('an echo')
+  const handshake = openedWithGroupKey(echo)?.message
+  if (handshake?.kind !== 'handshake') return t.fail('an echo')
   const mallory = station('m')
   const thiefs = createSessionKey(new SeededRandom('thief').bytes(32)).publicKey
   for (const forged of [
-    sealedByInsider(a, said, COUNTER_MAX),
-    sealedByInsider(a, { ...said, key: thiefs }, 2),
+    sealedByInsider(a, handshake, COUNTER_MAX),
+    sealedByInsider(a, { ...handshake, key: thiefs }, 2),
   ])
     t.like(b.channel.receive(forged, a.address, 0), { reason: 'disproven' })
-  // What a signed for b is of no use to another, and the other way round.
+  // The proof that `a` signed for `b` is useless for any other member.
   t.is(mallory.channel.receive(echo, a.address, 0).verdict, 'refused')
   t.is(b.channel.stats.sessionsKnown, 0)
   t.is(b.channel.receive(echo, a.address, 0).verdict, 'handshake')
   t.is(b.channel.stats.sessionsKnown, 1)
 })
 
-test('an insider that has another sign for its own address draws nobody there', t => {
+test('an insider that obtains a signed echo for its own address cannot move the session there', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
-  // In the session of a it gets a cookie of b for its address, and in the session of b the signature of a.
+  // It gets a cookie for its address from `b` by posing as `a`, and then the signature of `a` by posing as `b`.
   const asked = b.channel.receive(sealedByInsider(a, PING), 'm:1', 0).replies[0] ?? new Uint8Array()
   const cookie = openedWithGroupKey(asked)?.message
   if (cookie?.kind !== 'handshake') return t.fail('a challenge')
   const signed = a.channel.receive(sealedByInsider(b, cookie), 'm:1', 0).replies[0] ?? new Uint8Array()
-  const said = openedWithGroupKey(signed)?.message
-  t.true(said?.kind === 'handshake' && said.proof !== undefined)
+  const handshake = openedWithGroupKey(signed)?.message
+  t.true(handshake?.kind === 'handshake' && handshake.proof !== undefined)
   t.is(b.channel.receive(signed, 'm:1', 0).verdict, 'handshake')
   t.is(b.channel.addressOf(a.identity.id), a.address)
   t.is(talk(a, b, NACK, 1).length, 1)
   t.is(talk(b, a, NACK, 1).length, 1)
-  t.deepEqual(b.heard, [PING, NACK])
+  t.deepEqual(b.received, [PING, NACK])
 })
 
-test('two members that knew each other at other addresses find an end to their handshakes', t => {
+test('the handshakes of two members that both changed address terminate', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const [aThere, bThere] = [
@@ -105,17 +105,17 @@ test('two members that knew each other at other addresses find an end to their h
     { ...b, address: 'b:2' },
   ]
   t.true(talk(aThere, bThere, { ...PING, seq: 8 }, 1_000).length <= 12)
-  t.deepEqual(b.heard.at(-1), { ...PING, seq: 8 })
+  t.deepEqual(b.received.at(-1), { ...PING, seq: 8 })
   t.is(talk(bThere, aThere, NACK, 2_000).length, 1)
-  t.deepEqual(a.heard, [NACK])
+  t.deepEqual(a.received, [NACK])
 })
 
-test('what two say once they have met opens for nobody else, and handshakes alone go before', t => {
+test('only handshakes use the group key, and no third member can decrypt later packets', t => {
   const [a, b] = [station('a'), station('b')]
   const flown = [...talk(a, b, PING), ...talk(b, a, ACK), ...talk(a, b, GOSSIP)]
   const kinds = flown.map(({ datagram }) => openedWithGroupKey(datagram)?.message.kind)
   t.deepEqual(kinds, ['handshake', 'handshake', 'handshake', ...Array<undefined>(3).fill(undefined)])
-  // Not either with the group key at hand and the session of its own.
+  // Not even with the group key and its own session with each.
   const mallory = station('m')
   talk(mallory, b, PING)
   talk(mallory, a, PING)
@@ -123,7 +123,7 @@ test('what two say once they have met opens for nobody else, and handshakes alon
     t.is(mallory.channel.receive(datagram, from, 0).verdict, 'refused')
 })
 
-/** Both want to say something at the same instant; some of what flies is lost. */
+/** Both sides send at the same instant, and some datagrams are lost. */
 function converse(a: Station, b: Station, lost: () => boolean, nowMs: number): number {
   const queue: Flight[] = [
     { from: a.address, to: b, datagram: a.channel.seal(PING, b.address, nowMs) },
@@ -140,17 +140,17 @@ function converse(a: Station, b: Station, lost: () => boolean, nowMs: number): n
   return flown
 }
 
-test('both that meet at once are heard, and know each other from then on', t => {
+test('simultaneous handshakes deliver both messages and establish the session', t => {
   const [a, b] = [station('a'), station('b')]
   t.true(converse(a, b, () => false, 0) <= 12)
-  t.true(a.heard.length > 0 && b.heard.length > 0)
+  t.true(a.received.length > 0 && b.received.length > 0)
   t.is(
     converse(a, b, () => false, 1_000),
     2,
   )
 })
 
-test('two meet although 30 % of all is lost, whoever was started anew', t => {
+test('handshakes succeed with 30 % packet loss, across restarts', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.nat(1_000_000), seed => {
@@ -159,13 +159,17 @@ test('two meet although 30 % of all is lost, whoever was started anew', t => {
         const a = station('a', { seed: String(seed) })
         for (const start of [1, 2, 3]) {
           const b = station('b', { seed: `${seed} ${start}` })
-          const heard = a.heard.length
-          for (let second = 0; second < 40 && (a.heard.length === heard || b.heard.length === 0); second++)
+          const received = a.received.length
+          for (
+            let second = 0;
+            second < 40 && (a.received.length === received || b.received.length === 0);
+            second++
+          )
             converse(a, b, lost, start * 100_000 + second * 1_000)
-          // Once without loss, so that who lacks the other is told so.
+          // One round without loss, so that a side that lacks the session learns of it.
           converse(a, b, () => false, start * 100_000 + 50_000)
           if (converse(a, b, () => false, start * 100_000 + 51_000) !== 2) return false
-          if (a.heard.length === heard || b.heard.length === 0) return false
+          if (a.received.length === received || b.received.length === 0) return false
         }
         return a.channel.stats.sessionsKnown === 1
       }),
@@ -174,17 +178,17 @@ test('two meet although 30 % of all is lost, whoever was started anew', t => {
   )
 })
 
-test('a member with the session that its peer had before a restart meets it anew, and loses no request', t => {
+test('a member repeats the handshake with a restarted peer and loses no request', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   const again = station('b', { seed: 'second start' })
   t.is(talk(a, again, { ...PING, seq: 8 }, 10).length, 5)
-  t.deepEqual(again.heard, [{ ...PING, seq: 8 }])
+  t.deepEqual(again.received, [{ ...PING, seq: 8 }])
   t.is(talk(again, a, PING, 11).length, 1)
   t.is(a.channel.stats.sessionsKnown, 1)
 })
 
-test('a member that answers from another address than it was asked at is known all the same', t => {
+test('recognizes a member that responds from an address other than the one contacted', t => {
   const [a, b] = [station('a'), station('b')]
   const asked = { ...b, address: 'b-other-door:7602' }
   const send = (message: Message, nowMs: number) => {
@@ -196,18 +200,18 @@ test('a member that answers from another address than it was asked at is known a
   }
   send(PING, 0)
   send({ ...PING, seq: 8 }, 1_000)
-  t.deepEqual(b.heard, [{ ...PING, seq: 8 }])
-  // Met where it answers from first, and asked elsewhere then.
+  t.deepEqual(b.received, [{ ...PING, seq: 8 }])
+  // First contact at its source address, then a request to its other address.
   const c = station('c')
   talk(c, b, PING, 2_000)
   const knock = c.channel.seal(PING, asked.address, 3_000)
   for (const datagram of deliver({ from: c.address, to: b, datagram: knock }, 3_000))
     deliver({ from: b.address, to: c, datagram }, 3_000)
   deliver({ from: c.address, to: b, datagram: c.channel.seal(NACK, asked.address, 4_000) }, 4_000)
-  t.deepEqual(b.heard.at(-1), NACK)
+  t.deepEqual(b.received.at(-1), NACK)
 })
 
-test('a member that was rotated out is shut out of the pairs too', t => {
+test('a member that was rotated out also loses its pair keys', t => {
   const [a, b] = [station('a'), station('b')]
   talk(a, b, PING)
   a.keyring.install(OTHER_KEY)
@@ -216,10 +220,10 @@ test('a member that was rotated out is shut out of the pairs too', t => {
   t.like(receipt, { reason: 'unknown-key', replies: [] })
   b.keyring.install(OTHER_KEY)
   t.is(talk(a, b, NACK, 2).length, 1)
-  t.deepEqual(b.heard, [PING, NACK])
+  t.deepEqual(b.received, [PING, NACK])
 })
 
-test("a key with which everybody agrees on the same is nobody's", t => {
+test('key agreement rejects a low-order or malformed public key', t => {
   const key = createSessionKey(new SeededRandom('x').bytes(32))
   t.is(key.agree(new Uint8Array(32)), undefined)
   t.is(key.agree(new Uint8Array(31)), undefined)

@@ -1,4 +1,4 @@
-// The X25519 key of one process, the proof that it belongs to a member, and the keys of pairs that follow from it.
+// A process's X25519 key, the proof that binds it to a member, and the pair keys derived from it.
 
 import { diffieHellman, type KeyObject } from 'node:crypto'
 import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../../actors/vocabulary/raw-keys.ts'
@@ -8,18 +8,18 @@ import type { MemberIdentity } from './member-identity.ts'
 import { pairKeyOf } from './packet-cipher.ts'
 import { KEYS_MAX } from './wire-limits.ts'
 
-/** Bytes of an X25519 key, either half (RFC 7748). */
+/** Size of an X25519 public or private key (RFC 7748). */
 export const SESSION_KEY_BYTES = 32
 
-/** The X25519 key of one start of a process. It is never stored, so that nobody can open later what it sealed. */
+/** An ephemeral X25519 key for one process run. It is never stored, which gives forward secrecy. */
 export interface SessionKey {
   /** 32 bytes. */
   readonly publicKey: Uint8Array
-  /** What only the holders of both keys can compute, 32 bytes; undefined for a public key that no honest peer has. */
+  /** Returns the 32-byte shared secret, or undefined for an invalid public key. */
   agree(peerPublicKey: Uint8Array): Uint8Array | undefined
 }
 
-/** The key of 32 random bytes. */
+/** Creates a key from 32 random bytes. */
 export function createSessionKey(secret: Uint8Array): SessionKey {
   const privateKey = privateKeyOf('X25519', secret)
   return {
@@ -33,35 +33,35 @@ function agreed(privateKey: KeyObject, peerPublicKey: Uint8Array): Uint8Array | 
   try {
     return diffieHellman({ privateKey, publicKey: publicKeyOf('X25519', peerPublicKey) })
   } catch {
-    // A point of low order, with which everybody would agree on zero: OpenSSL refuses it (RFC 7748, section 6.1).
+    // OpenSSL rejects a low-order point, which would yield an all-zero secret (RFC 7748, section 6.1).
     return undefined
   }
 }
 
-/** What a session says of itself when it is asked to prove itself. */
+/** The claim that a session signs in response to a challenge. */
 export interface SessionClaim {
   readonly clusterId: string
   /** 16 hexadecimal digits. */
   readonly session: string
-  /** Counter of the packet that says so: the replay window begins there, so nobody else may choose it. */
+  /** The counter of the packet that carries the claim. It is signed because the replay window starts there. */
   readonly counter: number
   /** The session's X25519 public key, 32 bytes. */
   readonly key: Uint8Array
-  /** What is answered: in a datagram `askedBy`, on a stream the nonces and the side. */
+  /** The challenge: `askedBy` in a datagram, or the nonces and the side on a stream. */
   readonly asked: Uint8Array
 }
 
 /**
- * What a datagram's echo answers: the cookie, and the session that asked for it. Without the latter a member could have
- * another one sign the cookie of a third, and take its place.
+ * Returns the challenge that a datagram's echo signs: the cookie and the challenger's session. Without the session, a
+ * member could make another one sign a third member's cookie, and impersonate the signer.
  */
 export function askedBy(cookie: Uint8Array, askerSession: string): Uint8Array {
   return Buffer.concat([cookie, Buffer.from(askerSession, 'hex')])
 }
 
 /**
- * What binds a session and its key to a member: canonical CBOR of `["konor session v1", cluster id, session, counter,
- * key, asked]`. What was asked is fresh, and chosen by the asker.
+ * Returns the statement that binds a session and its key to a member: the canonical CBOR of `["konor session v1",
+ * cluster id, session, counter, key, asked]`. `asked` is fresh and chosen by the challenger.
  */
 function sessionStatement({ clusterId, session, counter, key, asked }: SessionClaim): Uint8Array {
   return encodeCanonical([
@@ -74,12 +74,12 @@ function sessionStatement({ clusterId, session, counter, key, asked }: SessionCl
   ])
 }
 
-/** The proof that goes with an echo: this session, with this key, speaks for this member. */
+/** Returns the proof for an echo: this session and key belong to this member. */
 export function proveSession(identity: MemberIdentity, claim: SessionClaim): Uint8Array {
   return identity.prove(sessionStatement(claim))
 }
 
-/** Whether that session speaks for the member called `id`, as `identity` holds others to their proofs. */
+/** Uses the identity's verifier to check that the session belongs to member `id`. */
 export function verifySession(
   { verify }: MemberIdentity,
   proof: Uint8Array,
@@ -90,9 +90,8 @@ export function verifySession(
 }
 
 /**
- * The packet keys of two sessions, either direction, under each group key. They follow from what the X25519 keys of
- * both agree on and from the group key: another member has not the one, and a member that was rotated out not the
- * other.
+ * The packet keys of two sessions, per direction and group key. They derive from the X25519 shared secret, which other
+ * members lack, and from the group key, which a member that was rotated out lacks.
  */
 export class PairKeys {
   readonly #shared: Uint8Array
@@ -107,14 +106,14 @@ export class PairKeys {
     this.#peerSession = peerSession
   }
 
-  /** What we seal for the peer with. */
+  /** Returns the key for packets to the peer. */
   outgoing(keyId: string, groupKey: Uint8Array): Uint8Array {
     return remembered(this.#outgoing, keyId, () =>
       pairKeyOf(this.#shared, groupKey, this.#session, this.#peerSession),
     )
   }
 
-  /** What the peer seals for us with. */
+  /** Returns the key for packets from the peer. */
   incoming(keyId: string, groupKey: Uint8Array): Uint8Array {
     return remembered(this.#incoming, keyId, () =>
       pairKeyOf(this.#shared, groupKey, this.#peerSession, this.#session),
@@ -122,11 +121,11 @@ export class PairKeys {
   }
 }
 
-/** Only keys of our keyring get here, so nobody outside fills a cache. */
+/** Only keys from the local keyring reach this cache, so an outsider cannot fill it. */
 function remembered(cache: Map<string, Uint8Array>, keyId: string, derive: () => Uint8Array): Uint8Array {
   const held = cache.get(keyId)
   if (held !== undefined) return held
-  // Keys that were rotated out are forgotten here at the latest.
+  // This also clears keys that were rotated out.
   if (cache.size >= KEYS_MAX) cache.clear()
   const derived = derive()
   cache.set(keyId, derived)

@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import { ReplayWindow } from './session-table.ts'
 import { REPLAY_WINDOW_PACKETS } from './wire-limits.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
-const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
+/** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
+const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
-test('it takes what a plain set of all counters would take', t => {
+test('the replay window accepts the same counters as a reference set', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(
@@ -29,7 +29,7 @@ test('it takes what a plain set of all counters would take', t => {
           return true
         },
       ),
-      { numRuns: 50 * MORE },
+      { numRuns: 50 * SCALE },
     ),
   )
 })

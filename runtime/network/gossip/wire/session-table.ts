@@ -2,21 +2,20 @@ import type { MemberAddress, MemberId } from '../core/messages.ts'
 import type { PairKeys } from './session-keys.ts'
 import { COOKIE_LIFETIME_MS, REPLAY_WINDOW_PACKETS, SESSIONS_MAX } from './wire-limits.ts'
 
-/** A session that has proven to live, to be reachable at its address, and to speak for its member. */
+/** A session that has proven to be live, reachable at its address, and owned by its member. */
 export interface PeerSession {
   readonly session: string
   readonly id: MemberId
   readonly window: ReplayWindow
-  /** The keys that it and we have together. */
   readonly pair: PairKeys
   address: MemberAddress
-  /** Key of its newest packet, and digest of the keyring that it said to have. */
+  /** The key ID of its newest packet, and its reported keyring digest. */
   keyId: string
   keyringDigest: string
-  heardAtMs: number
+  lastSeenAtMs: number
 }
 
-/** A session that answered a challenge with its packet `counter`. */
+/** A session that passed a challenge with packet `counter`. */
 export interface Admission {
   readonly session: string
   readonly id: MemberId
@@ -31,22 +30,22 @@ interface Retired {
 }
 
 /**
- * The sessions that are known: one an address, one a member, at most `SESSIONS_MAX`; past it the one heard of least
- * recently goes. Sessions that have proven nothing are not in it at all: they cost no memory.
+ * The verified sessions: one per address, one per member, and at most `SESSIONS_MAX`, with LRU eviction. Unverified
+ * sessions are not stored and cost no memory.
  */
 export class SessionTable {
-  /** In the order in which they were heard. */
+  /** Least recently seen first. */
   readonly #sessions = new Map<string, PeerSession>()
   readonly #byAddress = new Map<MemberAddress, string>()
   readonly #byMember = new Map<MemberId, string>()
-  /** Sessions that went, while a cookie of theirs may still be good: a recorded echo must not bring them back. */
+  /** Removed sessions whose cookies may still be valid. A replayed echo must not revive them. */
   readonly #retired = new Map<string, Retired>()
-  /** Other addresses than its own at which a session was reached: a member may have several. */
-  readonly #ways = new Map<MemberAddress, string>()
+  /** Alternative addresses at which a session was reached, because a member may have several. */
+  readonly #alternateAddresses = new Map<MemberAddress, string>()
   readonly #onForgotten: () => void
   readonly #sizeMax: number
 
-  /** @param onForgotten is called when retired sessions had to be forgotten: cookies must be renewed then. */
+  /** @param onForgotten called when retired sessions had to be discarded. The cookies must then be renewed. */
   constructor(onForgotten: () => void, sizeMax: number = SESSIONS_MAX) {
     this.#onForgotten = onForgotten
     this.#sizeMax = sizeMax
@@ -60,9 +59,9 @@ export class SessionTable {
     return this.#sessions.get(session)
   }
 
-  /** The session that has proven to be at this address, or else that what was sent there has reached. */
+  /** Returns the session verified at this address, or else one that was reached through it. */
   at(address: MemberAddress): PeerSession | undefined {
-    const session = this.#byAddress.get(address) ?? this.#ways.get(address)
+    const session = this.#byAddress.get(address) ?? this.#alternateAddresses.get(address)
     return session === undefined ? undefined : this.#sessions.get(session)
   }
 
@@ -75,16 +74,16 @@ export class SessionTable {
     return this.#sessions.values()
   }
 
-  /** A packet of the session was taken: it is the youngest now. */
+  /** Marks a session as the most recently seen. */
   touch(peer: PeerSession, nowMs: number): void {
-    peer.heardAtMs = nowMs
+    peer.lastSeenAtMs = nowMs
     this.#sessions.delete(peer.session)
     this.#sessions.set(peer.session, peer)
   }
 
   /**
-   * Takes in a session that answered a challenge. It replaces the session before it at its
-   * address and of its member. Undefined when its packet is a recording of a session that went.
+   * Admits a session that passed a challenge, replacing any earlier session of its address or member. Returns
+   * undefined if its packet is a replay from a retired session.
    */
   admit({ session, id, address, counter, pair }: Admission, nowMs: number): PeerSession | undefined {
     const retired = this.#retired.get(session)
@@ -101,7 +100,7 @@ export class SessionTable {
       address,
       keyId: '',
       keyringDigest: '',
-      heardAtMs: nowMs,
+      lastSeenAtMs: nowMs,
     }
     this.#retired.delete(session)
     this.#sessions.set(session, peer)
@@ -110,15 +109,16 @@ export class SessionTable {
     return peer
   }
 
-  /** What was sent to `address` reached the session. */
+  /** Records that a packet sent to `address` reached the session. */
   reachedAt(address: MemberAddress, session: string): void {
-    this.#ways.delete(address)
-    this.#ways.set(address, session)
-    const eldest = this.#ways.keys().next()
-    if (this.#ways.size > this.#sizeMax && eldest.done !== true) this.#ways.delete(eldest.value)
+    this.#alternateAddresses.delete(address)
+    this.#alternateAddresses.set(address, session)
+    const eldest = this.#alternateAddresses.keys().next()
+    if (this.#alternateAddresses.size > this.#sizeMax && eldest.done !== true)
+      this.#alternateAddresses.delete(eldest.value)
   }
 
-  /** The session has proven to be at another address. */
+  /** Moves a session to a newly verified address. */
   move(peer: PeerSession, address: MemberAddress, nowMs: number): void {
     const former = this.#byAddress.get(address)
     if (former !== undefined && former !== peer.session) this.#retire(former, nowMs)
@@ -148,9 +148,9 @@ export class SessionTable {
 const WORD_BITS = 32
 
 /**
- * Which counters of one session were taken: each at most once, and none that lags the newest by the window or more
- * (RFC 4303, section 3.4.3; the ring of RFC 6479). `floor` is the counter of the packet that proved the session to be
- * alive: whatever was sealed before it may be a recording, so everything up to it counts as taken.
+ * Anti-replay window for one session (RFC 4303, section 3.4.3, with the ring of RFC 6479). It accepts each counter at
+ * most once, and none that lags the newest by the window size or more. `floor` is the counter of the packet that
+ * proved the session live. Earlier packets could be replays, so all counters up to it are rejected.
  */
 export class ReplayWindow {
   readonly #bits = new Uint32Array(REPLAY_WINDOW_PACKETS / WORD_BITS)
@@ -162,18 +162,18 @@ export class ReplayWindow {
     this.#newest = floor
   }
 
-  /** The highest counter that was taken. */
+  /** The highest accepted counter. */
   get newest(): number {
     return this.#newest
   }
 
-  /** Whether `counter` can still be taken. */
+  /** Whether `counter` would be accepted. */
   admits(counter: number): boolean {
     if (counter <= this.#floor || counter <= this.#newest - REPLAY_WINDOW_PACKETS) return false
     return counter > this.#newest || !this.#has(counter)
   }
 
-  /** Takes `counter`; false, with nothing changed, when it was taken or is too old. */
+  /** Accepts `counter`. Returns false and changes nothing if it is a duplicate or too old. */
   take(counter: number): boolean {
     if (!this.admits(counter)) return false
     this.#forgetUpTo(counter)
@@ -182,7 +182,7 @@ export class ReplayWindow {
     return true
   }
 
-  /** Clears the places that counters after the newest, up to `counter`, will use. */
+  /** Clears the slots of the counters after the newest, up to `counter`. */
   #forgetUpTo(counter: number): void {
     if (counter <= this.#newest) return
     if (counter - this.#newest >= REPLAY_WINDOW_PACKETS) this.#bits.fill(0)

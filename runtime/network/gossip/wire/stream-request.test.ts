@@ -15,14 +15,14 @@ const SPEAKER = { id: '10ba682c8ad13513971e8b56881aab8b', epoch: 3, incarnation:
 const ID = Buffer.from(SPEAKER.id, 'hex')
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-test('the bodies are those of the protocol page, byte for byte', t => {
+test('the bodies match the protocol page byte for byte', t => {
   const request = encodeRequest(SPEAKER, { name: 'a/1', payload: Uint8Array.of(1, 2) })
   t.is(hex(request), '860c5010ba682c8ad13513971e8b56881aab8b030163612f31420102')
   const reply = encodeReply(SPEAKER, { index: 1, outcome: 'last', bytes: Uint8Array.of(9) })
   t.is(hex(reply), '870d5010ba682c8ad13513971e8b56881aab8b030101014109')
 })
 
-test('what is encoded is read again, and never as the other kind', t => {
+test('requests and replies round-trip, and never decode as each other', t => {
   const payload = fc.uint8Array({ maxLength: REQUEST_BYTES_MAX })
   const name = fc.string({ minLength: 1, maxLength: REQUEST_NAME_LENGTH_MAX })
   const outcome = fc.constantFrom('more' as const, 'last' as const, 'refused' as const)
@@ -39,7 +39,7 @@ test('what is encoded is read again, and never as the other kind', t => {
   )
 })
 
-test('whatever exceeds a bound, or is not exactly a sentence of the protocol, is refused', t => {
+test('rejects malformed and out-of-bounds bodies', t => {
   const bodies: CborValue[] = [
     [12, ID, 3, 1, '', Buffer.alloc(1)],
     [12, ID, 3, 1, 'x'.repeat(REQUEST_NAME_LENGTH_MAX + 1), Buffer.alloc(1)],

@@ -10,20 +10,20 @@ import {
   REQUEST_NAME_LENGTH_MAX,
 } from './wire-limits.ts'
 
-/** The numbers of what only streams carry, beside those of messages. The core never sees them. */
+/** Wire numbers of the kinds that only streams carry. The core never sees them. */
 const REQUEST_KIND = 12
 const REPLY_KIND = 13
 
-/** What one member asks of another. The protocol gives no name a meaning: the handler that serves it does. */
+/** A request from one member to another. Only its handler interprets the name. */
 export interface StreamRequest {
   readonly name: string
   readonly payload: Uint8Array
 }
 
-/** `more` follows, this is the `last`, or it was `refused` and the bytes are a code. */
+/** Whether `more` pieces follow, this is the `last`, or the request was `refused` and the bytes are a code. */
 export type ReplyOutcome = 'more' | 'last' | 'refused'
 
-/** One piece of the answer; pieces count from 0. */
+/** One piece of a response. Pieces are numbered from 0. */
 export interface StreamReply {
   readonly index: number
   readonly outcome: ReplyOutcome
@@ -44,7 +44,7 @@ export function encodeReply({ id, epoch, incarnation }: Speaker, reply: StreamRe
   return encodeCanonical([REPLY_KIND, Buffer.from(id, 'hex'), epoch, incarnation, ...fields])
 }
 
-/** A request and its sender; undefined for anything that is not exactly one, within its bounds. */
+/** Decodes a request and its sender. Returns undefined for anything malformed or out of bounds. */
 export function decodeRequest(body: Uint8Array): { speaker: Speaker; request: StreamRequest } | undefined {
   return decoded(body, REQUEST_KIND, reader => ({
     request: {
@@ -54,7 +54,7 @@ export function decodeRequest(body: Uint8Array): { speaker: Speaker; request: St
   }))
 }
 
-/** As `decodeRequest`, for a piece of the answer. */
+/** Like `decodeRequest`, for a piece of a response. */
 export function decodeReply(body: Uint8Array): { speaker: Speaker; reply: StreamReply } | undefined {
   return decoded(body, REPLY_KIND, reader => {
     const index = reader.uint('index', REPLY_PIECES_MAX - 1)
@@ -80,14 +80,14 @@ function decoded<T>(
     reader.end()
     return { ...fields, speaker }
   } catch (thrown) {
-    // It is authentic and no sentence of the protocol: the stream that it came on is ended, with one error for all.
+    // Authentic but malformed. The caller closes the stream with a generic error.
     if (isKonorError(thrown, 'KONOR_GOSSIP_MALFORMED') || isKonorError(thrown, 'KONOR_CBOR_MALFORMED'))
       return undefined
     throw thrown
   }
 }
 
-/** What a request that was understood and not served is called. */
+/** Creates the error for a valid request that the peer rejected. */
 export function requestRefused(name: string, code: string): KonorError {
   return new KonorError('KONOR_GOSSIP_REQUEST_REFUSED', `the member rejected the request ${name}: ${code}`, {
     details: { name, code },

@@ -23,8 +23,8 @@ function credentials(name: string, groupKey = GROUP_KEY, clusterId = CLUSTER): S
 
 const nonce = (name: string) => new SeededRandom(name).bytes(STREAM_NONCE_BYTES)
 
-/** The two ends of one connection, after they said hello. */
-function met(dialer: StreamCredentials, acceptor: StreamCredentials, connection = 'one') {
+/** Returns both ends of a connection after their hellos. */
+function connectedEnds(dialer: StreamCredentials, acceptor: StreamCredentials, connection = 'one') {
   const two = ends(dialer, acceptor, connection)
   const [speaker, answerer] = [
     two.acceptor.openHello(two.dialer.hello()),
@@ -34,7 +34,7 @@ function met(dialer: StreamCredentials, acceptor: StreamCredentials, connection 
   return { ...two, speaker, answerer }
 }
 
-/** The two ends of one connection. */
+/** Returns both ends of a connection. */
 function ends(dialer: StreamCredentials, acceptor: StreamCredentials, connection = 'one') {
   const nonces = [nonce(`${connection} d`), nonce(`${connection} a`)] as const
   return {
@@ -45,8 +45,8 @@ function ends(dialer: StreamCredentials, acceptor: StreamCredentials, connection
 
 const [a, b] = [credentials('a'), credentials('b')]
 
-test('two members introduce themselves and pass a message, whatever it is', t => {
-  const { dialer, acceptor, speaker, answerer } = met(a, b)
+test('two members complete the handshake and exchange any message', t => {
+  const { dialer, acceptor, speaker, answerer } = connectedEnds(a, b)
   t.deepEqual(speaker, { id: a.identity.id, epoch: 2, incarnation: 1 })
   t.is(answerer.id, b.identity.id)
   fc.assert(
@@ -56,11 +56,11 @@ test('two members introduce themselves and pass a message, whatever it is', t =>
   )
 })
 
-test('a packet of one connection says nothing on another, nor sent back, nor as a datagram', t => {
-  const { dialer, acceptor, speaker } = met(a, b)
+test('a packet is invalid on another connection, when reflected, or as a datagram', t => {
+  const { dialer, acceptor, speaker } = connectedEnds(a, b)
   const hello = dialer.hello()
   const message = dialer.message(NACK)
-  const other = met(a, b, 'two')
+  const other = connectedEnds(a, b, 'two')
   t.is(other.acceptor.openHello(hello), undefined)
   t.is(other.acceptor.openMessage(message, speaker), undefined)
   t.is(dialer.openHello(hello), undefined)
@@ -69,23 +69,23 @@ test('a packet of one connection says nothing on another, nor sent back, nor as 
   t.is(acceptor.openMessage(datagram, speaker), undefined)
 })
 
-test('nobody without the key, of another cluster, or under another id is let in', t => {
+test("rejects a peer without the key, from another cluster, or with another member's id", t => {
   const { acceptor } = ends(a, b)
   t.is(acceptor.openHello(ends(credentials('a', OTHER_KEY), b).dialer.hello()), undefined)
   t.is(acceptor.openHello(ends(credentials('a', GROUP_KEY, 'c-other'), b).dialer.hello()), undefined)
-  // The id of another needs the key of another.
+  // Claiming another member's ID requires its key.
   const thief = { ...a, identity: { ...a.identity, id: b.identity.id } }
   t.is(acceptor.openHello(ends(thief, b).dialer.hello()), undefined)
-  const honest = met(a, b)
+  const honest = connectedEnds(a, b)
   const { speaker } = honest
   const liar = ends(thief, b).dialer
   t.truthy(liar.openHello(honest.acceptor.hello()))
   t.is(honest.acceptor.openMessage(liar.message(NACK), speaker), undefined)
 })
 
-test('a member between two others passes on who they are, and can say nothing for them', t => {
-  const { dialer, acceptor, speaker, answerer } = met(a, b)
-  // It has the group key and saw all that was said: sealed under that key, nothing after a hello is taken.
+test('a member in the middle can relay the hellos but cannot forge later packets', t => {
+  const { dialer, acceptor, speaker, answerer } = connectedEnds(a, b)
+  // It has the group key and saw the handshake, but no packet under that key is accepted after a hello.
   const context = (side: string) =>
     Buffer.concat([Buffer.from(CLUSTER), Buffer.of(0), nonce('one d'), nonce('one a'), Buffer.from(side)])
   const forged = (message: Message | Handshake, id: string, session: string, side: string) => {
@@ -101,8 +101,8 @@ test('a member between two others passes on who they are, and can say nothing fo
   t.true(dialer.openTaken(acceptor.taken(), answerer))
 })
 
-test('a changed bit, a cut packet and random bytes are refused and never throw', t => {
-  const { dialer, acceptor, speaker } = met(a, b)
+test('rejects flipped bits, truncated packets and random bytes without throwing', t => {
+  const { dialer, acceptor, speaker } = connectedEnds(a, b)
   const packets: readonly Message[] = [NACK, { kind: 'welcome', records: [] }]
   for (const packet of packets.map(message => dialer.message(message))) {
     fc.assert(

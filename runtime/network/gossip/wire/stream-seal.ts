@@ -16,12 +16,11 @@ import {
 } from './stream-request.ts'
 import { KEY_ID_BYTES, WIRE_VERSION } from './wire-limits.ts'
 
-/** Bytes that each side of a stream draws at random and sends first. */
+/** Size of the random nonce that each side of a stream sends first. */
 export const STREAM_NONCE_BYTES = 16
 
 export type StreamSide = 'dialer' | 'acceptor'
 
-/** What a member brings to every stream. */
 export interface StreamCredentials {
   readonly clusterId: string
   readonly identity: MemberIdentity
@@ -30,16 +29,16 @@ export interface StreamCredentials {
   readonly self: () => { readonly epoch: number; readonly incarnation: number }
 }
 
-/** What the header of a packet says of where it is from. */
+/** The sender fields of a packet header. */
 interface Origin {
   readonly session: string
   readonly counter: number
 }
 
 /**
- * The sealing of one stream: packets as in datagrams, whose associated data end with a zero byte, both nonces and the
- * side that speaks. So a packet of a stream is of no use on another, in a datagram, or sent back. Both sides say hello
- * under the group key; what follows is under the key of the two that said so, which nobody else has.
+ * Encrypts one stream. Packets have the datagram format, and their associated data ends with a zero byte, both nonces
+ * and the sending side. A packet therefore cannot be replayed on another stream or as a datagram, or be reflected. The
+ * hellos use the group key, and all later packets the pair key.
  */
 export class StreamSeal {
   readonly #credentials: StreamCredentials
@@ -65,7 +64,7 @@ export class StreamSeal {
     this.#peerNonce = side === 'dialer' ? acceptorNonce : dialerNonce
   }
 
-  /** The first packet of a side: an echo of the other's nonce, with the proof of its sender. */
+  /** Returns a side's first packet: an echo of the peer's nonce, with the sender's proof. */
   hello(): Uint8Array {
     const { identity, clusterId, sealer } = this.#credentials
     const { session, nextCounter: counter, publicKey: key } = sealer
@@ -74,7 +73,7 @@ export class StreamSeal {
     return sealer.seal(body, this.#ownContext)
   }
 
-  /** The member that said hello, proven; undefined for anything else. All that follows on the stream comes from it. */
+  /** Verifies a hello and returns its member, or undefined. All later packets on the stream come from that member. */
   openHello(packet: Uint8Array): Speaker | undefined {
     const opened = this.#open(packet, false)
     if (opened?.message.kind !== 'handshake') return undefined
@@ -89,7 +88,9 @@ export class StreamSeal {
     return this.#pair === undefined ? undefined : speaker
   }
 
-  /** The last packet of an acceptor: it has taken what the dialer said, and is the member that it claimed to be. */
+  /**
+   * Returns the acceptor's last packet, which acknowledges the dialer's message and confirms the acceptor's identity.
+   */
   taken(): Uint8Array {
     return this.#seal({ kind: 'handshake', key: this.#credentials.sealer.publicKey })
   }
@@ -103,7 +104,7 @@ export class StreamSeal {
     return this.#seal(message)
   }
 
-  /** A message of the member that said hello; undefined for anything else. */
+  /** Decrypts a message from the authenticated peer. Returns undefined for anything else. */
   openMessage(packet: Uint8Array, speaker: Speaker): { speaker: Speaker; message: Message } | undefined {
     const opened = this.#open(packet, true)
     if (opened === undefined || opened.speaker.id !== speaker.id) return undefined
@@ -116,7 +117,7 @@ export class StreamSeal {
     return this.#sealBody(encodeRequest(this.#speaker, request))
   }
 
-  /** A request of the member that said hello; undefined for anything else. */
+  /** Decrypts a request from the authenticated peer. Returns undefined for anything else. */
   openRequest(packet: Uint8Array, speaker: Speaker): StreamRequest | undefined {
     const opened = this.#openBody(packet, true)
     const decoded = opened === undefined ? undefined : decodeRequest(opened.body)
@@ -127,7 +128,7 @@ export class StreamSeal {
     return this.#sealBody(encodeReply(this.#speaker, reply))
   }
 
-  /** The piece `index` of the answer of the member that said hello; undefined for anything else. */
+  /** Decrypts response piece `index` from the authenticated peer. Returns undefined for anything else. */
   openReply(packet: Uint8Array, speaker: Speaker, index: number): StreamReply | undefined {
     const opened = this.#openBody(packet, true)
     const decoded = opened === undefined ? undefined : decodeReply(opened.body)
@@ -179,7 +180,6 @@ export class StreamSeal {
   }
 }
 
-/** What a stream that ended without its purpose is called. */
 export function streamFailed(what: string, cause?: unknown): KonorError {
   return new KonorError('KONOR_GOSSIP_STREAM', `gossip stream: ${what}`, cause === undefined ? {} : { cause })
 }

@@ -3,11 +3,11 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { KeyPair, PublicKey } from '../link.ts'
 
 /**
- * `hyperswarm` and `hyperdht` are CommonJS without types: this is the one place that loads them, with the part of
- * their surface that we use (4.17, 6.32).
+ * The subset of `hyperswarm` 4.17 and `hyperdht` 6.32 in use. Both are CommonJS without types, and only this file
+ * loads them.
  */
 export interface Hyperswarm {
-  /** The nodes that introduce programs that look for this one; empty: nobody can reach it. */
+  /** The DHT nodes that introduce peers to this server. If empty, it is unreachable. */
   readonly server: { readonly relayAddresses: readonly unknown[] }
   on(event: 'connection', listener: (stream: SwarmStream) => void): void
   join(topic: Uint8Array, options: { readonly server: boolean; readonly client: boolean }): Discovery
@@ -15,7 +15,7 @@ export interface Hyperswarm {
 }
 
 export interface Discovery {
-  /** Whether the topic is announced, once that is known. */
+  /** Resolves to whether the topic is announced. */
   flushed(): Promise<boolean>
 }
 
@@ -25,11 +25,11 @@ export interface SwarmPeer {
 }
 
 export interface HyperDht {
-  /** Nodes that it knows of; empty: nobody ever answered. */
+  /** Returns the known DHT nodes. Empty if none ever responded. */
   toArray(): readonly unknown[]
-  /** Where it is bound; undefined until it is. */
+  /** Returns the bound address, or null before binding. */
   address(): { readonly host: string; readonly port: number } | null
-  /** This machine on its network. */
+  /** Returns this machine's address on its local network. */
   localAddress(): { readonly host: string; readonly port: number } | null
   lookup(topic: Uint8Array): AsyncIterable<{ readonly peers: readonly SwarmPeer[] }>
   connect(
@@ -40,7 +40,7 @@ export interface HyperDht {
   destroy(): Promise<void>
 }
 
-/** An encrypted stream to a peer that is not proven yet, of the package `streamx`. */
+/** A `streamx` stream to a peer that is encrypted but not yet authenticated. */
 export interface SwarmStream {
   readonly rawStream: { readonly remoteHost?: string; readonly remotePort?: number } | null
   on(event: 'data', listener: (bytes: Uint8Array) => void): void
@@ -67,7 +67,10 @@ export interface SwarmLibrary {
   readonly HyperDht: HyperDhtClass
 }
 
-/** They bring native modules, which not every machine has: they are optional, and loaded for `--swarm` alone. */
+/**
+ * Loads the packages only for `--swarm`. They are optional, because their native modules are not available on every
+ * machine.
+ */
 export function loadHyperswarm(): SwarmLibrary {
   const require = createRequire(import.meta.url)
   try {
@@ -84,11 +87,11 @@ export function loadHyperswarm(): SwarmLibrary {
 const LOOPBACK = /^(127\.|localhost:)/
 
 export interface DhtOptions {
-  /** Nodes of a DHT of one's own, `HOST:PORT` each; none: the public one. */
+  /** Bootstrap nodes of a private DHT, as `HOST:PORT`. If empty, the public DHT is used. */
   readonly bootstrap: readonly string[]
 }
 
-/** Where others on its network reach this program. */
+/** Returns this process's address on its local network. */
 export function localEnd(dht: HyperDht): { readonly localHost: string; readonly localPort: number } {
   const bound = dht.address()
   const { host, port } = (bound?.host === '127.0.0.1' ? bound : dht.localAddress()) ?? {
@@ -98,12 +101,12 @@ export function localEnd(dht: HyperDht): { readonly localHost: string; readonly 
   return { localHost: host, localPort: port }
 }
 
-/** This program's place among the programs that find each other. With a DHT on loopback nothing leaves the machine. */
+/** Creates this process's DHT node. With a loopback DHT, no traffic leaves the machine. */
 export function createDht({ HyperDht }: SwarmLibrary, { bootstrap }: DhtOptions): HyperDht {
   return new HyperDht({
     ...(bootstrap.length === 0 ? {} : { bootstrap }),
     host: bootstrap.length > 0 && bootstrap.every(node => LOOPBACK.test(node)) ? '127.0.0.1' : '0.0.0.0',
-    // It asks, and keeps nothing for others.
+    // An ephemeral node sends queries but stores nothing for others.
     ephemeral: true,
   })
 }

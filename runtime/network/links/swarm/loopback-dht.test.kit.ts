@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 
 export interface LoopbackDht {
-  /** `HOST:PORT` of a node through which others come in. */
+  /** `HOST:PORT` of the bootstrap nodes. */
   readonly bootstrap: readonly string[]
   close(): Promise<void>
 }
@@ -13,7 +13,7 @@ interface Testnet {
 
 const createTestnet = createRequire(import.meta.url)('hyperdht/testnet') as (size: number) => Promise<Testnet>
 
-/** A DHT of a test's own: nobody in it knows a node beyond loopback. */
+/** Starts a private DHT for a test. It has only loopback nodes. */
 export async function startLoopbackDht(): Promise<LoopbackDht> {
   const testnet = await createTestnet(3)
   return {

@@ -1,6 +1,6 @@
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DialOptions, Link } from '../link.ts'
-import { shakeHands } from '../noise-link.ts'
+import { dialHandshake } from '../noise-link.ts'
 import { TCP_LIMITS } from '../tcp-limits.ts'
 import {
   createDht,
@@ -14,7 +14,7 @@ import {
 } from './load-hyperswarm.ts'
 import { SwarmSocket } from './swarm-socket.ts'
 
-/** Finds links by a topic. It holds a place in the swarm until it is closed. */
+/** Dials links by topic. It stays in the swarm until it is closed. */
 export class SwarmDialler {
   readonly #library: SwarmLibrary
   readonly #dht: HyperDht
@@ -24,14 +24,14 @@ export class SwarmDialler {
     this.#dht = createDht(this.#library, options)
   }
 
-  /** One attempt: the first peer of the topic that answers must prove the pinned key, all within `timeoutMs`. */
+  /** Makes one attempt. The topic's first responding peer must prove the pinned key within `timeoutMs`. */
   dial(topic: Uint8Array, options: DialOptions): Promise<Link> {
     return new Promise((resolve, reject) => {
       const giveUp = new AbortController()
       const fail = (reason: unknown): void => {
         clearTimeout(timer)
         giveUp.abort()
-        reject(isKonorError(reason) ? reason : this.#nobody(reason))
+        reject(isKonorError(reason) ? reason : this.#notFound(reason))
       }
       const timer = setTimeout(() => fail(timedOut(options.timeoutMs)), options.timeoutMs)
       const established = (link: Link): void => {
@@ -40,7 +40,7 @@ export class SwarmDialler {
       }
       const take = (socket: SwarmSocket): void => {
         giveUp.signal.addEventListener('abort', () => socket.destroy())
-        shakeHands(socket, options, TCP_LIMITS, established, fail)
+        dialHandshake(socket, options, TCP_LIMITS, established, fail)
       }
       this.#find(topic, giveUp.signal).then(
         socket => (socket === undefined ? fail(undefined) : take(socket)),
@@ -59,7 +59,7 @@ export class SwarmDialler {
     return await firstPeer(this.#dht, this.#library, topic, signal, stream => new SwarmSocket(stream, end))
   }
 
-  #nobody(cause: unknown): KonorError {
+  #notFound(cause: unknown): KonorError {
     const isAlone = this.#dht.toArray().length === 0
     const why = isAlone ? 'no swarm node is reachable' : 'central not found in the swarm'
     return new KonorError('KONOR_LINK_UNREACHABLE', why, { cause })
@@ -70,12 +70,12 @@ function timedOut(timeoutMs: number): KonorError {
   return new KonorError('KONOR_LINK_TIMEOUT', `no central responded through the swarm within ${timeoutMs} ms`)
 }
 
-/** Peers of a topic that are tried at once: more than a cluster has centrals, and some that are gone. */
+/** Maximum peers of a topic tried concurrently. It exceeds a cluster's centrals plus a few stale entries. */
 const PEERS_MAX = 16
 
 /**
- * A stream to the first peer of a topic that answers; undefined when none does. Its listeners must be there before
- * the promise is looked at: `take` puts them on.
+ * Connects to the first responding peer of a topic, or resolves to undefined. `take` must attach the stream's
+ * listeners, because they are needed before the promise continues.
  */
 function firstPeer<T>(
   dht: HyperDht,
@@ -87,10 +87,10 @@ function firstPeer<T>(
   return new Promise((resolve, reject) => {
     const tried = new Map<string, SwarmStream>()
     let isFound = false
-    /** The search itself, and each stream that may yet open. */
-    let hopes = 1
+    /** Counts the lookup and each stream that may still open. */
+    let pendingCount = 1
     const giveUpOne = (): void => {
-      if (--hopes === 0) resolve(undefined)
+      if (--pendingCount === 0) resolve(undefined)
     }
     const leaveOthers = (taken?: SwarmStream): void => {
       isFound = true
@@ -99,11 +99,11 @@ function firstPeer<T>(
     const attempt = ({ publicKey, relayAddresses }: SwarmPeer): void => {
       const key = Buffer.from(publicKey).toString('hex')
       if (isFound || tried.has(key) || tried.size >= PEERS_MAX) return
-      // A key for this attempt alone: the swarm does not learn which agent this is. The agent proves that to central,
-      // inside.
+      // Use a one-time key, so that the swarm cannot identify the agent. The agent authenticates to central inside the
+      // stream.
       const stream = dht.connect(publicKey, { keyPair: HyperDht.keyPair(), relayAddresses })
       tried.set(key, stream)
-      hopes++
+      pendingCount++
       stream.on('error', () => {})
       stream.on('close', giveUpOne)
       stream.on('open', () => {

@@ -9,7 +9,7 @@ const dht = await startLoopbackDht()
 const transport = createSwarmTransport({
   bootstrap: dht.bootstrap,
   logger: silentLogger,
-  // Servers of one key are told apart here by where they are.
+  // Servers with the same key are distinguished by address here.
   topicOf: ({ address }) => createHash('sha256').update(address).digest(),
 })
 test.after.always(async () => {
@@ -17,5 +17,5 @@ test.after.always(async () => {
   await dht.close()
 })
 
-// One after the other: each server is a node of the DHT that has to announce itself first.
-testLinkConformance(test.serial, 'swarm', () => ({ transport, address: '127.0.0.1:0', crowd: 20 }))
+// Run serially, because each server is a DHT node that must announce itself first.
+testLinkConformance(test.serial, 'swarm', () => ({ transport, address: '127.0.0.1:0', concurrentLinks: 20 }))

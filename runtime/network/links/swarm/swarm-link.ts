@@ -2,28 +2,28 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { LinkTransport, PublicKey } from '../link.ts'
 import { createTcpTransport } from '../tcp-link.ts'
 import { type DhtOptions, loadHyperswarm } from './load-hyperswarm.ts'
-import { openSwarmDoor, topicOfCluster } from './swarm-door.ts'
+import { openSwarmListener, topicOfCluster } from './swarm-listener.ts'
 import { SwarmDialler } from './swarm-dialler.ts'
 
 export interface SwarmTransportOptions extends DhtOptions {
   readonly logger: Logger
-  /** Where the server of that key is met; its address is the one of its TCP port. */
+  /** Returns the topic of the server with this key. `address` is its TCP address. */
   topicOf?(server: { readonly key: PublicKey; readonly address: string }): Uint8Array
 }
 
 export interface SwarmTransport extends LinkTransport {
-  /** Leaves the swarm, after all links. */
+  /** Leaves the swarm. Call it after closing all links. */
   close(): Promise<void>
 }
 
 /**
- * Links that find each other through hyperswarm, by a topic and whatever lies between them. Below, the swarm encrypts
- * for any peer that came; the link on it is the one that TCP has, and proves the same keys.
- * Throws `KONOR_LINK_SWARM_MISSING`.
+ * Creates links that find each other by topic through hyperswarm, across any network in between. The swarm's own
+ * encryption accepts any peer. The link on top is the same as over TCP and authenticates the same keys. Throws
+ * `KONOR_LINK_SWARM_MISSING`.
  */
 export function createSwarmTransport(options: SwarmTransportOptions): SwarmTransport {
   const { topicOf = ({ key }) => topicOfCluster(key) } = options
-  // At once: a dial that fails is tried again for ever, and no retry installs a package.
+  // Fail fast. A failed dial is retried forever, and no retry can install a package.
   loadHyperswarm()
   const tcp = createTcpTransport()
   let dialler: SwarmDialler | undefined
@@ -32,14 +32,14 @@ export function createSwarmTransport(options: SwarmTransportOptions): SwarmTrans
       const server = await tcp.listen(listening)
       const { address } = server
       const topic = topicOf({ key: listening.keyPair.publicKey, address })
-      const door = openSwarmDoor({ ...options, topic, link: address })
-      await door.announced
+      const listener = openSwarmListener({ ...options, topic, link: address })
+      await listener.announced
       return {
         address,
         get connections() {
           return server.connections
         },
-        close: () => Promise.all([server.close(), door.close()]).then(() => {}),
+        close: () => Promise.all([server.close(), listener.close()]).then(() => {}),
       }
     },
     dial(dialling) {

@@ -4,12 +4,12 @@ import type { WireSocket } from '../guarded-socket.ts'
 import type { SwarmStream } from './load-hyperswarm.ts'
 
 export interface SwarmEnds {
-  /** This machine, as others on its network see it. */
+  /** This machine's address on its local network. */
   readonly localHost: string
   readonly localPort: number
 }
 
-/** A stream of the swarm as a connection that links can be made on. Each side may end before the other. */
+/** Adapts a swarm stream to a socket for links. It supports half-close. */
 export class SwarmSocket extends Duplex implements WireSocket {
   readonly remoteAddress: string | undefined
   readonly remotePort: number | undefined
@@ -20,7 +20,7 @@ export class SwarmSocket extends Duplex implements WireSocket {
   #flushTimer: NodeJS.Timeout | undefined
 
   constructor(stream: SwarmStream, { localHost, localPort }: SwarmEnds) {
-    // It is over when the stream below is, which still has bytes to send when both sides have ended.
+    // Destroy only with the underlying stream, which may still have bytes to send after both sides have ended.
     super({ allowHalfOpen: true, autoDestroy: false })
     this.#stream = stream
     this.remoteAddress = stream.rawStream?.remoteHost
@@ -34,7 +34,7 @@ export class SwarmSocket extends Duplex implements WireSocket {
     stream.on('drain', () => this.#drained())
     stream.on('error', error => this.destroy(error))
     stream.on('close', () => this.destroy())
-    // One may break before anybody makes a link on it.
+    // The stream may fail before a link is attached.
     this.on('error', () => {})
   }
 
@@ -42,7 +42,7 @@ export class SwarmSocket extends Duplex implements WireSocket {
     return this
   }
 
-  /** The stream below is over by itself once its last bytes have arrived and the other side has ended too. */
+  /** The underlying stream closes automatically after its last bytes arrive and the peer has also ended. */
   destroySoon(): void {
     this.end()
     this.#flushTimer ??= setTimeout(() => this.destroy(), LINK_FLUSH_TIMEOUT_MS)

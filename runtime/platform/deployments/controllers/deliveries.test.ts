@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifest, output, playedPlatform, thing } from './played-platform.test.kit.ts'
+import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
 import { playedUpgrades } from './played-upgrades.test.kit.ts'
 
 const TEAM = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
@@ -14,7 +14,7 @@ function web(chosen: object = {}): string {
   return manifest('Deployment', { path: '/web' }, { uses: 'web', with: chosen })
 }
 
-test('an offer cannot deliver out of its folder, from the runner, or to no source', async t => {
+test("an offer cannot deliver outside its folder, from the runner's files, or to a missing source", async t => {
   const { apply } = await playedPlatform(t)
   const refusal = async (text: string): Promise<string> => {
     const thrown = await t.throwsAsync(async () => apply(text))
@@ -32,7 +32,7 @@ test('an offer cannot deliver out of its folder, from the runner, or to no sourc
   t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, argocd } })), /^(?!.*hunter2).*without a user/)
 })
 
-test('a source that is followed takes deliveries too, and its token stays on central', async t => {
+test('a synced source also accepts deliveries, and its token stays on central', async t => {
   const { apply, tasks } = await playedPlatform(t, undefined, ['kubernetes'], true)
   const place = { url: 'https://git.example/platform.git', branch: 'main', path: 'catalog' }
   await apply(manifest('Source', { name: 'team' }, { ...place, tokenFile: '/git-token' }) + offer({}) + web())
@@ -40,7 +40,7 @@ test('a source that is followed takes deliveries too, and its token stays on cen
   t.notRegex(JSON.stringify(tasks), /git-token/)
 })
 
-test('a version of the offer that would leave files or an Application behind is refused', async t => {
+test('an offer version that would orphan files or an Application is rejected', async t => {
   const { apply, condition } = await playedPlatform(t, undefined, ['kubernetes'], true)
   const deliver = { ...DELIVER, argocd: true }
   await apply(TEAM + TEAM.replace('"team"', '"other"') + offer({ deliver }) + web())
@@ -53,16 +53,16 @@ test('a version of the offer that would leave files or an Application behind is 
   t.is(condition('/web')?.state, 'ready')
 })
 
-test('a runner from before deliver gets no such task, and a sealed output fails the order', async t => {
+test('a runner without delivery support gets no such task, and a sealed output fails the operation', async t => {
   const { apply, tasks, condition } = await playedPlatform(t, undefined, ['script', 'kubernetes'])
   await apply(TEAM + offer({}) + web())
   t.deepEqual(tasks, [])
   t.regex(condition('/web')?.waitsFor ?? '', /and support for deliver/)
-  await apply(thing('/db', { password: 'hunter2' }) + web({ url: output('/db#password') }))
+  await apply(deploymentAt('/db', { password: 'hunter2' }) + web({ url: output('/db#password') }))
   t.regex(condition('/web')?.waitsFor ?? '', /\/db#password is sealed, and web would commit it to Git/)
 })
 
-test("the target of an upgrade is automatic, and that of a person's order is not", async t => {
+test("a delivery target is marked automatic for an upgrade, but not for a user's operation", async t => {
   const { apply, tasks } = await playedUpgrades(t, { waves: ['100%'] })
   const release = (timeout: string): string => {
     const engines = [{ kubernetes: 'web', deliver: { ...DELIVER, argocd: true }, timeout }]

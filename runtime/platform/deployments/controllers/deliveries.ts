@@ -12,7 +12,10 @@ import { BRANCH_DEFAULT } from '../../sources/kind.ts'
 import type { Progress, Task } from '../../../network/links/runner-protocol.ts'
 import { factsInput } from './record-progress.ts'
 
-/** The field `target` of a task. No more of the source leaves central: a runner has keys of its own. */
+/**
+ * Returns a task's `target` field. No other part of the source leaves central, because a runner has its own
+ * credentials.
+ */
 export function targetField(
   view: StateView,
   { options, jobs, to, isUpgrade, follows }: Order,
@@ -27,8 +30,8 @@ export function targetField(
 }
 
 /**
- * Records what the runner of a deployment has seen of its delivery. A look beside the open task, as for a diff, counts
- * only while nothing is under way, and only for the commit that central knows.
+ * Records the delivery status that a deployment's runner observed. A report from outside the open task, such as from a
+ * diff, counts only while the deployment is idle and only for the commit that central knows.
  */
 export async function recordDelivery(
   leader: SealingLeader,
@@ -36,15 +39,15 @@ export async function recordDelivery(
   { path, task, delivery }: Progress,
 ): Promise<void> {
   if (delivery === undefined) return
-  const isNews = (view: StateView): boolean => {
+  const isNew = (view: StateView): boolean => {
     const stack = contextAt(view, stackAddress(path))
     if (stack?.runner?.node !== node || isSame(stack.delivery, delivery)) return false
     return stack.task === null ? stack.delivery?.commit === delivery.commit : stack.task.id === task
   }
-  if (!isNews(leader.view)) return
+  if (!isNew(leader.view)) return
   await leader.submit(({ view }) => {
     const open = contextAt(view, stackAddress(path))?.task?.id ?? null
-    const events = isNews(view) ? [{ type: 'DELIVERED', delivery } as const] : []
+    const events = isNew(view) ? [{ type: 'DELIVERED', delivery } as const] : []
     return { input: factsInput({ path, task: open, events }) }
   })
 }

@@ -1,57 +1,58 @@
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
-import { failedLook } from '../looks.ts'
-import { standingsOf } from '../upgrades/upgrade-standing.ts'
+import { driftCheckFailure } from '../drift-schedule.ts'
+import { upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
 import { hasFailed } from '../upgrades/upgrade-waves.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { presentUpgrade } from '../reads/upgrade-words.ts'
+import { currentUpgrade } from '../reads/upgrade-text.ts'
 
-/** A cloud that is away for a while wakes nobody. */
-export const UNLOOKED_GRACE_MS = 60 * 60_000
+/** A short cloud outage should not page anyone. */
+export const DRIFT_CHECK_FAILURE_GRACE_MS = 60 * 60_000
 
 const drifted: Condition = {
   kind: 'drifted-deployment',
   whyOver: 'the drift was repaired, or a later operation failed or deleted the deployment',
-  look: inTrouble('drifted', 'has drifted from its desired state'),
+  evaluate: inTrouble('drifted', 'has drifted from its desired state'),
 }
 
 const conflicting: Condition = {
   kind: 'conflicting-deployment',
   whyOver: 'a later operation succeeded, failed for another reason, or deleted the deployment',
-  look: inTrouble(
+  evaluate: inTrouble(
     'conflict',
     'cannot be delivered, because its files in Git were changed outside Konorkestra',
   ),
 }
 
-const undone: Condition = {
+const rolledBack: Condition = {
   kind: 'undone-upgrade',
   whyOver: 'the offer has a new version, or the upgrade was retried',
-  look: view =>
+  evaluate: view =>
     view.list('offer').flatMap(record => {
       const { name, head } = contextOf(record)
-      const upgrade = head.deleted ? undefined : presentUpgrade(view, name, head.version)
+      const upgrade = head.deleted ? undefined : currentUpgrade(view, name, head.version)
       if (upgrade === undefined || contextOf(upgrade).back === null) return []
       const { version } = contextOf(upgrade).to
-      // An owner that takes a sound version back needs no alert about it.
-      if (!isIn(upgrade, 'stranded') && !standingsOf(view, name, version, upgrade).some(hasFailed)) return []
+      // An owner who rolls back a working version needs no alert.
+      if (!isIn(upgrade, 'stranded') && !upgradeStatusesOf(view, name, version, upgrade).some(hasFailed))
+        return []
       const summary = `the upgrade of ${name} to version ${version} failed: run \`konor rollout status offer/${name}\` to see the cause and what was rolled back`
       return [{ subject: addressNamed('offer', name), summary }]
     }),
 }
 
-/** Receivers are outside of every namespace, so an alert names no resource and quotes no engine. */
+/** Receivers are outside every Namespace, so an alert names no provisioned resource and quotes no engine output. */
 export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Condition[] {
-  // One for each offer: a runner that is gone, or a key that has expired, concerns all of its deployments.
-  const unlooked: Condition = {
+  // One alert per offer, because a lost runner or an expired credential affects all of its deployments.
+  const checksFailing: Condition = {
     kind: 'unlooked-deployments',
     whyOver: 'drift checks are working again, or none is scheduled',
-    look(view) {
+    evaluate(view) {
       const offers = view.list('stack').flatMap(record => {
         const stack = contextOf(record)
-        const sinceMs = failedLook(view, stack)?.sinceMs ?? Infinity
-        return clock.wallMs() - sinceMs >= UNLOOKED_GRACE_MS ? stack.declared.spec.uses : []
+        const sinceMs = driftCheckFailure(view, stack)?.sinceMs ?? Infinity
+        return clock.wallMs() - sinceMs >= DRIFT_CHECK_FAILURE_GRACE_MS ? stack.declared.spec.uses : []
       })
       return [...new Set(offers)].map(offer => ({
         subject: addressNamed('offer', offer),
@@ -59,15 +60,15 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
       }))
     },
   }
-  return [drifted, conflicting, undone, unlooked]
+  return [drifted, conflicting, rolledBack, checksFailing]
 }
 
-function inTrouble(is: 'drifted' | 'conflict', words: string): Condition['look'] {
+function inTrouble(is: 'drifted' | 'conflict', description: string): Condition['evaluate'] {
   return view =>
     view.list('stack').flatMap(record => {
       const { path, trouble } = contextOf(record)
       if (trouble?.is !== is) return []
-      const summary = `${path} ${words}: run \`konor describe deployment ${path}\` to see the differences`
+      const summary = `${path} ${description}: run \`konor describe deployment ${path}\` to see the differences`
       return [{ subject: addressNamed('deployment', path), summary }]
     })
 }

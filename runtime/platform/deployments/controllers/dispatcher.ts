@@ -3,7 +3,7 @@ import { hasKind } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, nodeAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { diagnosticText, type EngineName } from '../../../../actors/vocabulary/engine-plan.ts'
 import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
-import { givenNow, holdOf, holdText, usersOf } from '../dependencies.ts'
+import { currentOutputsDigest, dependencyWaitOf, dependencyWaitText, dependentsOf } from '../dependencies.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { mayRun, offerDeclaration, runnerAccess } from '../runner-access.ts'
 import { contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
@@ -21,9 +21,9 @@ import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
 import { recordDelivery } from './deliveries.ts'
 import { OutputFollower } from './follow-outputs.ts'
-import { noRunnerText, Previews, type Rank } from './previews.ts'
+import { noRunnerText, Previews, type PreviewPriority } from './previews.ts'
 import { recordForgetting } from './record-forgetting.ts'
-import type { LookResult } from './record-look.ts'
+import type { DriftCheckResult } from './record-drift-check.ts'
 import {
   deniedApply,
   factsInput,
@@ -37,12 +37,18 @@ import { taskOf } from './runner-task.ts'
 import { featuresFor, withoutOrderOptions } from '../order-flags.ts'
 import type { AdmitPreview, Undeclared } from '../writes/engine-previews.ts'
 
-/** How long a runner may be away before another one takes its deployments, and an apply on it is `unknown`. */
+/**
+ * How long a runner may be disconnected before another takes over its deployments and its running apply becomes
+ * `unknown`.
+ */
 export const RUNNER_LEASE_MS = 10 * 60_000
 export const PREVIEWS_MAX = 64
-/** Daily looks on one runner: a second one, so that a look which hangs does not stop all others. */
-export const LOOKS_AT_ONCE_MAX = 2
-const LOOK_EVERY_MS = 1_000
+/**
+ * Maximum number of concurrent scheduled drift checks per runner. Two, so that one hung check does not block all
+ * others.
+ */
+export const CONCURRENT_DRIFT_CHECKS_MAX = 2
+const POLL_INTERVAL_MS = 1_000
 
 export interface DispatcherOptions {
   readonly leader: SealingLeader
@@ -51,14 +57,14 @@ export interface DispatcherOptions {
   readonly logger: Logger
 }
 
-/** One link of an agent that has engines. */
+/** The link of one runner. */
 interface RunnerLink {
   readonly link: LongMessages
   readonly engines: readonly EngineName[]
   readonly delivers: boolean
   readonly features: readonly RunnerFeature[]
-  /** Path → what this link was told last of it: the task, and whether to stop it. */
-  readonly told: Map<string, string>
+  /** Maps each path to what was last sent on this link: the task, and whether to stop it. */
+  readonly sent: Map<string, string>
 }
 
 function canDo({ engines, delivers, features }: RunnerLink, order: Order, stack?: StackContext): boolean {
@@ -70,25 +76,25 @@ function canDo({ engines, delivers, features }: RunnerLink, order: Order, stack?
 }
 
 /**
- * Gives the open tasks of deployments to runners, and records what they report. It keeps nothing that matters: the
- * journal says which runner has which task before that runner hears of it, and a new leader says all again.
+ * Assigns the open tasks of deployments to runners and records their reports. It holds only soft state. The journal
+ * records each assignment before the runner receives it (write-ahead), and a new leader resends all tasks.
  */
 export class Dispatcher {
   readonly #options: DispatcherOptions
   readonly #runners = new Map<string, RunnerLink>()
   /** Paths with a task. */
   readonly #open = new Set<string>()
-  /** Paths for which a record is on its way. */
+  /** Paths with a record in flight. */
   readonly #busy = new Set<string>()
-  /** The newest report of each path that is not recorded yet. */
-  readonly #heard = new Map<string, { readonly node: string; readonly progress: Progress }>()
+  /** The newest unrecorded report for each path. */
+  readonly #pendingReports = new Map<string, { readonly node: string; readonly progress: Progress }>()
   readonly #leftAtMs = new Map<string, number>()
   readonly #previews: Previews
   readonly #startedAtMs: number
   readonly #follower: OutputFollower
   readonly #upgrader: Upgrader
   readonly #unsubscribe: () => void
-  #cancelLook: CancelTimer | undefined
+  #cancelPoll: CancelTimer | undefined
   #isStopped = false
 
   constructor(options: DispatcherOptions) {
@@ -96,14 +102,17 @@ export class Dispatcher {
     this.#options = options
     this.#startedAtMs = clock.monotonicMs()
     this.#previews = new Previews(clock)
-    this.#follower = new OutputFollower({ ...options, look: stack => this.look(stack, 'following') })
-    this.#upgrader = new Upgrader({ ...options, look: stack => this.look(stack, 'following') })
+    this.#follower = new OutputFollower({
+      ...options,
+      checkDrift: stack => this.checkDrift(stack, 'following'),
+    })
+    this.#upgrader = new Upgrader({ ...options, checkDrift: stack => this.checkDrift(stack, 'following') })
     this.#unsubscribe = leader.onFolded(({ changed }) => {
       for (const address of changed)
-        if (hasKind(address, 'stack')) this.#look(address.slice('stack'.length))
-        else if (address === CLUSTER) this.#lookAtAll()
+        if (hasKind(address, 'stack')) this.#advance(address.slice('stack'.length))
+        else if (address === CLUSTER) this.#advanceAll()
     })
-    for (const record of leader.view.list('stack')) this.#look(contextOf(record).path)
+    for (const record of leader.view.list('stack')) this.#advance(contextOf(record).path)
   }
 
   stop(): void {
@@ -111,12 +120,12 @@ export class Dispatcher {
     this.#follower.stop()
     this.#upgrader.stop()
     this.#unsubscribe()
-    this.#cancelLook?.()
+    this.#cancelPoll?.()
     this.#previews.end('this central is no longer the leader')
   }
 
   /** Throws `KONOR_LINK_MALFORMED`. */
-  heard(node: string, link: LongMessages, bytes: Uint8Array): void {
+  onMessage(node: string, link: LongMessages, bytes: Uint8Array): void {
     const message = decodeFromRunner(bytes)
     if (message?.t === 'engines') {
       this.#previews.end(`runner ${node} reconnected during the plan`, one => one.node === node)
@@ -125,12 +134,12 @@ export class Dispatcher {
         engines: message.engines,
         delivers: message.delivers === true,
         features: message.features ?? [],
-        told: new Map(),
+        sent: new Map(),
       })
-      return this.#lookAtAll()
+      return this.#advanceAll()
     }
     if (message === undefined) return
-    if (message.result !== undefined && this.#previews.heard(node, message.task, message.result)) {
+    if (message.result !== undefined && this.#previews.onResult(node, message.task, message.result)) {
       const { leader, logger } = this.#options
       return void recordDelivery(leader, node, message).catch((err: unknown) =>
         logger.warn({ err, path: message.path }, 'could not record a delivery status'),
@@ -138,26 +147,30 @@ export class Dispatcher {
     }
     const stack = contextAt(this.#options.leader.view, stackAddress(message.path))
     if (stack?.runner?.node !== node || stack.task?.id !== message.task) return
-    // A runner says each state once, and the report that had it may still wait here.
-    const before = this.#heard.get(message.path)?.progress
+    // A runner sends each engine state once, and the report that carried it may still be pending here.
+    const before = this.#pendingReports.get(message.path)?.progress
     const state = message.state ?? (before?.task === message.task ? before.state : undefined)
-    this.#heard.set(message.path, { node, progress: { ...message, ...(state !== undefined && { state }) } })
-    this.#look(message.path)
+    this.#pendingReports.set(message.path, {
+      node,
+      progress: { ...message, ...(state !== undefined && { state }) },
+    })
+    this.#advance(message.path)
   }
 
-  unlinked(node: string, link: LongMessages): void {
+  onDisconnect(node: string, link: LongMessages): void {
     if (this.#runners.get(node)?.link !== link) return
     this.#runners.delete(node)
     this.#leftAtMs.set(node, this.#options.clock.monotonicMs())
     this.#previews.end(`runner ${node} disconnected during the plan`, one => one.node === node)
   }
 
-  /** The plan that an order would have, made on a copy of the state. Drift that it finds is recorded. */
+  /** Plans an operation on a copy of the engine state. Records any drift that it finds. */
   async preview(path: string, order: Order, given: Undeclared, admit: AdmitPreview): Promise<EnginePreview> {
     const { leader } = this.#options
     if (order.needs === undefined) return this.#preview(path, order, given, admit)
-    const hold = holdOf(leader.view, path, order)
-    if (hold !== undefined) return { path, unplanned: `the deployment would wait for ${holdText(hold)}` }
+    const hold = dependencyWaitOf(leader.view, path, order)
+    if (hold !== undefined)
+      return { path, unplanned: `the deployment would wait for ${dependencyWaitText(hold)}` }
     const event = await withBlobs(leader, preparation => resolutionOf(preparation, path, order, given.offer))
     if (event.type === 'FAILED') return { path, unplanned: event.diagnostics.map(diagnosticText).join('; ') }
     return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, given, admit)
@@ -173,7 +186,7 @@ export class Dispatcher {
     if (this.#previews.count(({ rank }) => rank === 'diff') >= PREVIEWS_MAX)
       return { path, unplanned: `${PREVIEWS_MAX} plans are already in progress` }
     const id = newId(clock, random)
-    const result = await this.#previews.ask({ id, node, link, rank: 'diff' }, async () => {
+    const result = await this.#previews.request({ id, node, link, rank: 'diff' }, async () => {
       const task = await taskOf(leader, { id, do: 'preview', path, order, stack, ...given })
       return (await admit(node, task)) ?? task
     })
@@ -182,23 +195,26 @@ export class Dispatcher {
       : recordPreview(leader, { path, order, id, stack }, result)
   }
 
-  /** A daily look begins only where nothing else is planned. An apply may take hours, and does not count. */
-  roomToLook(stack: StackContext): 'free' | 'busy' | 'no-runner' {
+  /**
+   * A scheduled drift check starts only on a runner with no other plan in progress. Applies do not count, because they
+   * may take hours.
+   */
+  driftCheckCapacity(stack: StackContext): 'free' | 'busy' | 'no-runner' {
     const node =
       stack.applied === null ? undefined : this.#choose(stack.path, withoutOrderOptions(stack.applied), stack)
-    const told = this.#runners.get(node ?? '')?.told
-    if (told === undefined) return 'no-runner'
+    const sent = this.#runners.get(node ?? '')?.sent
+    if (sent === undefined) return 'no-runner'
     const isPlanned = (path: string) =>
       contextAt(this.#options.leader.view, stackAddress(path))?.task?.do === 'plan'
     const isBusy =
-      this.#previews.count(one => one.node === node) >= LOOKS_AT_ONCE_MAX ||
+      this.#previews.count(one => one.node === node) >= CONCURRENT_DRIFT_CHECKS_MAX ||
       this.#previews.count(one => one.node === node && one.rank !== 'daily') > 0 ||
-      [...told.keys()].some(isPlanned)
+      [...sent.keys()].some(isPlanned)
     return isBusy ? 'busy' : 'free'
   }
 
-  /** Plans again what was applied, on a copy of the state. Nothing is recorded here. */
-  async look(stack: StackContext, rank: Exclude<Rank, 'diff'>): Promise<LookResult> {
+  /** Replans the applied operation on a copy of the engine state. Records nothing. */
+  async checkDrift(stack: StackContext, rank: Exclude<PreviewPriority, 'diff'>): Promise<DriftCheckResult> {
     const { leader, clock, random } = this.#options
     const { path, applied } = stack
     if (applied === null) throw new TypeError('a drift check requires an applied deployment')
@@ -206,26 +222,26 @@ export class Dispatcher {
     const link = this.#runners.get(node ?? '')?.link
     if (node === undefined || link === undefined) return noRunnerText(leader.view, path, applied)
     const id = newId(clock, random)
-    return this.#previews.ask({ id, node, link, rank }, async () => ({
+    return this.#previews.request({ id, node, link, rank }, async () => ({
       ...(await taskOf(leader, { id, do: 'preview', path, order: applied, stack, isDriftCheck: true })),
       ...(rank === 'daily' && { isLook: true }),
     }))
   }
 
-  #lookAtAll(): void {
-    for (const path of this.#open) this.#look(path)
+  #advanceAll(): void {
+    for (const path of this.#open) this.#advance(path)
   }
 
-  /** Takes the next step for a path, one at a time. What fails is tried again with the next look at all. */
-  #look(path: string): void {
+  /** Runs the next step for a path, one at a time. A failed step is retried by the next periodic pass. */
+  #advance(path: string): void {
     const { leader, clock, logger } = this.#options
     if (this.#isStopped || this.#busy.has(path)) return
     const stack = contextAt(leader.view, stackAddress(path))
     if (stack === undefined || stack.task === null) return this.#close(path)
     this.#open.add(path)
-    this.#cancelLook ??= clock.startTimer(LOOK_EVERY_MS, () => {
-      this.#cancelLook = undefined
-      this.#lookAtAll()
+    this.#cancelPoll ??= clock.startTimer(POLL_INTERVAL_MS, () => {
+      this.#cancelPoll = undefined
+      this.#advanceAll()
     })
     const step = this.#stepFor(stack)
     if (step === undefined) return
@@ -233,7 +249,7 @@ export class Dispatcher {
     step.then(
       () => {
         this.#busy.delete(path)
-        this.#look(path)
+        this.#advance(path)
       },
       (err: unknown) => {
         this.#busy.delete(path)
@@ -242,15 +258,15 @@ export class Dispatcher {
     )
   }
 
-  /** A plan that nobody waits for any more is ended. */
+  /** Also stops a plan that is no longer needed. */
   #close(path: string): void {
     const wasOpen = this.#open.delete(path)
-    this.#heard.delete(path)
-    if (wasOpen) for (const user of usersOf(this.#options.leader.view, path)) this.#look(user.path)
-    for (const { told, link } of this.#runners.values()) {
-      const [task] = told.get(path)?.split(' ') ?? []
+    this.#pendingReports.delete(path)
+    if (wasOpen) for (const user of dependentsOf(this.#options.leader.view, path)) this.#advance(user.path)
+    for (const { sent, link } of this.#runners.values()) {
+      const [task] = sent.get(path)?.split(' ') ?? []
       if (task !== undefined) link.send(`stop ${task}`, () => encodeRunnerMessage({ t: 'stop', task }))
-      told.delete(path)
+      sent.delete(path)
     }
   }
 
@@ -258,11 +274,11 @@ export class Dispatcher {
     const { leader } = this.#options
     const { path, task, order, runner } = stack
     if (task === null || order === null) return undefined
-    const heard = this.#heard.get(path)
-    if (heard !== undefined)
-      return recordDelivery(leader, heard.node, heard.progress)
-        .then(() => recordProgress(this.#options, heard.node, heard.progress))
-        .then(() => this.#heard.get(path) === heard && this.#heard.delete(path))
+    const report = this.#pendingReports.get(path)
+    if (report !== undefined)
+      return recordDelivery(leader, report.node, report.progress)
+        .then(() => recordProgress(this.#options, report.node, report.progress))
+        .then(() => this.#pendingReports.get(path) === report && this.#pendingReports.delete(path))
     const record = (event: StackEvent) =>
       leader.submit(preparation => ({
         input: factsInput({ path, task: task.id, events: [deniedApply(preparation, path) ?? event] }),
@@ -270,13 +286,13 @@ export class Dispatcher {
     const isFrozen = task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null
     if (order.to === 'push' && task.do === 'apply') return isFrozen ? undefined : record({ type: 'PUSHED' })
     if (!task.isAssigned && order.to !== 'push') {
-      if (holdOf(leader.view, path, order) !== undefined) return undefined
+      if (dependencyWaitOf(leader.view, path, order) !== undefined) return undefined
       if (order.isForgetting) return recordForgetting(this.#options, stack)
       const isUnresolved =
-        order.to !== 'destroy' && order.needs && order.given !== givenNow(leader.view, order)
+        order.to !== 'destroy' && order.needs && order.given !== currentOutputsDigest(leader.view, order)
       if (isUnresolved) return recordResolution(leader, path, task.id)
     }
-    // An apply never moves: what its runner has done with it, no other one knows.
+    // An apply never moves, because no other runner knows how far it got.
     const isBound = task.do === 'apply' && task.isAssigned
     const node = isBound ? runner?.node : this.#choose(path, order, stack)
     if (node === undefined) return undefined
@@ -286,50 +302,53 @@ export class Dispatcher {
       return record({ type: 'ASSIGN', node, groups: this.#groupsOf(node), ...(offer && { offer }) })
     }
     const linked = this.#runners.get(node)
-    // An apply stays with the name of its runner, and another machine may have taken that name.
+    // An apply is bound to its runner's name, and another machine may have taken that name.
     const isAllowed = mayRun(leader.view, runnerAccess(leader.view, path, order), node)
-    if (linked !== undefined && canDo(linked, order, stack) && isAllowed) return this.#tell(linked, stack)
+    if (linked !== undefined && canDo(linked, order, stack) && isAllowed) return this.#sendTask(linked, stack)
     return task.isLost || !this.#isGone(node) ? undefined : record({ type: 'LOST' })
   }
 
-  #tell({ link, told }: RunnerLink, stack: StackContext): Promise<void> | undefined {
+  #sendTask({ link, sent }: RunnerLink, stack: StackContext): Promise<void> | undefined {
     const { path, task, order } = stack
     if (task === null || order === null) return undefined
-    const word = `${task.id} ${task.abortedBy ?? ''}`
-    if (told.get(path) === word) return undefined
-    // The runner checks a pushed state on a copy, and keeps its own state until the push is approved.
+    const taskKey = `${task.id} ${task.abortedBy ?? ''}`
+    if (sent.get(path) === taskKey) return undefined
+    // The runner checks a pushed state on a copy, and retains its own state until the push is approved.
     const what = order.to === 'push' ? 'preview' : task.do
     return taskOf(this.#options.leader, { id: task.id, do: what, path, order, stack }).then(made => {
-      told.set(path, word)
-      this.#previews.makeWayOn(stack.runner?.node ?? '')
+      sent.set(path, taskKey)
+      this.#previews.preemptOn(stack.runner?.node ?? '')
       link.send(task.id, () => encodeRunnerMessage({ t: 'task', task: made }))
       if (task.abortedBy !== null)
         link.send(`stop ${task.id}`, () => encodeRunnerMessage({ t: 'stop', task: task.id }))
     })
   }
 
-  /** Its own runner, as long as that has the state; else the linked one with the fewest tasks that may have it. */
+  /**
+   * Prefers the deployment's own runner while that holds the state. Otherwise picks the eligible connected runner with
+   * the fewest tasks.
+   */
   #choose(path: string, order: Order, stack: StackContext | undefined): string | undefined {
     const { view } = this.#options.leader
     const access = runnerAccess(view, path, order)
     const { runners } = order
     const own = stack?.runner ?? null
     const isHeld = own !== null && stack?.touched !== null
-    const able = [...this.#runners].filter(([node, linked]) => {
+    const eligible = [...this.#runners].filter(([node, linked]) => {
       const groups = this.#groupsOf(node)
       if (!canDo(linked, order, stack) || (runners !== null && !groups.includes(runners))) return false
       if (!mayRun(view, access, node)) return false
-      // Any node can say that it has an engine, but only a token brings it into a group.
+      // Any node can claim to have an engine, but only a token adds it to a group.
       return (
         !isHeld || runners !== null || node === own.node || groups.some(group => own.groups.includes(group))
       )
     })
-    if (able.some(([node]) => node === own?.node)) return own?.node
+    if (eligible.some(([node]) => node === own?.node)) return own?.node
     if (isHeld && !this.#isGone(own.node) && !this.#runners.has(own.node)) return undefined
-    return able.sort(([, one], [, other]) => one.told.size - other.told.size)[0]?.[0]
+    return eligible.sort(([, one], [, other]) => one.sent.size - other.sent.size)[0]?.[0]
   }
 
-  /** Removed, or without a link with its engines for the whole lease, as this leader has seen it. */
+  /** Returns true if the runner was removed, or if this leader has seen no runner link from it for a whole lease. */
   #isGone(node: string): boolean {
     const { leader, clock } = this.#options
     const record = leader.view.get(nodeAddress(node))

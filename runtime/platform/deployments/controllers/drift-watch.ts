@@ -1,59 +1,62 @@
 import type { StackContext } from '../../../../actors/stack/context.ts'
 import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { isDue } from '../dependencies.ts'
+import { shouldFollowOutputs } from '../dependencies.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { lookedAtMs, lookEveryMs, nextLookAtMs } from '../looks.ts'
+import { lastDriftCheckAtMs, driftCheckIntervalMs, nextDriftCheckAtMs } from '../drift-schedule.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Dispatcher } from './dispatcher.ts'
-import { GAVE_WAY, noRunnerText } from './previews.ts'
-import { recordLook } from './record-look.ts'
+import { PREEMPTED, noRunnerText } from './previews.ts'
+import { recordDriftCheck } from './record-drift-check.ts'
 
-/** In the whole cluster one look begins in this time, however many are overdue: 43,200 a day. */
-export const LOOK_GAP_MS = 2_000
-/** How often the state is asked which looks are due. */
-const TIMETABLE_MS = 10_000
-/** After a failure; it doubles with each further one, up to the period of the offer. */
+/** Cluster-wide rate limit. At most one drift check starts per interval, which is 43,200 a day. */
+export const DRIFT_CHECK_GAP_MS = 2_000
+/** How often the due drift checks are recomputed from the state. */
+const SCHEDULE_REFRESH_MS = 10_000
+/** Initial backoff after a failure. It doubles with each further failure, up to the offer's interval. */
 export const RETRY_PAUSE_MS = 60_000
-/** How long a look waits for a runner before that is said. After a start of central, runners need a moment to link. */
+/**
+ * How long a drift check waits for a runner before that is reported. Runners need time to reconnect after central
+ * starts.
+ */
 export const RUNNER_GRACE_MS = 60_000
-/** A look that has given way so often in a row is said to have failed. */
-export const GIVEN_WAY_MAX = 5
+/** A drift check that is preempted this many times in a row counts as failed. */
+export const PREEMPTIONS_MAX = 5
 
 interface WatchOptions {
   readonly leader: Leader
-  readonly runners: Pick<Dispatcher, 'look' | 'roomToLook'>
+  readonly runners: Pick<Dispatcher, 'checkDrift' | 'driftCheckCapacity'>
   readonly clock: Clock
   readonly logger: Logger
 }
 
-/** Deployments whose looks are due and go to the same runner, the longest due last. */
-interface Lane {
+/** A queue of due deployments for one runner, with the most overdue last. */
+interface RunnerQueue {
   readonly paths: string[]
-  /** Since when they have no runner. */
-  readonly aloneSinceMs: number | undefined
+  /** Since when the queue has had no runner. */
+  readonly noRunnerSinceMs: number | undefined
 }
 
-interface Setback {
+interface Backoff {
   readonly failures: number
   readonly givenWay: number
   readonly untilMs: number
-  /** It holds as long as the deployment has not been looked at since. */
+  /** The backoff applies until the deployment's next recorded drift check. */
   readonly lookedAtMs: number
 }
 
 /**
- * Looks at each deployment once in the period of its offer, and records what it finds. It orders nothing. The timetable
- * follows from the state; a new leader only forgets the pauses after failures.
+ * Checks each deployment for drift once per offer interval and records the result. It starts no operations. The
+ * schedule derives from the state, so a new leader loses only the backoff timers.
  */
 export class DriftWatch {
   readonly #options: WatchOptions
-  readonly #looking = new Set<string>()
-  readonly #setbacks = new Map<string, Setback>()
+  readonly #checking = new Set<string>()
+  readonly #backoffs = new Map<string, Backoff>()
   readonly #unsubscribe: () => void
-  /** In the order of their turns. */
-  #lanes = new Map<string, Lane>()
+  /** In round-robin order. */
+  #queues = new Map<string, RunnerQueue>()
   #readAtMs = -Infinity
   #cancelTick: CancelTimer | undefined
   #isStopped = false
@@ -73,63 +76,64 @@ export class DriftWatch {
   #arm(): void {
     const { leader, clock } = this.#options
     if (this.#isStopped || leader.view.count('stack') === 0) return
-    this.#cancelTick ??= clock.startTimer(LOOK_GAP_MS, () => {
+    this.#cancelTick ??= clock.startTimer(DRIFT_CHECK_GAP_MS, () => {
       this.#cancelTick = undefined
       this.#arm()
-      if (clock.monotonicMs() - this.#readAtMs >= TIMETABLE_MS) this.#readTimetable()
+      if (clock.monotonicMs() - this.#readAtMs >= SCHEDULE_REFRESH_MS) this.#refreshSchedule()
       this.#takeTurn()
     })
   }
 
-  #readTimetable(): void {
+  #refreshSchedule(): void {
     const { leader, clock } = this.#options
     this.#readAtMs = clock.monotonicMs()
-    for (const [path, setback] of this.#setbacks) {
+    for (const [path, backoff] of this.#backoffs) {
       const stack = contextAt(leader.view, stackAddress(path))
-      if (stack === undefined || lookedAtMs(stack) !== setback.lookedAtMs) this.#setbacks.delete(path)
+      if (stack === undefined || lastDriftCheckAtMs(stack) !== backoff.lookedAtMs) this.#backoffs.delete(path)
     }
     const due = leader.view.list('stack').flatMap(record => {
       const stack = contextOf(record)
       const lateMs = this.#lateMs(stack)
       return lateMs >= 0 ? [{ stack, lateMs }] : []
     })
-    const byLane = new Map<string, string[]>([...this.#lanes.keys()].map(key => [key, []]))
+    const byLane = new Map<string, string[]>([...this.#queues.keys()].map(key => [key, []]))
     for (const { stack } of due.sort((one, other) => one.lateMs - other.lateMs)) {
       const key = `${stack.runner?.node} ${stack.applied?.engine} ${stack.applied?.runners}`
       if (byLane.get(key)?.push(stack.path) === undefined) byLane.set(key, [stack.path])
     }
     const lanes = [...byLane].filter(([, paths]) => paths.length > 0)
-    this.#lanes = new Map(
-      lanes.map(([key, paths]) => [key, { paths, aloneSinceMs: this.#lanes.get(key)?.aloneSinceMs }]),
+    this.#queues = new Map(
+      lanes.map(([key, paths]) => [key, { paths, noRunnerSinceMs: this.#queues.get(key)?.noRunnerSinceMs }]),
     )
   }
 
-  /** For how long its look has been due; below 0 where it is not. */
+  /** Returns how long the drift check is overdue, or a negative number if it is not due. */
   #lateMs(stack: StackContext): number {
     const { leader, clock } = this.#options
-    const dueAtMs = nextLookAtMs(leader.view, stack)
-    // One that follows a changed output is looked at for that.
-    if (dueAtMs === undefined || this.#looking.has(stack.path) || isDue(leader.view, stack)) return -1
-    const pausedUntilMs = this.#setbacks.get(stack.path)?.untilMs ?? -Infinity
+    const dueAtMs = nextDriftCheckAtMs(leader.view, stack)
+    // A deployment with a changed input gets its drift check before that change.
+    if (dueAtMs === undefined || this.#checking.has(stack.path) || shouldFollowOutputs(leader.view, stack))
+      return -1
+    const pausedUntilMs = this.#backoffs.get(stack.path)?.untilMs ?? -Infinity
     return Math.min(clock.wallMs() - dueAtMs, clock.monotonicMs() - pausedUntilMs)
   }
 
-  /** Begins one look, and says of one deployment that it has no runner. */
+  /** Starts at most one drift check, and reports at most one deployment that has no runner. */
   #takeTurn(): void {
     const { runners, clock } = this.#options
-    let [hasBegun, hasSaid] = [false, false]
-    for (const [key, { paths, aloneSinceMs }] of Array.from(this.#lanes)) {
+    let [hasStarted, hasReported] = [false, false]
+    for (const [key, { paths, noRunnerSinceMs }] of Array.from(this.#queues)) {
       const stack = this.#firstDue(paths)
-      const room = stack && runners.roomToLook(stack)
-      const sinceMs = room === 'no-runner' ? (aloneSinceMs ?? clock.monotonicMs()) : undefined
-      if (stack !== undefined && room === 'free' && !hasBegun) {
-        hasBegun = true
+      const capacity = stack && runners.driftCheckCapacity(stack)
+      const sinceMs = capacity === 'no-runner' ? (noRunnerSinceMs ?? clock.monotonicMs()) : undefined
+      if (stack !== undefined && capacity === 'free' && !hasStarted) {
+        hasStarted = true
         paths.pop()
-        this.#lanes.delete(key)
-        this.#run(stack, () => this.#look(stack))
-      } else if (!hasSaid && sinceMs !== undefined && clock.monotonicMs() - sinceMs >= RUNNER_GRACE_MS)
-        hasSaid = this.#sayAlone(paths)
-      if (stack !== undefined) this.#lanes.set(key, { paths, aloneSinceMs: sinceMs })
+        this.#queues.delete(key)
+        this.#run(stack, () => this.#check(stack))
+      } else if (!hasReported && sinceMs !== undefined && clock.monotonicMs() - sinceMs >= RUNNER_GRACE_MS)
+        hasReported = this.#reportNoRunner(paths)
+      if (stack !== undefined) this.#queues.set(key, { paths, noRunnerSinceMs: sinceMs })
     }
   }
 
@@ -142,54 +146,54 @@ export class DriftWatch {
     return undefined
   }
 
-  /** They stay due without a pause: their looks begin when a runner is back. */
-  #sayAlone(paths: readonly string[]): boolean {
+  /** The deployments stay due without backoff, so their checks start as soon as a runner reconnects. */
+  #reportNoRunner(paths: readonly string[]): boolean {
     const { leader } = this.#options
     for (const path of paths.toReversed()) {
       const stack = contextAt(leader.view, stackAddress(path))
       const why = stack?.applied && noRunnerText(this.#options.leader.view, stack.path, stack.applied)
       if (!why || stack.unlooked?.why === why || this.#lateMs(stack) < 0) continue
-      this.#run(stack, () => recordLook(leader, stack, why))
+      this.#run(stack, () => recordDriftCheck(leader, stack, why))
       return true
     }
     return false
   }
 
-  async #look(stack: StackContext): Promise<void> {
+  async #check(stack: StackContext): Promise<void> {
     const { leader, runners } = this.#options
-    const result = await runners.look(stack, 'daily').catch((thrown: Error) => thrown.message)
+    const result = await runners.checkDrift(stack, 'daily').catch((thrown: Error) => thrown.message)
     if (this.#isStopped) return
-    if (result === GAVE_WAY) {
-      if (this.#setBack(stack, 'givenWay') < GIVEN_WAY_MAX) return
-    } else if (typeof result === 'string' || result.is !== 'planned') this.#setBack(stack, 'failures')
-    await recordLook(leader, stack, result)
+    if (result === PREEMPTED) {
+      if (this.#backOff(stack, 'givenWay') < PREEMPTIONS_MAX) return
+    } else if (typeof result === 'string' || result.is !== 'planned') this.#backOff(stack, 'failures')
+    await recordDriftCheck(leader, stack, result)
   }
 
   #run(stack: StackContext, work: () => Promise<unknown>): void {
     const { path } = stack
-    this.#looking.add(path)
+    this.#checking.add(path)
     void work()
       .catch((err: unknown) => {
-        this.#setBack(stack, 'failures')
+        this.#backOff(stack, 'failures')
         if (!this.#isStopped) this.#options.logger.warn({ err, path }, 'could not record a drift check')
       })
-      .finally(() => this.#looking.delete(path))
+      .finally(() => this.#checking.delete(path))
   }
 
-  /** Pauses its looks, and answers how often this has happened in a row. */
-  #setBack(stack: StackContext, what: 'failures' | 'givenWay'): number {
+  /** Delays the deployment's drift checks. Returns the number of consecutive occurrences. */
+  #backOff(stack: StackContext, what: 'failures' | 'givenWay'): number {
     const { leader, clock } = this.#options
-    const { failures = 0, givenWay = 0 } = this.#setbacks.get(stack.path) ?? {}
+    const { failures = 0, givenWay = 0 } = this.#backoffs.get(stack.path) ?? {}
     const counts =
       what === 'failures' ? { failures: failures + 1, givenWay: 0 } : { failures, givenWay: givenWay + 1 }
     const pauseMs = Math.min(
       RETRY_PAUSE_MS * 2 ** failures,
-      lookEveryMs(leader.view, stack.declared.spec.uses) ?? 0,
+      driftCheckIntervalMs(leader.view, stack.declared.spec.uses) ?? 0,
     )
-    this.#setbacks.set(stack.path, {
+    this.#backoffs.set(stack.path, {
       ...counts,
       untilMs: clock.monotonicMs() + pauseMs,
-      lookedAtMs: lookedAtMs(stack),
+      lookedAtMs: lastDriftCheckAtMs(stack),
     })
     return counts[what]
   }

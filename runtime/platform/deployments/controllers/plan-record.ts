@@ -6,7 +6,7 @@ import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { changesText, countChanges, type PlanNote } from '../../../../actors/vocabulary/engine-plan.ts'
 import type { Preparation } from '../../../core/leader/leader.ts'
-import { groupsLayering } from '../../../core/leader/lookups.ts'
+import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import { sealedCopy, whyPushIsRisky } from '../order-flags.ts'
 import { checkOutputs } from '../../../core/leader/commands/approvals.ts'
 import { approvalsAt } from '../commands.ts'
@@ -15,12 +15,12 @@ import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { PlanResult } from '../../../network/links/runner-protocol.ts'
 
-/** The stack keeps the first changes and notes of a plan. The plan's blob has all of them. */
+/** The `stack` actor stores the first changes and notes of a plan. The plan's blob has all of them. */
 export const CHANGES_KEPT_MAX = 50
 const NOTES_KEPT_MAX = 10
 const NAMES_SHOWN_MAX = 10
 
-/** The plan of an order, with the notes that only central can write. */
+/** Returns an operation's plan with the notes that only central can add. */
 export function reviewedPlan(
   view: StateView,
   { path, order, stack }: { path: string; order: Order; stack: StackContext | undefined },
@@ -29,7 +29,7 @@ export function reviewedPlan(
   const withdraws = stack === undefined ? [] : withdrawnBy(view, stack, order, result)
   const names = withdraws.slice(0, NAMES_SHOWN_MAX).join(', ')
   const isAutomatic = order.isUpgrade === true || order.follows !== undefined
-  // An adopted state stays for later orders, until one of them is applied.
+  // An adopted state carries over to later operations until one of them is applied.
   const isAdoption = Boolean(order.state ?? order.flags?.adopt ?? (stack?.touched === null && stack.state))
   const newer = stack?.newerState
   const notes = [
@@ -98,7 +98,7 @@ export function planRecord(
   return { blob, plan }
 }
 
-/** The current outputs that are not among `names`, if a group would still layer the deployment's path. */
+/** Returns the current outputs that are not in `names`, if a group would still layer the deployment's path. */
 export function missingOutputs(
   view: StateView,
   { path, outputs }: StackContext,
@@ -113,7 +113,7 @@ export function missingOutputs(
   return isUsed ? outputs.keys.filter(key => !kept.has(key)) : []
 }
 
-/** An output that the engine could not predict turns out missing only after the apply. The next plan then names it. */
+/** An output that the engine could not predict is found missing only after the apply. The next plan then lists it. */
 function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outputNames }: PlanResult) {
   const missing = stack.touched?.inputs === order.inputs ? stack.missingOutputs : undefined
   const names = outputNames?.map(name => `${order.spec.prefix ?? ''}${name}`) ?? stack.outputs.keys
@@ -125,7 +125,7 @@ function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outpu
   )
 }
 
-/** An order that changes no resource may still change the state, the outputs or the groups that get them. */
+/** An operation that changes no resource may still change the state, the outputs or the groups that receive them. */
 function changesNothing(order: Order | null, stack: StackContext | undefined, result: PlanResult): boolean {
   return (
     totalOf(result.counts) === 0 &&
@@ -136,7 +136,7 @@ function changesNothing(order: Order | null, stack: StackContext | undefined, re
   )
 }
 
-/** Upgrades and changed inputs place orders that no person's access check has seen. */
+/** Upgrades and changed inputs start operations that have passed no user's access check. */
 function outputsHold(view: StateView, path: string, order: Order): PlanNote | undefined {
   const isByOperator = order.follows === undefined && personOf(view, order.askedBy ?? order.by).isOperator
   if (isByOperator || checkOutputs(view, { path, order }) === undefined) return undefined

@@ -1,11 +1,11 @@
-import type { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import type { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { manifest, playedPlatform } from './played-platform.test.kit.ts'
 
-/** A commit alone, a conflict, an apply that gives way, Argo CD and a deletion, for the golden journal. */
-export async function tellDeliveries(engine: TestEngine): Promise<void> {
+/** Runs a plain commit, a conflict, a superseded apply, Argo CD and a deletion, for the golden journal. */
+export async function playDeliveries(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
   const t = { teardown: (end: () => unknown) => void ends.push(end) }
-  const { apply, retry, remove, steer, stall } = await playedPlatform(t, engine, ['kubernetes'], true)
+  const { apply, retry, remove, control, stall } = await playedPlatform(t, core, ['kubernetes'], true)
   const offer = (argocd: boolean): string => {
     const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd } }]
     return manifest('Offer', { name: 'web' }, { engines, form: { additionalProperties: true } })
@@ -18,11 +18,11 @@ export async function tellDeliveries(engine: TestEngine): Promise<void> {
   await retry('/git/web')
   await apply(offer(true))
   await apply(web({ size: 2 }, 2))
-  const goOn = stall('/git/web')
-  await steer('promote', '/git/web')
+  const resume = stall('/git/web')
+  await control('promote', '/git/web')
   await apply(web({ size: 2, count: 2 }, 2))
-  await goOn()
+  await resume()
   await remove('/git/web')
-  await steer('promote', '/git/web')
+  await control('promote', '/git/web')
   for (const end of ends) await end()
 }

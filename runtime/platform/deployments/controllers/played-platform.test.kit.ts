@@ -9,8 +9,8 @@ import {
 } from '../../../../actors/vocabulary/engine-plan.ts'
 import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { FIRST, TestEngine } from '../../../core/leader/engine.test.kit.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { ROOT, TestCore } from '../../../core/leader/core.test.kit.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { contextAt, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
 import {
@@ -28,7 +28,7 @@ import { conditionOf } from '../reads/deployment-reads.ts'
 import { createPlatformReads } from '../reads/platform-reads.ts'
 import { prepareDestroy, prepareRepair } from '../writes/deployment-writes.ts'
 import { Dispatcher } from './dispatcher.ts'
-import { recordLook } from './record-look.ts'
+import { recordDriftCheck } from './record-drift-check.ts'
 import type { OrderOptions } from '../../../core/contract/writes.ts'
 import { sealPart } from '../../../lib/sealing/engine-state.ts'
 import { preparePush } from '../writes/state-writes.ts'
@@ -45,8 +45,8 @@ export function runnerGroup(name: string, path: string): string {
   )
 }
 
-export function thing(path: string, chosen: object = {}, more: object = {}): string {
-  return manifest('Deployment', { path }, { uses: 'thing', with: chosen, ...more })
+export function deploymentAt(path: string, inputs: object = {}, more: object = {}): string {
+  return manifest('Deployment', { path }, { uses: 'thing', with: inputs, ...more })
 }
 
 export function output(reference: string): { readonly $output: string } {
@@ -54,17 +54,18 @@ export function output(reference: string): { readonly $output: string } {
 }
 
 /**
- * A real leader and dispatcher, and a runner that is played. Its one offer gives out what it was given, `password`
- * sealed; a change of `size` replaces, `note` changes no resource, and `fail: plan` or `fail: apply` fails there.
+ * Starts a real leader and dispatcher with a fake runner. The one offer returns its inputs as outputs, with `password`
+ * sealed. Changing `size` replaces the resource, and `note` changes none. `fail: plan` or `fail: apply` fails that
+ * step.
  */
 export async function playedPlatform(
   t: TeardownContext,
-  given?: TestEngine,
+  given?: TestCore,
   engines: readonly EngineName[] = ['script'],
   delivers = false,
 ) {
-  const engine = given ?? (await TestEngine.start())
-  const { leader, clock } = engine
+  const core = given ?? (await TestCore.start())
+  const { leader, clock } = core
   const world = new Map<string, Task['values']>()
   const applied: string[] = []
   const tasks: Task[] = []
@@ -81,7 +82,7 @@ export async function playedPlatform(
       if (message.t !== 'task') return void stops.push(message.task)
       const { task } = message
       if (task.do === 'apply') applied.push(`${task.isDestroy ? 'destroy' : 'apply'} ${task.path}`)
-      const result = carryOut(world, task)
+      const result = runTask(world, task)
       const progress = {
         t: 'progress',
         task: task.id,
@@ -93,7 +94,7 @@ export async function playedPlatform(
       } as const
       tasks.push(task)
       void Promise.resolve(stalled.get(task.path)).then(() =>
-        dispatcher.heard('r1', link, encodeRunnerMessage(progress)),
+        dispatcher.onMessage('r1', link, encodeRunnerMessage(progress)),
       )
     },
   } as unknown as LongMessages
@@ -104,7 +105,7 @@ export async function playedPlatform(
       random: new SeededRandom(`d${leader.position.seq}`),
       logger: silentLogger,
     })
-    dispatcher.heard(
+    dispatcher.onMessage(
       'r1',
       link,
       encodeRunnerMessage({ t: 'engines', engines, delivers, features: runner.features ?? ['flags'] }),
@@ -112,7 +113,7 @@ export async function playedPlatform(
   }
   const settle = async (): Promise<void> => {
     for (let still = 0, seq = -1; still < 3; seq = leader.position.seq) {
-      await engine.quiet()
+      await core.quiet()
       still = seq === leader.position.seq ? still + 1 : 0
       if (still === 1) clock.advanceBy(1_000)
     }
@@ -123,26 +124,26 @@ export async function playedPlatform(
     return doing
   }
   const job = (prepare: typeof prepareRepair, path: string, by: Caller) => {
-    const request = engine.request('deployment', {}, by)
+    const request = core.request('deployment', {}, by)
     return settled(leader.submit(preparation => prepare(preparation, request, path)))
   }
   const form = { properties: { count: { type: 'integer' } }, additionalProperties: true }
   if (groupNamed(leader.view, 'runners') === undefined) {
-    await engine.apply(runnerGroup('runners', '/runners'), {}, FIRST)
-    await engine.joinAs(FIRST, 'runners', 'r1')
+    await core.apply(runnerGroup('runners', '/runners'), {}, ROOT)
+    await core.joinAs(ROOT, 'runners', 'r1')
   }
-  await engine.apply(
+  await core.apply(
     manifest('Offer', { name: 'thing' }, { form, engines: [{ script: '/thing', runners: 'runners' }] }),
     {},
-    FIRST,
+    ROOT,
   )
   lead()
   t.teardown(async () => {
     dispatcher.stop()
-    if (given === undefined) await engine.stop()
+    if (given === undefined) await core.stop()
   })
   return {
-    engine,
+    core,
     world,
     applied,
     tasks,
@@ -150,9 +151,9 @@ export async function playedPlatform(
     /** `amend` replaces parts of each report. */
     runner,
     dispatcher: () => dispatcher,
-    unlink: () => dispatcher.unlinked('r1', link),
+    unlink: () => dispatcher.onDisconnect('r1', link),
     settle,
-    /** The runner says nothing of that path until the answer is called. */
+    /** Holds the runner's reports for a path until the returned function is called. */
     stall(path: string): () => Promise<void> {
       const ends: (() => void)[] = []
       stalled.set(path, new Promise(end => void ends.push(end)))
@@ -165,18 +166,17 @@ export async function playedPlatform(
       return record && conditionOf(leader.view, record)
     },
     jobState: (id: string) => valueOf(leader.view.get(jobAddress(id)) as never),
-    apply: (text: string, by = FIRST) => settled(engine.apply(text, {}, by)),
-    order: (text: string, order: OrderOptions, by = FIRST) => settled(engine.apply(text, { order }, by)),
-    push: (path: string, state: string, by = FIRST) =>
-      job((...asked) => preparePush(...asked, Buffer.from(state)), path, by),
-    remove: (path: string, by = FIRST) => job(prepareDestroy, path, by),
-    forget: (path: string, by = FIRST) =>
-      job((...asked) => prepareDestroy(...asked, undefined, true), path, by),
-    retry: (path: string) => job(prepareRepair, path, FIRST),
-    steer: (action: 'promote' | 'abort', path: string, by = FIRST) =>
-      settled(engine.submit(by, 'steer-stack', { path, action })),
-    /** What a new leader knows: the state alone. */
-    leadAnew(): void {
+    apply: (text: string, by = ROOT) => settled(core.apply(text, {}, by)),
+    order: (text: string, order: OrderOptions, by = ROOT) => settled(core.apply(text, { order }, by)),
+    push: (path: string, state: string, by = ROOT) =>
+      job((...args) => preparePush(...args, Buffer.from(state)), path, by),
+    remove: (path: string, by = ROOT) => job(prepareDestroy, path, by),
+    forget: (path: string, by = ROOT) => job((...args) => prepareDestroy(...args, undefined, true), path, by),
+    retry: (path: string) => job(prepareRepair, path, ROOT),
+    control: (action: 'promote' | 'abort', path: string, by = ROOT) =>
+      settled(core.submit(by, 'steer-stack', { path, action })),
+    /** Simulates a failover. The new dispatcher has only the journal state. */
+    failOver(): void {
       dispatcher.stop()
       lead()
     },
@@ -190,62 +190,62 @@ export async function playedPlatform(
         expiresAtMs: null,
         idempotency: null,
       }
-      await engine.submit(FIRST, 'create-key', key)
+      await core.submit(ROOT, 'create-key', key)
       return { principal: `key/${name}`, scopes: ['admin'] }
     },
   }
 }
 
-/** Drift that is found and goes away, and a look that fails, for the golden journal. */
-export async function tellLooks(engine: TestEngine): Promise<void> {
+/** Runs drift that appears and clears, and a failed drift check, for the golden journal. */
+export async function playDriftChecks(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
-  const { apply, stack, retry } = await playedPlatform({ teardown: end => void ends.push(end) }, engine)
-  await apply(thing('/few/looked'))
+  const { apply, stack, retry } = await playedPlatform({ teardown: end => void ends.push(end) }, core)
+  await apply(deploymentAt('/few/looked'))
   const planOf = (changes: readonly ResourceChange[]) =>
     ({ is: 'planned', counts: countChanges(changes), changes, text: '' }) as const
   const drift = planOf([{ address: 'thing', action: 'change' }])
   for (const result of [planOf([]), 'no room', 'no keys', drift, drift, planOf([]), drift, 'no room']) {
     const before = stack('/few/looked')
-    if (before !== undefined) await recordLook(engine.leader, before, result)
+    if (before !== undefined) await recordDriftCheck(core.leader, before, result)
   }
   await retry('/few/looked')
   for (const end of ends) await end()
 }
 
-/** An adopted state, a replacement, a push, kept files and a removed output, for the golden journal. */
-export async function tellAdoption(engine: TestEngine): Promise<void> {
+/** Runs a state adoption, a replacement, a push, retained files and a removed output, for the golden journal. */
+export async function playAdoption(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
-  const { apply, order, push, steer, runner } = await playedPlatform(
+  const { apply, order, push, control, runner } = await playedPlatform(
     { teardown: end => void ends.push(end) },
-    engine,
+    core,
   )
   const [path, more] = ['/few/adopted', { for: ['runners'] }]
-  await order(thing(path, { host: 'a' }, more), { state: Buffer.from('old') })
-  await steer('promote', path)
+  await order(deploymentAt(path, { host: 'a' }, more), { state: Buffer.from('old') })
+  await control('promote', path)
   await push(path, 'new')
   runner.amend = task =>
     task.do === 'apply'
       ? { kept: sealPart(task.stateKeys, 'kept', Buffer.from('x')), isStateTooLarge: true }
       : {}
-  await apply(thing(path, {}, more))
-  await steer('promote', path)
+  await apply(deploymentAt(path, {}, more))
+  await control('promote', path)
   runner.amend = () => ({ result: { is: 'failed', diagnostics: [{ summary: 'not a state' }] } })
   await push(path, 'broken')
   for (const end of ends) await end()
 }
 
-/** References, a quota, a change that is followed, and a sync, for the golden journal. */
-export async function tellReferences(engine: TestEngine): Promise<void> {
+/** Runs references, a quota, a propagated output and a sync, for the golden journal. */
+export async function playReferences(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
-  const { apply, steer, remove } = await playedPlatform({ teardown: end => void ends.push(end) }, engine)
+  const { apply, control, remove } = await playedPlatform({ teardown: end => void ends.push(end) }, core)
   await apply(manifest('Namespace', { path: '/few' }, { approvals: 0, quota: { thing: 2 } }))
-  await apply(thing('/few/db', { size: output('/few/net#id') }) + thing('/few/net', { id: 1 }))
-  await apply(thing('/few/third')).catch(() => undefined)
-  for (const id of [2, 3]) await apply(thing('/few/net', { id }))
-  await steer('promote', '/few/db')
-  await steer('abort', '/few/db')
+  await apply(deploymentAt('/few/db', { size: output('/few/net#id') }) + deploymentAt('/few/net', { id: 1 }))
+  await apply(deploymentAt('/few/third')).catch(() => undefined)
+  for (const id of [2, 3]) await apply(deploymentAt('/few/net', { id }))
+  await control('promote', '/few/db')
+  await control('abort', '/few/db')
   for (const path of ['/few/db', '/few/net']) await remove(path)
-  for (const path of ['/few/db', '/few/net']) await steer('promote', path)
+  for (const path of ['/few/db', '/few/net']) await control('promote', path)
   const source = { principal: 'source/main', scopes: ['admin'] } as const
   await apply(
     manifest('Rule', { path: '/rules/all' }, { expression: 'true', message: 'Never said.' }),
@@ -258,11 +258,11 @@ export async function tellReferences(engine: TestEngine): Promise<void> {
     base: 0,
     declare: { digest: digestOf(spec), labels: {}, spec },
   }
-  await engine.submit({ ...source, scopes: ['system'] }, 'sync', synced)
+  await core.submit({ ...source, scopes: ['system'] }, 'sync', synced)
   for (const end of ends) await end()
 }
 
-function carryOut(world: Map<string, Task['values']>, task: Task): TaskResult {
+function runTask(world: Map<string, Task['values']>, task: Task): TaskResult {
   const { path, values, isDestroy } = task
   if (values['fail'] === task.do && !isDestroy) return { is: 'failed', diagnostics: [{ summary: 'no room' }] }
   if (values['fail'] === 'conflict' && task.do === 'apply')
@@ -281,7 +281,7 @@ function carryOut(world: Map<string, Task['values']>, task: Task): TaskResult {
   }
 }
 
-/** Each job of a delivery makes a commit. */
+/** Each job of a delivery creates a commit. */
 function deliveryOf({ do: what, target, options, values }: Task): Pick<Progress, 'delivery'> {
   if (what !== 'apply' || target === undefined || options?.deliver === undefined || 'fail' in values)
     return {}

@@ -1,6 +1,6 @@
 import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
-import type { UpgradeAction, UpgradeWish } from '../../../core/contract/upgrade-views.ts'
-import { FIRST, type TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import type { UpgradeAction, UpgradeOptions } from '../../../core/contract/upgrade-views.ts'
+import { ROOT, type TestCore } from '../../../core/leader/core.test.kit.ts'
 import { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
 import { createDeploymentReads } from '../reads/deployment-reads.ts'
 import { createUpgradeReads } from '../reads/upgrade-reads.ts'
@@ -8,11 +8,13 @@ import { upgradeWrites } from '../writes/upgrade-writes.ts'
 import { deploymentConditions } from './deployment-conditions.ts'
 import { manifest, playedPlatform } from './played-platform.test.kit.ts'
 
-export function db(path: string, chosen: object = {}, more: object = {}): string {
-  return manifest('Deployment', { path }, { uses: 'db', with: chosen, ...more })
+export function db(path: string, inputs: object = {}, more: object = {}): string {
+  return manifest('Deployment', { path }, { uses: 'db', with: inputs, ...more })
 }
 
-/** A version of `db`. The played runner acts on the defaults of its form: `fail: 'apply'`, or another `size`. */
+/**
+ * Returns a version of `db`. The fake runner acts on the form's defaults, such as `fail: 'apply'` or another `size`.
+ */
 export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'waves' } }): string {
   const properties = Object.fromEntries(
     Object.entries(defaults).map(([name, value]) => [name, { default: value }]),
@@ -25,10 +27,10 @@ export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'w
   )
 }
 
-/** A played platform with the offer `db` at version 1, whose upgrades go by a gradual policy with these options. */
-export async function playedUpgrades(t: TeardownContext, options: object, given?: TestEngine) {
+/** Starts a fake platform with the offer `db` at version 1. Its upgrades use a gradual policy with these options. */
+export async function playedUpgrades(t: TeardownContext, options: object, given?: TestCore) {
   const platform = await playedPlatform(t, given, ['script', 'kubernetes'], true)
-  const { leader, clock } = platform.engine
+  const { leader, clock } = platform.core
   const policy = manifest('Policy', { name: 'waves' }, { uses: 'gradual', with: { bake: '1h', ...options } })
   await platform.apply(policy + dbOffer({ release: 1 }))
   const reads = createUpgradeReads(leader, () => ({ wallMs: 0, timeMs: 0 }))
@@ -39,14 +41,14 @@ export async function playedUpgrades(t: TeardownContext, options: object, given?
     upgradeReads: reads,
     upgrade: () => reads.upgrade('db'),
     alerts: () =>
-      deploymentConditions(clock).flatMap(({ kind, look }) =>
+      deploymentConditions(clock).flatMap(({ kind, evaluate: look }) =>
         look(leader.view)?.map(({ subject }) => `${kind} ${subject}`),
       ),
-    /** The paths that run a version. */
+    /** Filters the paths to those that run a version. */
     on: (version: number, paths: readonly string[]) =>
       paths.filter(path => platform.stack(path)?.applied?.offer.version === version),
-    async steerUpgrade(action: UpgradeAction, by = FIRST, wish?: UpgradeWish): Promise<void> {
-      await upgradeWrites({ leader }).steerUpgrade('db', action, by, wish)
+    async controlUpgrade(action: UpgradeAction, by = ROOT, upgradeOptions?: UpgradeOptions): Promise<void> {
+      await upgradeWrites({ leader }).controlUpgrade('db', action, by, upgradeOptions)
       await platform.settle()
     },
     async pass(hours: number): Promise<void> {
@@ -56,14 +58,14 @@ export async function playedUpgrades(t: TeardownContext, options: object, given?
   }
 }
 
-/** Every way through the charts of an upgrade and of a turn, for the golden journal. */
-export async function tellUpgrades(engine: TestEngine): Promise<void> {
+/** Covers every path through the `upgrade` and `turn` statecharts, for the golden journal. */
+export async function playUpgrades(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
   const options = { waves: [1, '100%'], promote: 'manual', failureBudget: 0 }
-  const { apply, steer, steerUpgrade, pass, remove } = await playedUpgrades(
+  const { apply, control, controlUpgrade, pass, remove } = await playedUpgrades(
     { teardown: end => void ends.push(end) },
     options,
-    engine,
+    core,
   )
   await apply(
     db('/up/a', {}, { upgrade: 'first' }) + db('/up/b', { size: 1 }) + db('/up/c', { size: 1, odd: 1 }),
@@ -71,16 +73,17 @@ export async function tellUpgrades(engine: TestEngine): Promise<void> {
   await apply(dbOffer({ release: 2, fail: 'apply' }))
   await apply(dbOffer({ release: 3, size: 3 }))
   await pass(1)
-  await steerUpgrade('promote')
-  await steer('promote', '/up/a')
-  for (const action of ['pause', 'resume', 'promote', 'promote', 'undo'] as const) await steerUpgrade(action)
-  await steer('abort', '/up/a')
-  await steerUpgrade('retry')
+  await controlUpgrade('promote')
+  await control('promote', '/up/a')
+  for (const action of ['pause', 'resume', 'promote', 'promote', 'undo'] as const)
+    await controlUpgrade(action)
+  await control('abort', '/up/a')
+  await controlUpgrade('retry')
   const closed = { properties: { size: { default: 4 } } }
   await apply(dbOffer({}, { form: closed, upgrade: { policy: 'waves' } }))
-  await steer('abort', '/up/a')
-  for (const action of ['promote', 'promote'] as const) await steerUpgrade(action)
+  await control('abort', '/up/a')
+  for (const action of ['promote', 'promote'] as const) await controlUpgrade(action)
   await remove('/up/c')
-  await steer('promote', '/up/c')
+  await control('promote', '/up/c')
   for (const end of ends) await end()
 }

@@ -10,20 +10,24 @@ import {
 } from '../../../network/links/runner-protocol.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 
-/** How long a `diff` waits for an engine's plan: Node's `fetch` gives up after five minutes. */
+/** How long a `diff` waits for an engine's plan. Node's `fetch` times out after five minutes. */
 export const PREVIEW_TIMEOUT_MS = 4 * 60_000
-/** A runner ends a plan that hangs, and says so. This is for a runner that does not. */
-export const LOOK_TIMEOUT_MS = PLAN_TIMEOUT_MS + 5 * 60_000
-export const GAVE_WAY = 'the runner was busy with operations and diffs, which have priority over drift checks'
+/** A runner stops a hung plan and reports that. This timeout covers a runner that does not. */
+export const DRIFT_CHECK_TIMEOUT_MS = PLAN_TIMEOUT_MS + 5 * 60_000
+export const PREEMPTED =
+  'the runner was busy with operations and diffs, which have priority over drift checks'
 
-/** `diff`: a person waits for it. `following`: the look before a changed output is followed. `daily`: it gives way. */
-export type Rank = 'diff' | 'following' | 'daily'
+/**
+ * `diff`: a user is waiting. `following`: the drift check before an automatic change. `daily`: a scheduled drift
+ * check, which can be preempted.
+ */
+export type PreviewPriority = 'diff' | 'following' | 'daily'
 
-interface Asked {
+interface PreviewRequest {
   readonly id: string
   readonly node: string
   readonly link: LongMessages
-  readonly rank: Rank
+  readonly rank: PreviewPriority
 }
 
 export function noRunnerText(view: StateView, path: string, order: Order): string {
@@ -32,21 +36,24 @@ export function noRunnerText(view: StateView, path: string, order: Order): strin
   return `no eligible runner with --engine ${order.engine} is connected`
 }
 
-/** The plans that runners are making on copies of states. They are in no journal: a new leader asks anew. */
+/**
+ * Tracks the plans that runners are computing on copies of engine states. They are not journaled, so a new leader
+ * requests them again.
+ */
 export class Previews {
   readonly #clock: Clock
-  readonly #open = new Map<string, Asked & { answer(result: TaskResult | string): void }>()
+  readonly #open = new Map<string, PreviewRequest & { answer(result: TaskResult | string): void }>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   /** Returns the runner's result, or why there is none. If `taskOf` returns a reason, no task is sent. */
-  async ask(asked: Asked, taskOf: () => Promise<Task | string>): Promise<TaskResult | string> {
-    const { id, node, link, rank } = asked
-    if (rank !== 'daily') this.makeWayOn(node)
-    const answered = new Promise<TaskResult | string>(answer => this.#open.set(id, { ...asked, answer }))
-    const timeoutMs = rank === 'diff' ? PREVIEW_TIMEOUT_MS : LOOK_TIMEOUT_MS
+  async request(request: PreviewRequest, taskOf: () => Promise<Task | string>): Promise<TaskResult | string> {
+    const { id, node, link, rank } = request
+    if (rank !== 'daily') this.preemptOn(node)
+    const answered = new Promise<TaskResult | string>(answer => this.#open.set(id, { ...request, answer }))
+    const timeoutMs = rank === 'diff' ? PREVIEW_TIMEOUT_MS : DRIFT_CHECK_TIMEOUT_MS
     const late = `runner ${node} did not return a plan within ${timeoutMs / 60_000} minutes`
     const cancel = this.#clock.startTimer(timeoutMs, () => this.end(late, one => one.id === id))
     try {
@@ -60,23 +67,23 @@ export class Previews {
     }
   }
 
-  /** Whether that result was awaited from this node. */
-  heard(node: string, id: string, result: TaskResult): boolean {
+  /** Delivers a result. Returns true if it was expected from this node. */
+  onResult(node: string, id: string, result: TaskResult): boolean {
     const one = this.#open.get(id)
     if (one?.node === node) one.answer(result)
     return one?.node === node
   }
 
-  count(isCounted: (one: Asked) => boolean): number {
+  count(isCounted: (one: PreviewRequest) => boolean): number {
     return [...this.#open.values()].filter(isCounted).length
   }
 
-  /** The runner hears of the stop before it hears of the work that is given to it next. */
-  makeWayOn(node: string): void {
-    this.end(GAVE_WAY, one => one.node === node && one.rank === 'daily')
+  /** Preempts a runner's scheduled drift checks. The runner receives the stop before its next task. */
+  preemptOn(node: string): void {
+    this.end(PREEMPTED, one => one.node === node && one.rank === 'daily')
   }
 
-  end(why: string, isEnded: (one: Asked) => boolean = () => true): void {
+  end(why: string, isEnded: (one: PreviewRequest) => boolean = () => true): void {
     for (const one of [...this.#open.values()].filter(isEnded)) {
       this.#open.delete(one.id)
       one.link.send(one.id, () => encodeRunnerMessage({ t: 'stop', task: one.id }))

@@ -1,14 +1,14 @@
 import test from 'ava'
-import { FIRST } from '../../../core/leader/engine.test.kit.ts'
-import { manifest, playedPlatform, thing } from './played-platform.test.kit.ts'
+import { ROOT } from '../../../core/leader/core.test.kit.ts'
+import { manifest, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
 
 const namespace = (path: string, quota?: object, more: object = {}): string =>
   manifest('Namespace', { path }, { approvals: 0, quota, ...more })
 
-test('of 50 orders at once with room for 5, five go through', async t => {
-  const { engine, apply, settle, world, reads } = await playedPlatform(t)
+test('of 50 concurrent operations under a quota of 5, exactly five succeed', async t => {
+  const { core, apply, settle, world, reads } = await playedPlatform(t)
   await apply(namespace('/shop', { thing: 5 }))
-  const orders = Array.from({ length: 50 }, (_, at) => engine.apply(thing(`/shop/db-${at}`), {}, FIRST))
+  const orders = Array.from({ length: 50 }, (_, at) => core.apply(deploymentAt(`/shop/db-${at}`), {}, ROOT))
   const refused = (await Promise.allSettled(orders)).flatMap(one =>
     one.status === 'rejected' ? [one.reason] : [],
   )
@@ -20,36 +20,39 @@ test('of 50 orders at once with room for 5, five go through', async t => {
   t.deepEqual(reads.quota('/shop').limits, [{ of: 'thing', max: 5, used: 5 }])
 })
 
-test('room is given back when the engine says gone, and not before', async t => {
-  const { apply, remove, steer } = await playedPlatform(t)
-  await apply(namespace('/shop', { deployments: 1 }) + thing('/shop/a'))
+test('quota is released only when the engine reports the deployment deleted', async t => {
+  const { apply, remove, control } = await playedPlatform(t)
+  await apply(namespace('/shop', { deployments: 1 }) + deploymentAt('/shop/a'))
   await remove('/shop/a')
-  await t.throwsAsync(apply(thing('/shop/b')), { code: 'KONOR_ENGINE_QUOTA' })
-  await steer('promote', '/shop/a')
-  await t.notThrowsAsync(apply(thing('/shop/b')))
+  await t.throwsAsync(apply(deploymentAt('/shop/b')), { code: 'KONOR_ENGINE_QUOTA' })
+  await control('promote', '/shop/a')
+  await t.notThrowsAsync(apply(deploymentAt('/shop/b')))
 })
 
-test('a job fits as a whole or not at all, also under a quota that it declares itself', async t => {
+test('a job fits the quota entirely or not at all, even a quota that it declares itself', async t => {
   const { apply, stack } = await playedPlatform(t)
-  await t.throwsAsync(apply(namespace('/shop', { deployments: 1 }) + thing('/shop/a') + thing('/shop/b')), {
-    message: /no room for 2 more: deployments 0 of 1$/,
-  })
+  await t.throwsAsync(
+    apply(namespace('/shop', { deployments: 1 }) + deploymentAt('/shop/a') + deploymentAt('/shop/b')),
+    {
+      message: /no room for 2 more: deployments 0 of 1$/,
+    },
+  )
   t.is(stack('/shop/a'), undefined)
 })
 
-test('above a lowered quota what exists can be changed, and cannot become an offer that has no room', async t => {
+test('above a lowered quota, deployments can change but cannot switch to an offer without quota', async t => {
   const { apply } = await playedPlatform(t)
   await apply(
     manifest('Offer', { name: 'dear' }, { engines: [{ script: '/dear', runners: 'runners' }] }) +
-      thing('/shop/a') +
-      thing('/shop/b', { fail: 'plan' }),
+      deploymentAt('/shop/a') +
+      deploymentAt('/shop/b', { fail: 'plan' }),
   )
   await apply(namespace('/shop', { deployments: 1, dear: 0 }))
-  await t.notThrowsAsync(apply(thing('/shop/a', { note: 1 })))
-  await t.throwsAsync(apply(thing('/shop/b', {}, { uses: 'dear' })), { message: /dear 0 of 0/ })
+  await t.notThrowsAsync(apply(deploymentAt('/shop/a', { note: 1 })))
+  await t.throwsAsync(apply(deploymentAt('/shop/b', {}, { uses: 'dear' })), { message: /dear 0 of 0/ })
 })
 
-test('the admins of a namespace get past its quota neither by changing it nor by a namespace below', async t => {
+test('Namespace admins cannot bypass a quota by changing it or by adding a child Namespace', async t => {
   const { apply, member } = await playedPlatform(t)
   const roles = { roles: { admin: ['shop'] } }
   await apply(
@@ -61,17 +64,19 @@ test('the admins of a namespace get past its quota neither by changing it nor by
       message: /may not change the quota/,
     })
   await apply(namespace('/shop/own', { deployments: 9 }, { ...roles, inherit: false }), admin)
-  await t.throwsAsync(apply(thing('/shop/own/a'), admin), { message: /the quota of \/shop has no room/ })
+  await t.throwsAsync(apply(deploymentAt('/shop/own/a'), admin), {
+    message: /the quota of \/shop has no room/,
+  })
 })
 
-test('neither a wrong path nor a label of their own leads people past quotas and rules', async t => {
+test('users cannot bypass quotas and rules with a wrong path or their own labels', async t => {
   const { apply, member } = await playedPlatform(t)
   const rule = manifest('Rule', { path: '/rule' }, { expression: 'true', message: 'No.' })
   const own = (labels: object) =>
     manifest('Namespace', { path: '/prod/shop', labels }, { roles: { admin: ['everyone'] } })
   await apply(rule + namespace('/prod', undefined, { rules: ['/rule'] }) + own({}))
   const admin = await member('ana')
-  await t.throwsAsync(apply(thing('/prd/shop/db'), admin), { message: /is in no Namespace/ })
+  await t.throwsAsync(apply(deploymentAt('/prd/shop/db'), admin), { message: /is in no Namespace/ })
   await t.throwsAsync(apply(own({ env: 'dev' }), admin), {
     message: /^rules depend on the labels of \/prod\/shop/,
   })

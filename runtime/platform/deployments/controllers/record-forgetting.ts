@@ -9,8 +9,9 @@ import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { deniedApply, factsInput, recordProgress } from './record-progress.ts'
 
 /**
- * Answers a task of an order to forget in the place of its runner: a plan without changes, then an apply without
- * outputs. So it passes the gate and the rules, and withdraws its outputs, as every deletion does.
+ * Completes the tasks of a forget operation on behalf of the runner, with an empty plan and then an apply without
+ * outputs. The operation therefore passes the approval gate and the rules, and withdraws its outputs, like any
+ * deletion.
  */
 export function recordForgetting(
   options: Parameters<typeof recordProgress>[0],

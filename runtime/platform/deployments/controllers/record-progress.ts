@@ -1,6 +1,6 @@
 import { specOfSelector } from '../../../core/leader/selection.ts'
 import {
-  type GivenOut,
+  type PublishedOutputs,
   type Order,
   type StackContext,
   type StackEvent,
@@ -17,7 +17,7 @@ import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/k
 import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { Preparation, Prepared, SealingLeader } from '../../../core/leader/leader.ts'
-import { groupNamed, groupsLayering } from '../../../core/leader/lookups.ts'
+import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
 import type { OfferContent } from '../orders.ts'
 import { type JobRequest, prepareApply, prepareDeleteSet } from '../../../core/leader/prepare-apply.ts'
 import { resolveOrder } from '../resolve-order.ts'
@@ -28,7 +28,7 @@ import {
 } from '../../../core/leader/commands/declare-body.ts'
 import type { StackFacts } from '../commands.ts'
 import { denialsOf, denialText, planForRules } from '../../rules/rules.ts'
-import { sameBehind } from '../../../core/governance/seal-entries.ts'
+import { samePlaintext } from '../../../core/governance/seal-entries.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { Input } from '../../../core/kernel/input.ts'
@@ -41,7 +41,7 @@ import {
 } from '../../../network/links/runner-protocol.ts'
 import { checkEntries } from '../../../core/manifest/check-entries.ts'
 import type { Entries, GroupDocument, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
-import type { PlanToJudge } from '../../../core/manifest/rule-expression.ts'
+import type { RulePlanInput } from '../../../core/manifest/rule-expression.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
@@ -49,18 +49,18 @@ import { ownerField } from '../../../core/governance/access.ts'
 import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
 import { sealedCopy } from '../order-flags.ts'
 
-/** Characters of the digest of an output that the state keeps. */
+/** The length of the digest prefix that the state stores for each output. */
 const MARK_LENGTH = 16
 const ORIGIN = { file: 'outputs', line: 1 }
 
-/** One event of a stack, with what has to be durable beside it. */
+/** One `stack` event, with the data that must become durable with it. */
 type Fact = { readonly event: StackEvent; readonly blobs?: readonly Blob[] } & Pick<StackFacts, 'declare'>
 
 export function factsInput(facts: StackFacts): Input {
   return { route: 'stack-facts', by: 'system', scopes: ['system'], body: facts as unknown as CborValue }
 }
 
-/** Makes one record of a runner's report: its log, its state, its result, and the outputs as a version. */
+/** Writes a runner's report as one record: its log, engine state and result, and the outputs as a ConfigSet version. */
 export async function recordProgress(
   {
     leader,
@@ -97,12 +97,12 @@ export async function recordProgress(
   })
   if (!isLeftEmpty(leader.view, path)) return
   const removal = requestOf()
-  // Somebody may have written there meanwhile: then it stays.
+  // If the path was written in the meantime, the version check keeps it.
   const version = contextAt(leader.view, configSetAddress(path))?.head.version
   await leader.submit(preparation => prepareDeleteSet(preparation, removal, path, version, false))
 }
 
-/** Gives an order the outputs that it refers to, or lets it fail with the reason why they do not fit. */
+/** Resolves an operation's output references, or fails the operation with the reason. */
 export function recordResolution(leader: SealingLeader, path: string, task: string): Promise<unknown> {
   return leader.submit(preparation => {
     const order = contextAt(preparation.view, stackAddress(path))?.order ?? null
@@ -125,7 +125,9 @@ export function resolutionOf(
   }
 }
 
-/** A preview as people get it. One of what runs says whether that has drifted, and that is recorded. */
+/**
+ * Converts a runner's result into a preview. A preview of the applied operation also detects drift, which is recorded.
+ */
 export async function recordPreview(
   leader: SealingLeader,
   { path, order, id, stack }: { path: string; order: Order; id: string; stack: StackContext | undefined },
@@ -134,11 +136,11 @@ export async function recordPreview(
   if (result.is === 'failed') return { path, unplanned: result.diagnostics.map(diagnosticText).join('; ') }
   if (result.is !== 'planned') return { path, unplanned: 'the runner did not return a plan' }
   const isDrifted = totalOf(result.counts) > 0
-  const isNews = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
-  if (isNews && stack?.task === null && order.flags === undefined && order.inputs === stack.applied?.inputs)
+  const isNew = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
+  if (isNew && stack?.task === null && order.flags === undefined && order.inputs === stack.applied?.inputs)
     await leader.submit(({ view }) => {
       const { plan, blob } = planRecord(view, stack, id, result)
-      // An apply since the copy was taken has moved the state.
+      // An apply since the copy was taken has changed the engine state.
       const isFresh = contextAt(view, stackAddress(path))?.tasks === stack.tasks
       const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null, for: 'diff' } as const] : []
       return { input: factsInput({ path, task: null, events }), blobs: [blob] }
@@ -148,23 +150,23 @@ export async function recordPreview(
 }
 
 /**
- * The failure of an apply that a rule denies just before it would go to its runner. Rules may have changed while its
- * plan waited for a promotion, a thaw or a runner.
+ * Returns a failure event if a rule denies an apply just before it is sent to its runner. Rules may have changed while
+ * the plan waited for a promotion, a thaw or a runner.
  */
 export function deniedApply(preparation: Preparation, path: string): StackEvent | undefined {
   const { view, blob } = preparation
   const stack = contextAt(view, stackAddress(path))
   if (stack?.task?.do !== 'apply' || stack.task.isAssigned || stack.plan === null) return undefined
   const { digest } = stack.plan
-  return deniedPlan(preparation, stack, () => decodeCanonical(blob(digest)) as unknown as PlanToJudge)
+  return deniedPlan(preparation, stack, () => decodeCanonical(blob(digest)) as unknown as RulePlanInput)
 }
 
 function deniedPlan(
   preparation: Preparation,
   { path, order }: StackContext,
-  plan: () => PlanToJudge,
+  plan: () => RulePlanInput,
 ): StackEvent | undefined {
-  // A rule that protects a deployment from a destroy protects it from being forgotten, too.
+  // A rule that forbids destroying a deployment also forbids forgetting it.
   const loss = [{ address: path, action: 'destroy' }] as const
   const judged = order?.isForgetting
     ? () => ({ counts: countChanges(loss), changes: loss })
@@ -213,7 +215,7 @@ function factOf(
   }
 }
 
-/** The outputs take the place of those before; entries that people added at the path stay. */
+/** The new outputs replace the previous ones. Entries that users added at the path remain. */
 function done(preparation: Preparation, request: JobRequest, stack: StackContext, bytes: Uint8Array): Fact {
   const { path, order, outputs: before } = stack
   try {
@@ -223,7 +225,7 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
       return { event: { type: 'OUTPUTS_MISSING', keys: missing } }
     const head = declaredSet(preparation, path)
     const kept = Object.entries(head.entries).filter(([key]) => !before.keys.includes(key))
-    const isSame = sameBehind(preparation.seals, path)
+    const isSame = samePlaintext(preparation.seals, path)
     const taken = kept.find(
       ([key, value]) => Object.hasOwn(outputs, key) && !isSame(key, value, outputs[key] ?? null),
     )
@@ -242,7 +244,7 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
       [...(isDestroy && head.deleted ? [] : [set]), ...groups],
     )
     const isNew = (input.body as unknown as DeclareBody).sets.length + groups.length > 0
-    const given: GivenOut = {
+    const given: PublishedOutputs = {
       keys: Object.keys(outputs).sort(),
       marks: Object.fromEntries(
         Object.entries(outputs).map(([key, value]) => [key, digestOf(value).slice(0, MARK_LENGTH)]),
@@ -269,8 +271,8 @@ function entriesIn(bytes: Uint8Array): Entries {
 }
 
 /**
- * The groups that gain or lose the path. It comes first among their sets, so it overrides nothing that a program reads
- * already. A group that listed the path itself keeps it.
+ * Returns the groups that gain or lose the path. The path becomes a group's first layer, so it overrides no value that
+ * a process already reads. A group that listed the path explicitly retains it.
  */
 function relayered(view: StateView, { path, outputs }: StackContext, wanted: readonly string[]) {
   const groups: GroupDocument[] = []
@@ -299,7 +301,7 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
   return { groups, layered }
 }
 
-/** Whether a deployment is gone, and has left a ConfigSet without entries that no group lists. */
+/** Returns true if a deleted deployment has left an empty ConfigSet that no group lists. */
 function isLeftEmpty(view: StateView, path: string): boolean {
   const head = contextAt(view, configSetAddress(path))?.head
   const isEmpty = head !== undefined && !head.deleted && head.keys === 0

@@ -1,15 +1,15 @@
 import test, { type ExecutionContext } from 'ava'
 import fc from 'fast-check'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { manifest, output, playedPlatform, thing } from './played-platform.test.kit.ts'
+import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 150 : 4
 
-/** app needs db and net; db needs net. Declared the wrong way round. */
+/** app needs db and net, and db needs net. Declared in reverse dependency order. */
 const DIAMOND =
-  thing('/app', { db: output('/db#host'), nets: [output('/net#id')] }) +
-  thing('/db', { host: output('/net#id') }) +
-  thing('/net', { id: 'one' })
+  deploymentAt('/app', { db: output('/db#host'), nets: [output('/net#id')] }) +
+  deploymentAt('/db', { host: output('/net#id') }) +
+  deploymentAt('/net', { id: 'one' })
 
 async function twoTeams(t: ExecutionContext) {
   const platform = await playedPlatform(t)
@@ -27,35 +27,35 @@ async function twoTeams(t: ExecutionContext) {
     await platform.member('s', 'shop'),
     await platform.member('b', 'blog'),
   ]
-  await platform.apply(thing('/ops/net', { id: 'one' }, { share: ['shop'] }), ops)
+  await platform.apply(deploymentAt('/ops/net', { id: 'one' }, { share: ['shop'] }), ops)
   return { ...platform, ops, shop, blog }
 }
 
-test('what is needed is made first, and one change of its outputs makes one apply of each user', async t => {
+test('dependencies are created first, and one output change causes one apply per dependent', async t => {
   const { apply, applied, world, reads } = await playedPlatform(t)
   await apply(DIAMOND)
-  await apply(thing('/net', { id: 'two' }))
+  await apply(deploymentAt('/net', { id: 'two' }))
   t.deepEqual(
     applied,
     ['/net', '/db', '/app', '/net', '/db', '/app'].map(path => `apply ${path}`),
   )
   t.deepEqual(world.get('/app'), { db: 'two', nets: ['two'] })
   t.deepEqual(reads.dependencies('/net').touches?.deployments, ['/db', '/app'])
-  await apply(thing('/net', { id: 'two', other: 1 }))
+  await apply(deploymentAt('/net', { id: 'two', other: 1 }))
   t.deepEqual(applied.slice(6), ['apply /net'])
 })
 
-test('a cycle is refused with all of it, also one that is closed later', async t => {
+test('a cycle is rejected with its full path, even if a later change closes it', async t => {
   const { apply, stack } = await playedPlatform(t)
-  await t.throwsAsync(apply(thing('/a', { x: output('/a#x') })), { message: /\/a → \/a$/ })
+  await t.throwsAsync(apply(deploymentAt('/a', { x: output('/a#x') })), { message: /\/a → \/a$/ })
   await apply(DIAMOND)
-  const closing = thing('/other') + thing('/net', { id: output('/app#db') })
+  const closing = deploymentAt('/other') + deploymentAt('/net', { id: output('/app#db') })
   await t.throwsAsync(apply(closing), { message: /\/net → \/app → (\/db → )?\/net$/ })
   t.is(stack('/other'), undefined)
 })
 
-test('what is used is not deleted; it is taken away after its users', async t => {
-  const { apply, remove, steer, applied, condition } = await playedPlatform(t)
+test('a deployment in use cannot be deleted until its dependents are', async t => {
+  const { apply, remove, control, applied, condition } = await playedPlatform(t)
   await apply(DIAMOND)
   await t.throwsAsync(remove('/net'), { code: 'KONOR_ENGINE_IN_USE', message: '/net is used by /app, /db' })
   for (const path of ['/app', '/db', '/net']) await remove(path)
@@ -64,137 +64,140 @@ test('what is used is not deleted; it is taken away after its users', async t =>
     needsPerson: true,
     waitsFor: 'the 2 deployments that use it to be deleted',
   })
-  await t.throwsAsync(apply(thing('/late', { x: output('/net#id') })), { message: /is being deleted/ })
-  for (const path of ['/app', '/db', '/net']) await steer('promote', path)
+  await t.throwsAsync(apply(deploymentAt('/late', { x: output('/net#id') })), { message: /is being deleted/ })
+  for (const path of ['/app', '/db', '/net']) await control('promote', path)
   t.deepEqual(applied.slice(3), ['destroy /app', 'destroy /db', 'destroy /net'])
 })
 
-test('a reference holds until an order without it is applied', async t => {
+test('a reference persists until an operation without it is applied', async t => {
   const { apply, remove } = await playedPlatform(t)
-  await apply(thing('/net', { id: 1 }) + thing('/db', { net: output('/net#id') }))
-  await apply(thing('/db', { fail: 'plan' }))
+  await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { net: output('/net#id') }))
+  await apply(deploymentAt('/db', { fail: 'plan' }))
   await t.throwsAsync(remove('/net'), { code: 'KONOR_ENGINE_IN_USE' })
-  await apply(thing('/db'))
+  await apply(deploymentAt('/db'))
   await t.notThrowsAsync(remove('/net'))
 })
 
-test('a user waits for what has failed, says so, and goes on when that is mended', async t => {
+test('a dependent waits for a failed dependency, reports that, and continues once it is fixed', async t => {
   const { apply, condition, jobState, world } = await playedPlatform(t)
-  await apply(thing('/net', { fail: 'apply' }))
-  const job = await apply(thing('/db', { net: output('/net#id') }))
+  await apply(deploymentAt('/net', { fail: 'apply' }))
+  const job = await apply(deploymentAt('/db', { net: output('/net#id') }))
   t.deepEqual(condition('/db'), {
     state: 'changing',
     waitsFor: '/net, which is not created yet',
     needsPerson: true,
   })
-  await apply(thing('/net', { id: 7 }))
+  await apply(deploymentAt('/net', { id: 7 }))
   t.is(jobState(job), 'succeeded')
   t.deepEqual(world.get('/db'), { net: 7 })
 })
 
-test('an output that is missing or does not fit the form is named, at once where that is known', async t => {
+test('a missing or invalid output is reported, immediately if that is already known', async t => {
   const { apply, condition } = await playedPlatform(t)
   await apply(
-    thing('/net', { id: 'text' }) +
-      thing('/a', { x: output('/net#ip') }) +
-      thing('/b', { count: output('/net#id') }),
+    deploymentAt('/net', { id: 'text' }) +
+      deploymentAt('/a', { x: output('/net#ip') }) +
+      deploymentAt('/b', { count: output('/net#id') }),
   )
   t.regex(condition('/a')?.waitsFor ?? '', /\/net has no output ip \(available: id\)/)
   t.regex(condition('/b')?.waitsFor ?? '', /\/spec\/with\/count expected an integer/)
-  await t.throwsAsync(apply(thing('/c', { x: output('/net#constructor') })), {
+  await t.throwsAsync(apply(deploymentAt('/c', { x: output('/net#constructor') })), {
     message: /has no output constructor/,
   })
-  await t.throwsAsync(apply(thing('/c', { x: output('/nothing#id') })), {
+  await t.throwsAsync(apply(deploymentAt('/c', { x: output('/nothing#id') })), {
     message: /deployment \/nothing not found$/,
   })
-  await t.throwsAsync(apply(thing('/c', { x: output('net') })), {
+  await t.throwsAsync(apply(deploymentAt('/c', { x: output('net') })), {
     message: /such as "\/platform\/network#id"/,
   })
 })
 
 test('a plan that was approved with older outputs is not applied', async t => {
-  const { apply, steer, world, condition } = await playedPlatform(t)
-  await apply(thing('/net', { id: 1 }) + thing('/db', { size: output('/net#id') }))
-  await apply(thing('/net', { id: 2 }))
-  await apply(thing('/net', { id: 3 }))
-  await steer('promote', '/db')
+  const { apply, control, world, condition } = await playedPlatform(t)
+  await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { size: output('/net#id') }))
+  await apply(deploymentAt('/net', { id: 2 }))
+  await apply(deploymentAt('/net', { id: 3 }))
+  await control('promote', '/db')
   t.is(condition('/db')?.state, 'paused')
   t.deepEqual(world.get('/db'), { size: 1 })
-  await steer('promote', '/db')
+  await control('promote', '/db')
   t.deepEqual(world.get('/db'), { size: 3 })
-  await apply(thing('/net', { id: 2 }))
+  await apply(deploymentAt('/net', { id: 2 }))
   t.is(condition('/db')?.state, 'paused', 'an output that comes back is followed again')
 })
 
-test('a plan for changed outputs that was aborted is not made again, also not by a new leader', async t => {
-  const { apply, steer, retry, condition, leadAnew, settle } = await playedPlatform(t)
-  await apply(thing('/net', { id: 1 }) + thing('/db', { size: output('/net#id') }))
-  await apply(thing('/net', { id: 2 }))
-  await steer('abort', '/db')
-  leadAnew()
+test('an aborted plan for changed outputs is not recreated, even by a new leader', async t => {
+  const { apply, control, retry, condition, failOver, settle } = await playedPlatform(t)
+  await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { size: output('/net#id') }))
+  await apply(deploymentAt('/net', { id: 2 }))
+  await control('abort', '/db')
+  failOver()
   await settle()
   t.is(condition('/db')?.state, 'ready')
   await retry('/db')
   t.is(condition('/db')?.state, 'paused')
 })
 
-test('a sealed output reaches the runner of its user, and stands in no order', async t => {
+test("a sealed output reaches the dependent's runner but is never stored in an operation", async t => {
   const { apply, world, stack, tasks } = await playedPlatform(t)
-  await apply(thing('/a', { password: 'first-secret' }) + thing('/b', { password: output('/a#password') }))
-  await apply(thing('/a', { password: 'second-secret' }))
+  await apply(
+    deploymentAt('/a', { password: 'first-secret' }) +
+      deploymentAt('/b', { password: output('/a#password') }),
+  )
+  await apply(deploymentAt('/a', { password: 'second-secret' }))
   t.deepEqual(world.get('/b'), { password: 'second-secret' })
   t.notRegex(JSON.stringify(stack('/b')), /-secret/)
-  await apply(thing('/b', { password: 'its own' }))
+  await apply(deploymentAt('/b', { password: 'its own' }))
   t.deepEqual(tasks.at(-1)?.secrets, ['first-secret', 'second-secret'], 'its state may still hold them')
 })
 
-test('a team refers to what is shared with it alone, and learns nothing of the rest', async t => {
+test('a team can reference only deployments shared with it, and learns nothing about others', async t => {
   const { apply, remove, world, condition, ops, shop, blog } = await twoTeams(t)
   const refusal = async (path: string) =>
-    (await t.throwsAsync(apply(thing('/blog/db', { x: output(`${path}#id`) }), blog))).message.replace(
+    (await t.throwsAsync(apply(deploymentAt('/blog/db', { x: output(`${path}#id`) }), blog))).message.replace(
       path,
       '',
     )
   t.is(await refusal('/ops/net'), await refusal('/ops/nothing'))
-  await apply(thing('/shop/db', { x: output('/ops/net#id') }), shop)
+  await apply(deploymentAt('/shop/db', { x: output('/ops/net#id') }), shop)
   await t.throwsAsync(remove('/ops/net', ops), {
     message: '/ops/net is used by 1 hidden from you (teams: shop)',
   })
-  await apply(thing('/ops/net', { id: 'two' }), ops)
+  await apply(deploymentAt('/ops/net', { id: 'two' }), ops)
   t.deepEqual(world.get('/shop/db'), { x: 'one' })
   t.regex(condition('/shop/db')?.waitsFor ?? '', /no longer shared with this team/)
 })
 
-test('a changed output needs the approvals of its user, also where no resource changes', async t => {
-  const { apply, steer, condition, member } = await playedPlatform(t)
-  await apply(thing('/net', { id: 1 }) + thing('/shop/app', { note: output('/net#id') }))
+test("a changed output needs the dependent's approvals, even if no resource changes", async t => {
+  const { apply, control, condition, member } = await playedPlatform(t)
+  await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/shop/app', { note: output('/net#id') }))
   await apply(
     manifest('Team', { name: 'leads' }, { members: [] }) +
       manifest('Namespace', { path: '/shop' }, { roles: { publisher: ['leads'] } }),
   )
-  await apply(thing('/net', { id: 2 }))
+  await apply(deploymentAt('/net', { id: 2 }))
   t.regex(
     condition('/shop/app')?.waitsFor ?? '',
     /approval 1 of 1.*change no resources\. A referenced output changed/,
   )
-  await steer('promote', '/shop/app', await member('lea', 'leads'))
+  await control('promote', '/shop/app', await member('lea', 'leads'))
   t.is(condition('/shop/app')?.state, 'ready')
 })
 
-test('nothing is made on a deployment while that is being destroyed', async t => {
-  const { apply, remove, steer, applied, stall } = await playedPlatform(t)
-  await apply(thing('/net', { id: 1 }))
+test('no dependent is created while its dependency is being destroyed', async t => {
+  const { apply, remove, control, applied, stall } = await playedPlatform(t)
+  await apply(deploymentAt('/net', { id: 1 }))
   await remove('/net')
-  const goOn = stall('/net')
-  await steer('promote', '/net')
-  await apply(thing('/net', { id: 1 }) + thing('/db', { net: output('/net#id') }))
-  await goOn()
+  const resume = stall('/net')
+  await control('promote', '/net')
+  await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { net: output('/net#id') }))
+  await resume()
   t.deepEqual(applied, ['apply /net', 'destroy /net', 'apply /net', 'apply /db'])
 })
 
-test('whatever is ordered and deleted, the graph is the order, and what is ready has the outputs of now', async t => {
+test('for any operations, applies follow the graph and ready deployments have current outputs', async t => {
   const path = fc.constantFrom('/a', '/b', '/c', '/d')
-  const deed = fc.oneof(
+  const operation = fc.oneof(
     {
       weight: 3,
       arbitrary: fc.record({
@@ -213,36 +216,40 @@ test('whatever is ordered and deleted, the graph is the order, and what is ready
       }),
     },
   )
-  const property = fc.asyncProperty(fc.array(deed, { minLength: 25, maxLength: 40 }), async deeds => {
-    const { apply, remove, steer, reads, world, stack, condition } = await playedPlatform(t)
-    for (const one of deeds) {
-      const chosen = 'order' in one && {
-        id: one.needs ? output(`${one.needs}#id`) : one.id,
-        ...(one.fails === 0 && { fail: 'apply' }),
+  const property = fc.asyncProperty(
+    fc.array(operation, { minLength: 25, maxLength: 40 }),
+    async operations => {
+      const { apply, remove, control, reads, world, stack, condition } = await playedPlatform(t)
+      for (const one of operations) {
+        const chosen = 'order' in one && {
+          id: one.needs ? output(`${one.needs}#id`) : one.id,
+          ...(one.fails === 0 && { fail: 'apply' }),
+        }
+        await (
+          'order' in one
+            ? apply(deploymentAt(one.order, chosen || {}))
+            : 'remove' in one
+              ? remove(one.remove)
+              : control(one.to, one.steer)
+        ).catch((thrown: unknown) => {
+          if (!isKonorError(thrown) || thrown.code === 'KONOR_KERNEL_INPUT_FAULTED') throw thrown
+        })
+        const { nodes, edges } = reads.dependencies()
+        const place = (of: string): number => nodes.findIndex(node => node.path === of)
+        if (edges.some(({ from, to }) => place(to) < 0 || place(to) >= place(from)))
+          throw new Error('an edge runs against the order')
+        for (const [made, values] of world) {
+          const [need] = stack(made)?.declared.needs ?? []
+          if (stack(made)?.touched?.needs?.some(({ path: to }) => !world.has(to)))
+            throw new Error(`${made} uses what is gone`)
+          const isCurrent =
+            condition(made)?.state === 'ready' &&
+            stack(made)?.declared.digest === stack(made)?.applied?.digest
+          if (need && isCurrent && values['id'] !== world.get(need.path)?.['id'])
+            throw new Error(`${made} is ready with an old output`)
+        }
       }
-      await (
-        'order' in one
-          ? apply(thing(one.order, chosen || {}))
-          : 'remove' in one
-            ? remove(one.remove)
-            : steer(one.to, one.steer)
-      ).catch((thrown: unknown) => {
-        if (!isKonorError(thrown) || thrown.code === 'KONOR_KERNEL_INPUT_FAULTED') throw thrown
-      })
-      const { nodes, edges } = reads.dependencies()
-      const place = (of: string): number => nodes.findIndex(node => node.path === of)
-      if (edges.some(({ from, to }) => place(to) < 0 || place(to) >= place(from)))
-        throw new Error('an edge runs against the order')
-      for (const [made, values] of world) {
-        const [need] = stack(made)?.declared.needs ?? []
-        if (stack(made)?.touched?.needs?.some(({ path: to }) => !world.has(to)))
-          throw new Error(`${made} uses what is gone`)
-        const isCurrent =
-          condition(made)?.state === 'ready' && stack(made)?.declared.digest === stack(made)?.applied?.digest
-        if (need && isCurrent && values['id'] !== world.get(need.path)?.['id'])
-          throw new Error(`${made} is ready with an old output`)
-      }
-    }
-  })
+    },
+  )
   await t.notThrowsAsync(fc.assert(property, { numRuns: RUNS }))
 })

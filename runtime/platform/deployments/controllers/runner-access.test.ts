@@ -1,12 +1,12 @@
 import test, { type ExecutionContext } from 'ava'
-import { DOCUMENT_VERSIONS_KEPT_MAX } from '../../../../actors/document/chart.ts'
+import { DOCUMENT_VERSIONS_KEPT_MAX } from '../../../../actors/document/statechart.ts'
 import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { FIRST } from '../../../core/leader/engine.test.kit.ts'
+import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
 import { decodeToRunner, encodeRunnerMessage } from '../../../network/links/runner-protocol.ts'
-import { manifest, output, playedPlatform, runnerGroup, thing } from './played-platform.test.kit.ts'
+import { manifest, output, playedPlatform, runnerGroup, deploymentAt } from './played-platform.test.kit.ts'
 
 function namespace(path: string, team: string): string {
   return manifest('Namespace', { path }, { approvals: 0, roles: { admin: [team] } })
@@ -23,7 +23,7 @@ function order(path = '/bank/db', more: object = {}): string {
 
 async function twoTeams(t: ExecutionContext) {
   const platform = await playedPlatform(t)
-  const { engine, apply, member, settle } = platform
+  const { core, apply, member, settle } = platform
   await apply(namespace('/bank', 'bank') + namespace('/shop', 'shop'))
   return {
     ...platform,
@@ -31,28 +31,28 @@ async function twoTeams(t: ExecutionContext) {
     shop: await member('shop', 'shop'),
     waitsFor: (path = '/bank/db') => platform.condition(path)?.waitsFor ?? '',
     async deleteGroup(group: string): Promise<void> {
-      await engine.deleteGroup(group)
+      await core.deleteGroup(group)
       await settle()
     },
-    /** Joins and links a runner that never answers. Returns the paths of the tasks that it receives. */
+    /** Joins and connects a runner that never responds. Returns the paths of the tasks that it receives. */
     async runner(by: Caller, group: string, node: string): Promise<readonly string[]> {
       const paths: string[] = []
       const send = (_: string, make: () => Uint8Array): void => {
         const message = decodeToRunner(make())
         if (message.t === 'task') paths.push(message.task.path)
       }
-      await engine.joinAs(by, group, node)
+      await core.joinAs(by, group, node)
       const hello = encodeRunnerMessage({ t: 'engines', engines: ['script'] })
-      platform.dispatcher().heard(node, { send } as unknown as LongMessages, hello)
+      platform.dispatcher().onMessage(node, { send } as unknown as LongMessages, hello)
       await settle()
       return paths
     },
   }
 }
 
-test('an offer without runners gives no node the work or the outputs of a Namespace', async t => {
+test('an offer without runners sends no node the tasks or outputs of a Namespace', async t => {
   const { apply, tasks, waitsFor, condition, dispatcher, stack } = await twoTeams(t)
-  await apply(offer(undefined) + thing('/bank/source', { password: 'secret' }))
+  await apply(offer(undefined) + deploymentAt('/bank/source', { password: 'secret' }))
   await apply(
     order() + order('/outside', { with: { note: output('/bank/source#password') } }) + order('/plain'),
   )
@@ -73,13 +73,13 @@ test('an offer without runners gives no node the work or the outputs of a Namesp
   t.is(condition('/bank/db')?.state, 'ready')
 })
 
-test('in a group that any key can join, only the nodes that an operator added get the work', async t => {
+test('in an open group, only the nodes that an operator added receive tasks', async t => {
   const { apply, runner, shop, waitsFor } = await twoTeams(t)
   await apply(runnerGroup('open', '/open') + offer('open'))
   const stranger = await runner(shop, 'open', 'stranger')
   await apply(order())
   t.regex(waitsFor(), /operator's token.*put its ConfigSet in a Namespace/)
-  t.deepEqual(await runner(FIRST, 'open', 'trusted'), ['/bank/db'])
+  t.deepEqual(await runner(ROOT, 'open', 'trusted'), ['/bank/db'])
   t.deepEqual(stranger, [])
 })
 
@@ -99,7 +99,7 @@ test('a node that joined an open group stays untrusted after the group is closed
   t.deepEqual(stranger, [])
 })
 
-test('a team that makes an open runner group its own gets no work through it', async t => {
+test('a team that claims an open runner group receives no tasks through it', async t => {
   const { apply, runner, shop, waitsFor } = await twoTeams(t)
   await apply(runnerGroup('pool', '/pool') + offer('pool'))
   await apply(runnerGroup('pool', '/shop/pool'), shop)
@@ -108,7 +108,7 @@ test('a team that makes an open runner group its own gets no work through it', a
   t.regex(waitsFor(), /took that group over/)
 })
 
-test('a later group with the name of a runner group gets no work of an older offer version', async t => {
+test('a recreated runner group receives no tasks for an older offer version', async t => {
   const { apply, runner, shop, waitsFor, deleteGroup } = await twoTeams(t)
   await apply(runnerGroup('pool', '/bank/pool') + offer('pool'))
   await apply(offer('runners'))
@@ -116,31 +116,31 @@ test('a later group with the name of a runner group gets no work of an older off
   await apply(runnerGroup('pool', '/shop/pool'), shop)
   await apply(order('/bank/db', { version: 1 }))
   t.deepEqual(await runner(shop, 'pool', 'stranger'), [])
-  t.deepEqual(await runner(FIRST, 'pool', 'added-for-the-shop'), [])
+  t.deepEqual(await runner(ROOT, 'pool', 'added-for-the-shop'), [])
   t.regex(waitsFor(), /group pool was deleted after version 1/)
 })
 
-test('a deployment keeps its runners after the offer has dropped its version', async t => {
-  const { apply, engine, condition } = await twoTeams(t)
+test('a deployment keeps its runners after its offer version is no longer retained', async t => {
+  const { apply, core, condition } = await twoTeams(t)
   await apply(offer('runners') + order())
   for (let count = 0; count < DOCUMENT_VERSIONS_KEPT_MAX; count++)
-    await engine.apply(offer('runners', `edit ${count}`), {}, FIRST)
+    await core.apply(offer('runners', `edit ${count}`), {}, ROOT)
   await apply(order('/bank/db', { with: { note: 1 } }))
   t.is(condition('/bank/db')?.state, 'ready')
-  t.like(contextAt(engine.leader.view, stackAddress('/bank/db'))?.applied, {
+  t.like(contextAt(core.leader.view, stackAddress('/bank/db'))?.applied, {
     offer: { version: 1 },
     values: { note: 1 },
   })
 })
 
-test('a machine that takes the name of a removed runner does not get its apply', async t => {
-  const { apply, engine, runner, shop, stall, steer, stack, unlink } = await twoTeams(t)
-  await apply(runnerGroup('shop', '/shop/app') + thing('/bank/db', { size: 1 }))
-  await apply(thing('/bank/db', { size: 2 }))
+test("a machine that takes a removed runner's name does not receive its apply", async t => {
+  const { apply, core, runner, shop, stall, control, stack, unlink } = await twoTeams(t)
+  await apply(runnerGroup('shop', '/shop/app') + deploymentAt('/bank/db', { size: 1 }))
+  await apply(deploymentAt('/bank/db', { size: 2 }))
   stall('/bank/db')
-  await steer('promote', '/bank/db')
+  await control('promote', '/bank/db')
   t.like(stack('/bank/db')?.task, { do: 'apply', isAssigned: true })
   unlink()
-  await engine.submit(FIRST, 'remove-node', { node: 'r1' })
+  await core.submit(ROOT, 'remove-node', { node: 'r1' })
   t.deepEqual(await runner(shop, 'shop', 'r1'), [])
 })

@@ -1,4 +1,4 @@
-// The task that a runner receives for an order.
+// The inputs for building a runner's task.
 
 import type { Order, SealedCopy, StackContext } from '../../../../actors/stack/context.ts'
 import { withFixedValues } from '../../offers/fixed-values.ts'
@@ -16,7 +16,7 @@ import type { Undeclared } from '../writes/engine-previews.ts'
 interface TaskRequest extends Pick<Task, 'id' | 'do' | 'path'>, Undeclared {
   readonly order: Order
   readonly stack: StackContext | undefined
-  /** Plans the order with the inputs that it was applied with. */
+  /** Plans the operation with the inputs that it was applied with. */
   readonly isDriftCheck?: true
 }
 
@@ -68,7 +68,7 @@ function build(preparation: Preparation, request: TaskRequest): Task {
     values: withFixedValues(order, values),
     secrets,
     prefix: order.spec.prefix ?? '',
-    // An order's own state is installed before its first plan. Only a preview has to take it from the order.
+    // An operation's own state is installed before its first plan. Only a preview must read it from the operation.
     state: textOf((what === 'preview' && order.state) || stack?.state),
     ...(kept !== null && { kept }),
     stateKeys: keysOf(stateScope(path)),

@@ -1,33 +1,33 @@
 import test from 'ava'
-import { FIRST } from '../../../core/leader/engine.test.kit.ts'
+import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
-import { manifest, output, thing } from './played-platform.test.kit.ts'
+import { manifest, output, deploymentAt } from './played-platform.test.kit.ts'
 import { db, dbOffer, playedUpgrades } from './played-upgrades.test.kit.ts'
 
 const ALL_AT_ONCE = { waves: ['100%'], failureBudget: 0 }
 
-test('production does not take the place of a staging that cannot be upgraded', async t => {
-  const { apply, pass, world, on, upgrade, steerUpgrade } = await playedUpgrades(t, {
+test('production does not substitute for a staging wave that cannot be upgraded', async t => {
+  const { apply, pass, world, on, upgrade, controlUpgrade } = await playedUpgrades(t, {
     waves: [{ where: { env: 'staging' } }, '100%'],
   })
   const production = ['/a', '/b']
   await apply(manifest('Deployment', { path: '/s', labels: { env: 'staging' } }, { uses: 'db' }))
   await apply(db('/a') + db('/b'))
   world.set('/s', { release: 'by hand' })
-  // The first upgrade finds the drift, and the second knows of it from the start.
+  // The first upgrade finds the drift, and the second starts with it already recorded.
   for (const release of [2, 3]) {
     await apply(dbOffer({ release }))
     t.like(upgrade(), { version: release, wave: 1, needsPerson: true })
     await pass(24)
     t.deepEqual(on(1, production), production)
   }
-  await steerUpgrade('promote')
+  await controlUpgrade('promote')
   await pass(1)
   await pass(1)
   t.deepEqual([on(3, production), upgrade().state], [production, 'incomplete'])
 })
 
-test('a further wave waits for its calendar', async t => {
+test('a later wave waits for its calendar', async t => {
   const freezes = [{ from: '2000-01-01', to: '2100-01-01' }]
   const { apply, pass, on, upgrade } = await playedUpgrades(t, { waves: [1, '100%'], freezes })
   await apply(db('/a') + db('/b'))
@@ -37,8 +37,8 @@ test('a further wave waits for its calendar', async t => {
   t.is(on(2, ['/a', '/b']).length, 1)
 })
 
-test('the person who asked for an upgrade cannot approve it, and the author of the deployment can', async t => {
-  const { apply, member, steer, steerUpgrade, on, remove, retry, world } = await playedUpgrades(
+test("the user who requested an upgrade cannot approve it, but the deployment's author can", async t => {
+  const { apply, member, control, controlUpgrade, on, remove, retry, world } = await playedUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -47,56 +47,56 @@ test('the person who asked for an upgrade cannot approve it, and the author of t
   await apply(dbOffer({ release: 2 }, { owner: 'shop' }))
   await apply(manifest('Namespace', { path: '/shop' }, { roles: { publisher: ['shop'] } }))
   await apply(db('/shop/a'), sam)
-  await steer('promote', '/shop/a', dana)
+  await control('promote', '/shop/a', dana)
   const own = { code: 'KONOR_REQUEST_OWN' }
 
   await apply(dbOffer({ release: 3 }, { owner: 'shop', upgrade: { policy: 'waves' } }), dana)
-  await t.throwsAsync(steer('promote', '/shop/a', dana), own)
-  await steer('promote', '/shop/a', sam)
+  await t.throwsAsync(control('promote', '/shop/a', dana), own)
+  await control('promote', '/shop/a', sam)
   t.deepEqual(on(3, ['/shop/a']), ['/shop/a'])
 
   world.set('/shop/a', { release: 'by hand' })
   await retry('/shop/a')
-  await t.throwsAsync(steer('promote', '/shop/a', sam), own, 'a repair is of its author again')
-  await steer('promote', '/shop/a', dana)
+  await t.throwsAsync(control('promote', '/shop/a', sam), own, 'a repair is of its author again')
+  await control('promote', '/shop/a', dana)
 
-  await steerUpgrade('undo', sam)
-  await t.throwsAsync(steer('promote', '/shop/a', sam), own)
-  await steer('promote', '/shop/a', dana)
+  await controlUpgrade('undo', sam)
+  await t.throwsAsync(control('promote', '/shop/a', sam), own)
+  await control('promote', '/shop/a', dana)
 
   await remove('/shop/a', dana)
-  await t.throwsAsync(steer('promote', '/shop/a', dana), own)
+  await t.throwsAsync(control('promote', '/shop/a', dana), own)
 })
 
-test('a retry right after an abort takes the open order over, and takes it back when it fails', async t => {
-  const { apply, engine, settle, steer, upgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
+test('a retry right after an abort adopts the open operation and rolls it back if it fails', async t => {
+  const { apply, core, settle, control, upgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a'))
   await apply(dbOffer({ release: 2, size: 2, fail: 'apply' }))
   for (const action of ['pause', 'abort', 'retry'] as const)
-    await upgradeWrites(engine).steerUpgrade('db', action, FIRST)
+    await upgradeWrites(core).controlUpgrade('db', action, ROOT)
   await settle()
-  await steer('promote', '/a')
+  await control('promote', '/a')
   t.like(upgrade(), { number: 2, state: 'undone' })
   t.is(condition('/a')?.state, 'ready')
 })
 
-test('an order behind a broken deployment is said to wait for a person, up and back', async t => {
-  const { apply, upgrade, steerUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+test('an operation blocked by a failed dependency needs a user, in both upgrade and rollback', async t => {
+  const { apply, upgrade, controlUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
   await apply(
-    thing('/net', { id: 1 }) + db('/a', { id: output('/net#id') }) + db('/b', { id: output('/a#id') }),
+    deploymentAt('/net', { id: 1 }) + db('/a', { id: output('/net#id') }) + db('/b', { id: output('/a#id') }),
   )
-  await apply(thing('/net', { id: 1, fail: 'apply' }))
+  await apply(deploymentAt('/net', { id: 1, fail: 'apply' }))
   await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, lookEvery: 'never' }))
   t.like(upgrade(), { state: 'rolling', needsPerson: true, counts: { upgrading: 0 } })
-  await steerUpgrade('abort')
+  await controlUpgrade('abort')
   t.like(upgrade(), { state: 'returning', needsPerson: true })
-  await apply(thing('/net', { id: 1 }))
+  await apply(deploymentAt('/net', { id: 1 }))
   t.is(upgrade().state, 'undone')
 })
 
-test('upgrades that have ended leave no run of their policy behind, and no turn of what is gone', async t => {
-  const { apply, pass, engine, forget, upgrade } = await playedUpgrades(t, ALL_AT_ONCE)
-  const runsOfGroups = engine.leader.view.count('policy-run')
+test('finished upgrades leave no policy run, and no turn for a deleted deployment', async t => {
+  const { apply, pass, core, forget, upgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const runsOfGroups = core.leader.view.count('policy-run')
   await apply(db('/a'))
   for (const defaults of [{ release: 2 }, { fail: 'plan' }, { size: 2 }]) {
     await apply(dbOffer(defaults))
@@ -105,6 +105,6 @@ test('upgrades that have ended leave no run of their policy behind, and no turn 
   await forget('/a')
   await pass(1)
   t.regex(upgrade().reason, /none has been verified/)
-  const { view } = engine.leader
+  const { view } = core.leader
   t.deepEqual([upgrade().number, view.count('policy-run'), view.count('turn')], [3, runsOfGroups, 0])
 })

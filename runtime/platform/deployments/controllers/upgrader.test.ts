@@ -1,5 +1,5 @@
 import test from 'ava'
-import { FIRST } from '../../../core/leader/engine.test.kit.ts'
+import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
 import { manifest, output } from './played-platform.test.kit.ts'
@@ -9,8 +9,8 @@ const pathsOf = (count: number) => Array.from({ length: count }, (_, index) => `
 const all = (paths: readonly string[]) => paths.map(path => db(path)).join('')
 const ALL_AT_ONCE = { waves: ['100%'], failureBudget: 0 }
 
-test('a new version goes to volunteers first, then in waves, once each, whoever leads', async t => {
-  const { apply, pass, on, upgrade, applied, leadAnew, steerUpgrade } = await playedUpgrades(t, {
+test('a new version reaches volunteers first and then waves, exactly once, across failovers', async t => {
+  const { apply, pass, on, upgrade, applied, failOver, controlUpgrade } = await playedUpgrades(t, {
     waves: [1, '50%'],
     promote: 'once',
   })
@@ -26,13 +26,13 @@ test('a new version goes to volunteers first, then in waves, once each, whoever 
     upgrade().waves.map(({ reach }) => reach),
     ['early adopters', '50%', '100%'],
   )
-  leadAnew()
+  failOver()
   await pass(24)
   t.like(upgrade(), { wave: 1, needsPerson: true })
-  await steerUpgrade('promote', FIRST, { wave: 1 })
-  await t.throwsAsync(steerUpgrade('promote', FIRST, { wave: 1 }), { code: 'KONOR_ENGINE_VERSION_MOVED' })
+  await controlUpgrade('promote', ROOT, { wave: 1 })
+  await t.throwsAsync(controlUpgrade('promote', ROOT, { wave: 1 }), { code: 'KONOR_ENGINE_VERSION_MOVED' })
   t.is(on(2, paths).length, 3)
-  leadAnew()
+  failOver()
   await pass(1)
   t.is(upgrade().state, 'rolling')
   await pass(1)
@@ -41,20 +41,22 @@ test('a new version goes to volunteers first, then in waves, once each, whoever 
   t.is(applied.length, 6)
 })
 
-test('without a policy deployments stay until an upgrade is started, and only a gradual policy steers one', async t => {
-  const { apply, on, upgrade, steerUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+test('without a policy an upgrade starts only manually, and it requires a gradual policy', async t => {
+  const { apply, on, upgrade, controlUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a') + dbOffer({ release: 1 }))
   await apply(dbOffer({ release: 2 }, {}))
   t.like(upgrade(), { state: 'none', actions: ['start'], counts: { waiting: 1 } })
-  await t.throwsAsync(steerUpgrade('start'), { message: /has no upgrade policy/ })
-  await t.throwsAsync(steerUpgrade('abort'), { message: /no upgrade has started/ })
-  await t.throwsAsync(steerUpgrade('start', FIRST, { policy: 'canary' }), { message: /does not use gradual/ })
+  await t.throwsAsync(controlUpgrade('start'), { message: /has no upgrade policy/ })
+  await t.throwsAsync(controlUpgrade('abort'), { message: /no upgrade has started/ })
+  await t.throwsAsync(controlUpgrade('start', ROOT, { policy: 'canary' }), {
+    message: /does not use gradual/,
+  })
   await t.throwsAsync(apply(dbOffer({}, { upgrade: { policy: 'lost' } })), { message: /it does not exist/ })
-  await steerUpgrade('start', FIRST, { policy: 'waves' })
+  await controlUpgrade('start', ROOT, { policy: 'waves' })
   t.deepEqual(on(2, ['/a']), ['/a'])
 })
 
-test('when one fails all go back, the rest is not touched, and new deployments get the version before', async t => {
+test('one failure rolls back all upgraded deployments, and new ones get the previous version', async t => {
   const { apply, pass, on, upgrade, applied, world, condition, stack } = await playedUpgrades(t, {
     waves: [2, '100%'],
     failureBudget: 0,
@@ -76,7 +78,7 @@ test('when one fails all go back, the rest is not touched, and new deployments g
   t.is(stack('/new')?.declared.spec.version, undefined)
 })
 
-test('a failure within the budget goes back alone, and the upgrade does not say that it succeeded', async t => {
+test('a failure within the budget rolls back only that deployment and leaves the upgrade incomplete', async t => {
   const { apply, pass, on, upgrade } = await playedUpgrades(t, { waves: [1, '100%'], failureBudget: 1 })
   await apply(db('/bad', {}, { upgrade: 'first' }) + db('/good', { fail: 'never' }))
   await apply(dbOffer({ release: 2, fail: 'plan' }))
@@ -86,8 +88,8 @@ test('a failure within the budget goes back alone, and the upgrade does not say 
   t.deepEqual(on(2, ['/bad', '/good']), ['/good'])
 })
 
-test('a plan waits at its gate for days, also when the same document is declared again, and so does the way back', async t => {
-  const { apply, pass, on, upgrade, steer, steerUpgrade, stack, applied } = await playedUpgrades(
+test('upgrade and rollback plans wait days for approval, even if the document is reapplied', async t => {
+  const { apply, pass, on, upgrade, control, controlUpgrade, stack, applied } = await playedUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -98,39 +100,42 @@ test('a plan waits at its gate for days, also when the same document is declared
   await apply(db('/a'))
   t.like(upgrade(), { state: 'paused', needsPerson: true, counts: { 'at-gate': 1 } })
   t.is(stack('/a')?.plan, plan)
-  await steer('promote', '/a')
+  await control('promote', '/a')
   await pass(1)
   t.is(upgrade().state, 'succeeded')
   await apply(db('/a'))
-  await steerUpgrade('undo')
+  await controlUpgrade('undo')
   await apply(db('/a'))
   t.like(upgrade(), { state: 'returning', needsPerson: true })
-  await steer('abort', '/a')
+  await control('abort', '/a')
   t.like(upgrade(), { state: 'stranded', deployments: [{ path: '/a', is: 'stranded' }] })
   t.deepEqual(on(2, ['/a']), ['/a'])
-  await steerUpgrade('undo')
+  await controlUpgrade('undo')
   applied.length = 0
-  await steer('promote', '/a')
+  await control('promote', '/a')
   t.is(upgrade().state, 'undone')
   t.deepEqual([on(1, ['/a']), applied], [['/a'], ['apply /a']])
 })
 
-test('the owner can go on without a plan at the gate, and cannot let it through', async t => {
-  const { apply, pass, on, upgrade, steer, steerUpgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
+test('the owner can advance past a plan that waits for approval, but cannot approve it', async t => {
+  const { apply, pass, on, upgrade, control, controlUpgrade, condition } = await playedUpgrades(
+    t,
+    ALL_AT_ONCE,
+  )
   await apply(db('/slow', {}, { upgrade: 'first' }) + db('/b', { size: 1 }) + db('/c', { size: 1 }))
   await apply(dbOffer({ release: 2, size: 2 }))
-  await steerUpgrade('promote')
+  await controlUpgrade('promote')
   t.is(on(2, ['/b', '/c']).length, 1, 'the next in line tries it in its place')
   await pass(1)
   await pass(1)
   t.like(upgrade(), { state: 'finishing', needsPerson: true, counts: { upgraded: 2, 'at-gate': 1 } })
   t.is(condition('/slow')?.state, 'paused')
-  await steer('promote', '/slow')
+  await control('promote', '/slow')
   t.is(upgrade().state, 'succeeded')
 })
 
-test('teams pin, opt out, abort, delete and change their deployments in the middle', async t => {
-  const { apply, pass, on, upgrade, steer, remove, world } = await playedUpgrades(t, ALL_AT_ONCE)
+test('teams can pin, opt out, abort, delete and change deployments during an upgrade', async t => {
+  const { apply, pass, on, upgrade, control, remove, world } = await playedUpgrades(t, ALL_AT_ONCE)
   const paths = ['/pins', '/opts', '/aborts', '/deletes', '/changes']
   await apply(all(paths))
   await apply(dbOffer({ release: 2, size: 2 }))
@@ -138,17 +143,17 @@ test('teams pin, opt out, abort, delete and change their deployments in the midd
     db('/pins', {}, { version: 1 }) + db('/opts', {}, { upgrade: 'never' }) + db('/changes', { more: 1 }),
   )
   await apply(db('/changes', { more: 2 }))
-  await steer('abort', '/aborts')
+  await control('abort', '/aborts')
   await remove('/deletes')
-  for (const path of ['/deletes', '/changes']) await steer('promote', path)
+  for (const path of ['/deletes', '/changes']) await control('promote', path)
   await pass(1)
   t.like(upgrade(), { state: 'incomplete', counts: { upgraded: 1, pinned: 1, never: 1, 'left-out': 1 } })
   t.deepEqual(on(2, paths), ['/changes'])
   t.like(world.get('/changes'), { more: 2, release: 2 })
 })
 
-test('what is failed, drifted, does not fit or breaks a rule is left out untouched, and is no failure', async t => {
-  const { apply, pass, upgrade, applied, world, retry, steerUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+test('failed, drifted, invalid and rule-violating deployments are skipped and are not failures', async t => {
+  const { apply, pass, upgrade, applied, world, retry, controlUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
   const rule = manifest(
     'Rule',
     { path: '/rules/old' },
@@ -171,12 +176,12 @@ test('what is failed, drifted, does not fit or breaks a rule is left out untouch
     /drifted skipped: its state is drifted.*\n.*its state is failed.*\n.*Not yet.*\n.*invalid values for offer/,
   )
   await retry('/drifted')
-  await steerUpgrade('retry')
+  await controlUpgrade('retry')
   t.like(upgrade(), { number: 2, counts: { upgraded: 1, current: 1 } })
 })
 
-test('a newer version takes the place of an upgrade, and each deployment goes back to its own version', async t => {
-  const { apply, on, upgrade, steerUpgrade, applied } = await playedUpgrades(t, { waves: [1, '100%'] })
+test('a newer version supersedes an upgrade, and each deployment rolls back to its own version', async t => {
+  const { apply, on, upgrade, controlUpgrade, applied } = await playedUpgrades(t, { waves: [1, '100%'] })
   const paths = pathsOf(3)
   await apply(all(paths))
   await apply(dbOffer({ release: 2 }))
@@ -185,46 +190,46 @@ test('a newer version takes the place of an upgrade, and each deployment goes ba
   await apply(dbOffer({ release: 3 }))
   t.like(upgrade(), { number: 2, version: 3, wave: 1 })
   t.deepEqual(on(3, paths), first)
-  await steerUpgrade('promote')
+  await controlUpgrade('promote')
   t.is(applied.length, 3, 'the others skip version 2')
-  await steerUpgrade('abort')
+  await controlUpgrade('abort')
   t.deepEqual([on(2, paths), on(1, paths).length], [first, 2])
 })
 
-test('a deployment says when it cannot go back', async t => {
-  const { apply, upgrade, steerUpgrade, on } = await playedUpgrades(t, ALL_AT_ONCE)
+test('a deployment reports when it cannot roll back', async t => {
+  const { apply, upgrade, controlUpgrade, on } = await playedUpgrades(t, ALL_AT_ONCE)
   await apply(dbOffer({}, { form: {} }) + db('/a'))
   await apply(dbOffer({ release: 3 }))
   await apply(db('/a', { novel: 1 }))
-  await steerUpgrade('abort')
+  await controlUpgrade('abort')
   t.is(upgrade().state, 'stranded')
   t.regex(upgrade().deployments[0]?.reason ?? '', /cannot roll back to version 2: invalid values for offer/)
   t.deepEqual(on(3, ['/a']), ['/a'])
 })
 
-test('a freeze and a pause hold an upgrade, and references stay', async t => {
-  const { apply, pass, on, engine, settle, steerUpgrade, world, upgrade } = await playedUpgrades(
+test('a freeze and a pause block an upgrade, and references are preserved', async t => {
+  const { apply, pass, on, core, settle, controlUpgrade, world, upgrade } = await playedUpgrades(
     t,
     ALL_AT_ONCE,
   )
   const paths = ['/net', '/user']
   await apply(db('/net', { id: 7 }, { upgrade: 'first' }) + db('/user', { net: output('/net#id') }))
-  await engine.submit(FIRST, 'freeze', {})
+  await core.submit(ROOT, 'freeze', {})
   await apply(dbOffer({ release: 2 })).catch(() => undefined)
   await pass(24)
   t.deepEqual(on(2, paths), [])
-  await engine.submit(FIRST, 'thaw', {})
+  await core.submit(ROOT, 'thaw', {})
   await settle()
-  await steerUpgrade('pause')
+  await controlUpgrade('pause')
   await pass(24)
   t.deepEqual([on(2, paths), upgrade().state], [['/net'], 'paused'])
-  await steerUpgrade('resume')
+  await controlUpgrade('resume')
   await pass(1)
   t.deepEqual(world.get('/user'), { net: 7, release: 2 })
 })
 
-test('only the owner steers, approvals stay with the team, and nobody is told of paths that they may not see', async t => {
-  const { apply, member, steerUpgrade, steer, upgradeReads, engine, on } = await playedUpgrades(
+test('only the owner controls an upgrade, teams keep their approvals, and hidden paths stay hidden', async t => {
+  const { apply, member, controlUpgrade, control, upgradeReads, core, on } = await playedUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -239,32 +244,32 @@ test('only the owner steers, approvals stay with the team, and nobody is told of
     await member('eve'),
   ]
   await apply(dbOffer({ release: 2 }, { owner: 'data', for: ['shop'] }))
-  await t.throwsAsync(steerUpgrade('start', lead), { message: /this requires its owner, team data/ })
-  await t.throwsAsync(steerUpgrade('start', stranger), { code: 'KONOR_ENGINE_NOT_FOUND' })
-  await steerUpgrade('start', owner, { policy: 'waves' })
+  await t.throwsAsync(controlUpgrade('start', lead), { message: /this requires its owner, team data/ })
+  await t.throwsAsync(controlUpgrade('start', stranger), { code: 'KONOR_ENGINE_NOT_FOUND' })
+  await controlUpgrade('start', owner, { policy: 'waves' })
   const view = upgradeReads.upgrade('db', { isOwner: true, shows: () => false })
   t.is(view.counts['at-gate'], 1)
   t.notRegex(JSON.stringify(view), /shop/)
   t.is(upgradeReads.upgrade('db', { isOwner: false, shows: () => false }).counts['at-gate'], 0)
-  const { isKept } = readerOf(engine.leader.view, stranger.principal)
+  const { mentionsHidden: isKept } = readerOf(core.leader.view, stranger.principal)
   t.true(['upgrade/db', 'policy-run/offer/db/1', 'turn/shop/a'].every(address => isKept(address)))
-  await t.throwsAsync(steer('promote', '/shop/a', owner), { code: 'KONOR_ENGINE_DENIED' })
-  await steer('promote', '/shop/a', lead)
+  await t.throwsAsync(control('promote', '/shop/a', owner), { code: 'KONOR_ENGINE_DENIED' })
+  await control('promote', '/shop/a', lead)
   t.deepEqual(on(2, ['/shop/a']), ['/shop/a'])
 })
 
-test('a runner gets only so many orders of an upgrade at a time', async t => {
+test('a runner receives a limited number of upgrade operations at a time', async t => {
   const { apply, stall, stack, on } = await playedUpgrades(t, ALL_AT_ONCE)
   const paths = pathsOf(FOLLOWING_MAX + 2)
   await apply(all(paths))
-  const goOns = paths.map(path => stall(path))
+  const resumes = paths.map(path => stall(path))
   await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, lookEvery: 'never' }))
   t.is(paths.filter(path => stack(path)?.order !== null).length, FOLLOWING_MAX)
-  await Promise.all(goOns.map(goOn => goOn()))
+  await Promise.all(resumes.map(resume => resume()))
   t.deepEqual(on(2, paths), paths)
 })
 
-test('what is only committed to Git has not succeeded, and a conflict there is no failure of the version', async t => {
+test('a commit to Git is not a success, and a Git conflict is not a failure of the version', async t => {
   const { apply, pass, upgrade, condition, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
   const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}' } }]
   const delivered = (defaults: object) => dbOffer(defaults, { engines, upgrade: { policy: 'waves' } })
@@ -280,20 +285,20 @@ test('what is only committed to Git has not succeeded, and a conflict there is n
   t.deepEqual(alerts(), ['conflicting-deployment deployment/edited'])
 })
 
-test('a version that failed raises an alert until the next one comes, and one that its owner took back does not', async t => {
-  const { apply, pass, upgrade, steerUpgrade, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
+test('a failed version raises an alert until the next one, but a manual rollback does not', async t => {
+  const { apply, pass, upgrade, controlUpgrade, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a'))
   await apply(dbOffer({ release: 2, fail: 'apply' }))
   t.deepEqual(alerts(), ['undone-upgrade offer/db'])
   await apply(dbOffer({ release: 3 }))
   await pass(1)
   t.deepEqual(alerts(), [])
-  await steerUpgrade('undo')
+  await controlUpgrade('undo')
   t.is(upgrade().state, 'undone')
   t.deepEqual(alerts(), [])
 })
 
-test('the catalog names the version that a new deployment gets, also after the newest went back', async t => {
+test('the catalog shows the version for new deployments, also after the newest was rolled back', async t => {
   const { apply, pass, on, inCatalog } = await playedUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a'))
   await apply(dbOffer({ release: 2, fail: 'apply' }))

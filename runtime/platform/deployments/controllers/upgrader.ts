@@ -1,14 +1,20 @@
-import { isPaused } from '../../../../actors/upgrade/chart.ts'
+import { isPaused } from '../../../../actors/upgrade/statechart.ts'
 import { type Address, hasKind, restOf } from '../../../../actors/vocabulary/address.ts'
 import { stackAddress, turnAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { holdOf } from '../dependencies.ts'
+import { dependencyWaitOf } from '../dependencies.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
 import type { Preparation } from '../../../core/leader/leader.ts'
 import type { UpgradeStep } from '../upgrades/commands.ts'
-import { isLeftFailed, isOpen, type Standing, standingOf, standingsOf } from '../upgrades/upgrade-standing.ts'
+import {
+  isLeftFailed,
+  isOpen,
+  type DeploymentUpgradeStatus,
+  upgradeStatusOf,
+  upgradeStatusesOf,
+} from '../upgrades/upgrade-status.ts'
 import { duePolicyOf, planUpgrade, progressOf } from '../upgrades/upgrade-waves.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -16,28 +22,31 @@ import type { CancelTimer } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
-import { LooksFirst, type LooksFirstOptions } from './looks-first.ts'
-import { stepBack, stepUp, UPGRADER } from './upgrade-orders.ts'
+import { UpgradeDriftGuard, type UpgradeDriftGuardOptions } from './upgrade-drift-guard.ts'
+import { rollbackStep, upgradeStep, UPGRADER } from './upgrade-orders.ts'
 import type { PlatformCommand } from '../../commands.ts'
 
-/** Open orders of one upgrade. Each is a job, and plans that wait at their gates must leave room for other jobs. */
+/**
+ * Maximum number of open operations per upgrade. Each is a job, and plans that wait for approval must not exhaust the
+ * job limit.
+ */
 export const UPGRADE_ORDERS_OPEN_MAX = 1_000
-/** A round walks all deployments of an offer, so it is not made for each change. */
+/** A round scans all deployments of an offer, so changes are batched. */
 const ROUND_EVERY_MS = 1_000
 
-interface UpgraderOptions extends LooksFirstOptions {
+interface UpgraderOptions extends UpgradeDriftGuardOptions {
   readonly random: Random
 }
 
 /**
- * Begins the upgrades that offers ask for, counts how far they are, and places their orders, one record each. All that
- * is due is read from the state, so a new leader goes on where the last one ended.
+ * Starts automatic offer upgrades, tracks their progress and starts their operations, one record each. Due work
+ * derives from the state, so a new leader resumes it.
  */
 export class Upgrader {
   readonly #options: UpgraderOptions
-  /** Offers of which something has changed since the last round. */
+  /** Offers with changes since the last round. */
   readonly #changed = new Set<string>()
-  readonly #looks: LooksFirst
+  readonly #driftGuard: UpgradeDriftGuard
   readonly #unsubscribe: () => void
   #cancelRound: CancelTimer | undefined
   #isBusy = false
@@ -46,7 +55,7 @@ export class Upgrader {
   constructor(options: UpgraderOptions) {
     const { leader } = options
     this.#options = options
-    this.#looks = new LooksFirst(options, offer => this.#note([offer]))
+    this.#driftGuard = new UpgradeDriftGuard(options, offer => this.#note([offer]))
     this.#unsubscribe = leader.onFolded(({ changed }) =>
       this.#note([...changed].flatMap(address => offersMovedBy(leader.view, address))),
     )
@@ -88,15 +97,15 @@ export class Upgrader {
     const { leader } = this.#options
     const record = leader.view.get(upgradeAddress(offer))
     if (record === undefined) return this.#begin(offer)
-    const all = standingsOf(leader.view, offer, contextOf(record).to.version, record)
+    const all = upgradeStatusesOf(leader.view, offer, contextOf(record).to.version, record)
     const back = all.filter(one => dueOf(leader.view, one) === 'back')
-    // What is to go back is ordered before a newer version takes the upgrade's place.
+    // Start due rollbacks before a newer version supersedes the upgrade.
     await (back.length > 0 ? this.#order(record, all, back) : this.#begin(offer))
     if (!isOpen(record) || leader.view.get(record.address) !== record) return
     const { tally, due } = progressOf(leader.view, record, all)
     if (digestOf({ ...tally }) !== digestOf(contextOf(record).tally as never))
       await leader.submit(() => ({ input: stepInput({ offer, tally, asOf: record.changedSeq }) }))
-    // The policy has heard of every failure now, and may have decided against further orders.
+    // The policy has now received every failure, and may have stopped further operations.
     await this.#order(record, all, due)
   }
 
@@ -111,11 +120,11 @@ export class Upgrader {
 
   async #order(
     record: ActorRecord<'upgrade'>,
-    all: readonly Standing[],
-    due: readonly Standing[],
+    all: readonly DeploymentUpgradeStatus[],
+    due: readonly DeploymentUpgradeStatus[],
   ): Promise<void> {
     const { leader, clock, random } = this.#options
-    const free = withinBounds(leader.view, all, due).filter(({ stack }) => this.#looks.allows(stack))
+    const free = withinBounds(leader.view, all, due).filter(({ stack }) => this.#driftGuard.allows(stack))
     const placed = free.map(one => {
       const job = newId(clock, random)
       return leader.submit(preparation => ({ input: stepInput(stepFor(preparation, job, one, record)) }))
@@ -125,14 +134,14 @@ export class Upgrader {
   }
 }
 
-/** The offers whose upgrade may have something to do since an actor changed. */
+/** Returns the offers whose upgrades may have work after a change to this actor. */
 function offersMovedBy(view: StateView, address: Address): readonly string[] {
   if (hasKind(address, 'offer') || hasKind(address, 'upgrade')) return [restOf(address)]
   if (hasKind(address, 'policy')) return offersIn(view)
   if (hasKind(address, 'turn')) return [contextAt(view, address)?.offer ?? []].flat()
   if (!hasKind(address, 'stack')) return []
   const declared = contextAt(view, address)?.declared
-  // Of a deployment that is gone the state does not say any more what it used.
+  // The state no longer records which offer a deleted deployment used.
   if (declared === undefined)
     return view
       .list('upgrade')
@@ -147,7 +156,7 @@ function offersIn(view: StateView): readonly string[] {
   return view.list('offer').map(record => contextOf(record).name)
 }
 
-/** A policy that cannot steer it is no trouble of the leader's: the view of the upgrade says so. */
+/** An unsuitable policy is not an error here. The upgrade's view reports it. */
 function duePlanOf(view: StateView, offer: string) {
   const policy = duePolicyOf(view, offer)
   const by = declaredDocument(view, 'offer', offer)?.head.by ?? UPGRADER.principal
@@ -159,30 +168,36 @@ function duePlanOf(view: StateView, offer: string) {
   }
 }
 
-function dueOf(view: StateView, { stack, due }: Standing): Standing['due'] {
+function dueOf(view: StateView, { stack, due }: DeploymentUpgradeStatus): DeploymentUpgradeStatus['due'] {
   return isLeftFailed(stack, view.get(turnAddress(stack.path))) ? 'back' : due
 }
 
-/** So many for each runner that the orders of people still find room. An order in place of an open one adds none. */
+/**
+ * Limits operations per runner, so that users' operations are not starved. Replacing an open operation does not count.
+ */
 function withinBounds(
   view: StateView,
-  all: readonly Standing[],
-  due: readonly Standing[],
-): readonly Standing[] {
+  all: readonly DeploymentUpgradeStatus[],
+  due: readonly DeploymentUpgradeStatus[],
+): readonly DeploymentUpgradeStatus[] {
   const open = all.filter(({ stack, turn }) => turn !== undefined && stack.order !== null)
   const working = new Map<string | undefined, number>()
-  const add = ({ stack: { runner } }: Standing) =>
+  const add = ({ stack: { runner } }: DeploymentUpgradeStatus) =>
     working.set(runner?.node, (working.get(runner?.node) ?? 0) + 1)
   for (const one of open) {
     const { path, task, order } = one.stack
-    // A task that waits for another deployment takes no room at its runner.
-    if (task !== null && order !== null && (task.isAssigned || holdOf(view, path, order) === undefined))
+    // A task that waits for another deployment uses no runner capacity.
+    if (
+      task !== null &&
+      order !== null &&
+      (task.isAssigned || dependencyWaitOf(view, path, order) === undefined)
+    )
       add(one)
   }
   let room = UPGRADE_ORDERS_OPEN_MAX - open.length
   return due.filter(one => {
     const { order, task, runner } = one.stack
-    // An apply that has not begun must not wait for its turn to be called off.
+    // Canceling an apply that has not started must not wait for capacity.
     if (one.due === 'back' && order !== null) return true
     if ((working.get(runner?.node) ?? 0) >= FOLLOWING_MAX || (order === null && room-- <= 0)) return false
     if (task === null) add(one)
@@ -190,25 +205,25 @@ function withinBounds(
   })
 }
 
-/** Made from the state that it is folded on: it must not take the place of what a person has done meanwhile. */
+/** Builds the step from the state that it will be folded on, so that it cannot overwrite a user's concurrent change. */
 function stepFor(
   preparation: Preparation,
   job: string,
-  seen: Standing,
-  looked: ActorRecord<'upgrade'>,
+  seen: DeploymentUpgradeStatus,
+  seenUpgrade: ActorRecord<'upgrade'>,
 ): UpgradeStep {
   const { view } = preparation
   const { path } = seen.stack
-  const [stack, record] = [view.get(stackAddress(path)), view.get(looked.address)]
+  const [stack, record] = [view.get(stackAddress(path)), view.get(seenUpgrade.address)]
   if (stack === undefined || record === undefined || contextOf(stack).isDeleting) return moved(path)
   const upgrade = contextOf(record)
-  if (upgrade.number !== contextOf(looked).number) return moved(path)
-  const now = standingOf(view, stack, upgrade.to.version, record)
+  if (upgrade.number !== contextOf(seenUpgrade).number) return moved(path)
+  const now = upgradeStatusOf(view, stack, upgrade.to.version, record)
   const [due, turn] = [dueOf(view, now), contextAt(view, turnAddress(path))]
-  if (due === 'back' && turn !== undefined) return stepBack(preparation, job, now.stack, turn, upgrade)
-  const goesOn = (isIn(record, 'rolling') || isIn(record, 'finishing')) && !isPaused(upgrade)
-  return due === 'up' && seen.due === 'up' && goesOn
-    ? stepUp(preparation, job, now.stack, upgrade)
+  if (due === 'back' && turn !== undefined) return rollbackStep(preparation, job, now.stack, turn, upgrade)
+  const isAdvancing = (isIn(record, 'rolling') || isIn(record, 'finishing')) && !isPaused(upgrade)
+  return due === 'up' && seen.due === 'up' && isAdvancing
+    ? upgradeStep(preparation, job, now.stack, upgrade)
     : moved(path)
 }
 

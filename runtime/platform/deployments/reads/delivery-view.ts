@@ -17,11 +17,11 @@ export function deliveryField({
     const isUnwatched = isOnlyCommitted(deliver) && place.commit !== undefined
     return { delivery: { ...place, ...(isUnwatched && { unwatched: UNWATCHED }) } }
   }
-  const { seenAtMs, ...said } = argocd
-  return { delivery: { ...place, argocd: { ...said, seenAt: isoTime(seenAtMs) } } }
+  const { seenAtMs, ...status } = argocd
+  return { delivery: { ...place, argocd: { ...status, seenAt: isoTime(seenAtMs) } } }
 }
 
-/** What Argo CD said last, to stand behind the sentence on an apply that is under way. */
+/** Returns the last Argo CD status, as a suffix for the message of a running apply. */
 export function argoWaitText({ delivery, task }: StackContext): string {
   const message = task?.do === 'apply' && task.isAssigned ? delivery?.argocd?.message : undefined
   return message === undefined ? '' : `. Last Argo CD status: ${message}`

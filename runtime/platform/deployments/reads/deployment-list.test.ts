@@ -1,22 +1,22 @@
 import test from 'ava'
 import type { DeploymentFilter } from '../../../core/contract/deployment-views.ts'
-import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
-import { STACK_PATH, stackStory } from '../../../core/leader/stack-story.test.kit.ts'
+import { TestCore } from '../../../core/leader/core.test.kit.ts'
+import { STACK_PATH, stackScenario } from '../../../core/leader/stack-scenario.test.kit.ts'
 import { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
 import { createDeploymentReads } from './deployment-reads.ts'
 
-test('deployments are narrowed and counted before they are cut into pages, and only those that are shown', async t => {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  const act = await stackStory(engine)
-  for (const deed of ['order 1', 'assign', 'fail'] as const) await act(deed)
+test('deployments are filtered and counted before pagination, and only visible ones count', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const act = await stackScenario(core)
+  for (const operation of ['order 1', 'assign', 'fail'] as const) await act(operation)
   const apply = (kind: string, metadata: object, spec: object) =>
-    engine.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec }))
+    core.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec }))
   await apply('Offer', { name: 'queue' }, { engines: [{ script: '/queue' }] })
   await apply('Deployment', { path: '/shop/a', labels: { tier: 'Gold' } }, { uses: 'queue' })
   await apply('Offer', { name: 'queue' }, { about: 'newer', engines: [{ script: '/queue' }] })
   for (const path of ['/shop/b', '/shopping/c']) await apply('Deployment', { path }, { uses: 'queue' })
-  const { leader } = engine
+  const { leader } = core
   const reads = createDeploymentReads(leader, new DecodedBlobs(digest => leader.getBlob(digest)))
   const found = async (filter: DeploymentFilter): Promise<string> => {
     const paths: string[] = []

@@ -1,25 +1,25 @@
 import { contextOf, type ActorRecord } from '../../../core/kernel/actor-record.ts'
 import {
   DEPLOYMENT_STATES,
-  isAsOrdered,
+  isInDesiredState,
   type DeploymentFilter,
   type DeploymentsView,
   type DeploymentState,
 } from '../../../core/contract/deployment-views.ts'
 import type { PageRequest } from '../../../core/contract/views.ts'
-import { failedLook } from '../looks.ts'
+import { driftCheckFailure } from '../drift-schedule.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
-import { isBehind } from './upgrade-words.ts'
+import { isBehind } from './upgrade-text.ts'
 
-/** What a list has to know of every deployment; only those of one page get a whole view. */
+/** The fields needed to filter and sort a deployment. Only the returned page gets full views. */
 export interface Listed {
   readonly record: ActorRecord<'stack'>
   readonly state: DeploymentState
   readonly isHeld: boolean
 }
 
-/** One page of the deployments that a filter finds among `all`, which are in the order of their paths. */
+/** Returns one page of the deployments that match the filter. `all` must be sorted by path. */
 export function listDeployments(
   view: StateView,
   all: readonly Listed[],
@@ -42,10 +42,10 @@ export function listDeployments(
   return { ...pageOf(source, page), counts, held: counted.filter(({ isHeld }) => isHeld).length }
 }
 
-/** What stands still comes first, then what is under way, then what is ready. */
+/** Stalled deployments rank first, then those in progress, then ready ones. */
 function troubleRankOf({ state, isHeld }: Listed): number {
   if (state === 'changing' || state === 'deleting') return 1
-  return isAsOrdered(state) && !isHeld ? 2 : 0
+  return isInDesiredState(state) && !isHeld ? 2 : 0
 }
 
 function matcherOf(
@@ -65,9 +65,9 @@ function matcherOf(
     if (behind !== undefined && behind !== isOlder) return false
     const marks = [state, isHeld ? 'held' : '', isOlder ? 'behind' : '']
     const labelled = Object.entries(labels).map(pair => pair.join('='))
-    // What a search finds must not tell more of a shared deployment than its view does.
-    const unlooked = failedLook(view, contextOf(record)) ? 'drift-check-failing unlooked' : ''
-    const own = shared === true ? [] : [...(spec.for ?? []), ...labelled, unlooked]
+    // A search must not reveal more of a shared deployment than its view does.
+    const driftCheckTerms = driftCheckFailure(view, contextOf(record)) ? 'drift-check-failing unlooked' : ''
+    const own = shared === true ? [] : [...(spec.for ?? []), ...labelled, driftCheckTerms]
     const text = [path, spec.uses, ...own, ...marks].join(' ').toLowerCase()
     return words.every(word => text.includes(word))
   }

@@ -1,12 +1,12 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
-import { planText } from '../../../../actors/stack/chart.ts'
-import { restingState } from '../../../../actors/stack/instructions.ts'
+import { planText } from '../../../../actors/stack/statechart.ts'
+import { healthyStatus } from '../../../../actors/stack/instructions.ts'
 import type { StackContext } from '../../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../../actors/stack/offer.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, jobAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { changesText, isLoss } from '../../../../actors/vocabulary/engine-plan.ts'
+import { changesText, isDestructive } from '../../../../actors/vocabulary/engine-plan.ts'
 import {
   advisesFlag,
   type DeploymentAction,
@@ -15,16 +15,29 @@ import {
   type DeploymentView,
   type EnginePlanView,
   forgettingText,
-  isAsOrdered,
+  isInDesiredState,
   type OfferView,
 } from '../../../core/contract/deployment-views.ts'
 import type { DeploymentReads } from '../../../core/contract/reads.ts'
 import type { StepView } from '../../../core/contract/views.ts'
-import { type Hold, holdOf, holdText, isDue, isOutdated, neededPaths, usersOf } from '../dependencies.ts'
+import {
+  type DependencyWait,
+  dependencyWaitOf,
+  dependencyWaitText,
+  shouldFollowOutputs,
+  isOutdated,
+  neededPaths,
+  dependentsOf,
+} from '../dependencies.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { failedLook, lookedAtMs, lookEveryMs, nextLookAtMs } from '../looks.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import {
+  driftCheckFailure,
+  lastDriftCheckAtMs,
+  driftCheckIntervalMs,
+  nextDriftCheckAtMs,
+} from '../drift-schedule.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { approvalsAt, approvalsGiven, isUnknown } from '../commands.ts'
 import { fallbackFor } from '../orders.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
@@ -34,45 +47,45 @@ import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
 import { argoWaitText, deliveryField } from './delivery-view.ts'
 import { listDeployments } from './deployment-list.ts'
-import { notFound } from '../../../server/central/reads/look-up.ts'
+import { notFound } from '../../../server/central/reads/lookup.ts'
 import { runnerWait } from './runner-wait.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
-import { behindOf } from './upgrade-words.ts'
+import { behindOf } from './upgrade-text.ts'
 
-const PAST_CONFLICT = 'To continue, revert the change in Git or approve overwriting it after you run'
+const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
 
-export function createDeploymentReads(standing: PositionedState, blobs: DecodedBlobs): DeploymentReads {
+export function createDeploymentReads(positioned: PositionedState, blobs: DecodedBlobs): DeploymentReads {
   const stackAt = (path: string): ActorRecord<'stack'> => {
-    const record = standing.view.get(stackAddress(path))
+    const record = positioned.view.get(stackAddress(path))
     if (record === undefined) throw notFound('deployment', path)
     return record
   }
   const viewOf = async (record: ActorRecord<'stack'>): Promise<DeploymentView> => {
     const { path, outputs } = contextOf(record)
-    const head = contextAt(standing.view, configSetAddress(path))?.head
-    const rest = deploymentView(standing.view, record)
+    const head = contextAt(positioned.view, configSetAddress(path))?.head
+    const rest = deploymentView(positioned.view, record)
     const entries = head === undefined || head.deleted ? {} : ((await blobs.get(head.digest)) as Entries)
     const given = Object.entries(entries).filter(([key]) => outputs.keys.includes(key))
-    const overridden = await overriddenOutputs(standing.view, blobs, contextOf(record))
+    const overridden = await overriddenOutputs(positioned.view, blobs, contextOf(record))
     return { ...rest, outputs: Object.fromEntries(given), ...(overridden.length > 0 && { overridden }) }
   }
   return {
     catalog(page, search = '', keep = () => true) {
       const words = search.toLowerCase().split(/\s+/)
-      const items = catalogOf(standing.view, keep).filter(({ name, about }) =>
+      const items = catalogOf(positioned.view, keep).filter(({ name, about }) =>
         words.every(word => `${name} ${about}`.toLowerCase().includes(word)),
       )
       return pageOf({ items, keyOf: ({ name }) => name, view: one => one }, page)
     },
     offer(name, keep = () => true) {
-      const [found] = catalogOf(standing.view, one => one === name && keep(one))
+      const [found] = catalogOf(positioned.view, one => one === name && keep(one))
       if (found === undefined) throw notFound('offer', name, "list your teams' offers with konor get catalog")
       return found
     },
     deployment: async path => viewOf(stackAt(path)),
     async deployments(page, filter = {}, keep = () => true) {
-      const { view } = standing
+      const { view } = positioned
       const shown = view.list('stack').filter(record => keep(contextOf(record).path))
       const all = shown.map(record => {
         const { state } = conditionOf(view, record)
@@ -88,7 +101,7 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
       return { path, digest: plan.digest, counts, changes, text, ...(notes && { notes }) }
     },
     async jobLog(id) {
-      const record = standing.view.get(jobAddress(id))
+      const record = positioned.view.get(jobAddress(id))
       if (record === undefined) throw notFound('job', id, 'older jobs appear only in the audit log')
       const parts = (contextOf(record).logs ?? []).map(async ({ digest, ...part }) => ({
         ...part,
@@ -99,7 +112,7 @@ export function createDeploymentReads(standing: PositionedState, blobs: DecodedB
   }
 }
 
-/** What a job has ordered, as outcomes and as steps. */
+/** Returns a job's deployment operations as outcomes and steps. */
 export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], logs = [] }: JobContext) {
   return stacks.map((path): { readonly outcome: DeploymentOutcome; readonly step: StepView } => {
     const ended = stackOutcomes.find(one => one.path === path)
@@ -137,53 +150,57 @@ export function conditionOf(
   if (isIn(record, 'paused')) return { state: 'paused', waitsFor: gateText(view, stack), needsPerson: true }
   if (task !== null) {
     const state = order?.to === 'destroy' ? 'deleting' : 'changing'
-    const hold = task.isAssigned || order === null ? undefined : holdOf(view, path, order)
+    const hold = task.isAssigned || order === null ? undefined : dependencyWaitOf(view, path, order)
     if (hold !== undefined)
-      return { state, waitsFor: holdText(hold), needsPerson: isHeldByPerson(view, hold) }
+      return { state, waitsFor: dependencyWaitText(hold), needsPerson: needsManualAction(view, hold) }
     const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
     if (frozen) return { state, waitsFor: `konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
     const { text, needsPerson } = runnerWait(view, stack)
     return { state, waitsFor: text + argoWaitText(stack), needsPerson }
   }
-  if (isDue(view, stack)) {
-    const hold = holdOf(view, path, stack.declared)
-    const waitsFor = `${hold ? holdText(hold) : turnText(view, stack)}: a referenced output changed, so the deployment needs a new plan`
-    return { state: 'changing', waitsFor, needsPerson: hold !== undefined && isHeldByPerson(view, hold) }
+  if (shouldFollowOutputs(view, stack)) {
+    const hold = dependencyWaitOf(view, path, stack.declared)
+    const waitsFor = `${hold ? dependencyWaitText(hold) : turnText(view, stack)}: a referenced output changed, so the deployment needs a new plan`
+    return { state: 'changing', waitsFor, needsPerson: hold !== undefined && needsManualAction(view, hold) }
   }
-  if (trouble === null) return { state: restingState(stack), needsPerson: false }
-  const mends = `To repair the drift${isOutdated(view, stack) ? ' and apply a changed output' : ''}, run`
+  if (trouble === null) return { state: healthyStatus(stack), needsPerson: false }
+  const repairHint = `To repair the drift${isOutdated(view, stack) ? ' and apply a changed output' : ''}, run`
   const again = 'To plan again, run'
-  const next = { drifted: mends, conflict: PAST_CONFLICT, failed: again, stopped: again }[trouble.is]
+  const next = { drifted: repairHint, conflict: CONFLICT_HINT, failed: again, stopped: again }[trouble.is]
   const retry = advisesFlag(trouble.reason) ? '' : `. ${next} konor rollout retry ${path}`
   const waitsFor = `manual action: ${retry === '' ? trouble.reason : trouble.reason.replace(/\.$/, '')}${retry}`
   return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
 }
 
-/** The look is no task, so nothing else would name a runner that is away. */
+/** A drift check is not a task, so no other message would name an unreachable runner. */
 function turnText(view: StateView, { declared, runner }: StackContext): string {
-  const isLookedAt = lookEveryMs(view, declared.spec.uses) !== undefined
-  return `its turn${isLookedAt && runner !== null ? ` and a drift check on ${runner.node}` : ''}`
+  const hasDriftChecks = driftCheckIntervalMs(view, declared.spec.uses) !== undefined
+  return `its turn${hasDriftChecks && runner !== null ? ` and a drift check on ${runner.node}` : ''}`
 }
 
-/** Whether the wait ends, however far along the graph, at a deployment that no runner is about to work on. */
-function isHeldByPerson(view: StateView, first: Hold): boolean {
-  const othersIn = (hold: Hold) => (hold.is === 'used' ? hold.users.map(({ path }) => path) : [hold.path])
+/** Whether the chain of dependencies leads to a deployment that no runner is about to work on. */
+function needsManualAction(view: StateView, first: DependencyWait): boolean {
+  const othersIn = (hold: DependencyWait) =>
+    hold.is === 'used' ? hold.users.map(({ path }) => path) : [hold.path]
   const awaited = new Set(othersIn(first))
   for (const path of awaited) {
     const { task = null, order = null } = contextAt(view, stackAddress(path)) ?? {}
     if (task === null || order === null || task.isLost) return true
-    const hold = task.isAssigned ? undefined : holdOf(view, path, order)
+    const hold = task.isAssigned ? undefined : dependencyWaitOf(view, path, order)
     for (const other of hold ? othersIn(hold) : []) awaited.add(other)
   }
   return false
 }
 
-/** The order that an undo brings back: what runs, where something else is declared; else what ran before. */
+/**
+ * Returns the `order` that an undo restores: the applied one if it differs from the declared one, otherwise the
+ * previous one.
+ */
 export function undoOrderOf({ declared, applied, previous }: StackContext) {
   return applied !== null && applied.digest !== declared.digest ? applied : previous
 }
 
-/** Outputs that a later ConfigSet of a group has too: its programs read that one. */
+/** Returns the outputs that a later ConfigSet of a group overrides. */
 async function overriddenOutputs(
   view: StateView,
   blobs: DecodedBlobs,
@@ -255,21 +272,25 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
     ...deliveryField(stack),
     needs: neededPaths(stack),
-    usedBy: usersOf(view, path).map(user => user.path),
+    usedBy: dependentsOf(view, path).map(user => user.path),
     job: stack.job,
     ...(outputs.job !== null && { rollout: outputs.job }),
     ...(seenAtMs !== null && { seenAt: isoTime(seenAtMs) }),
-    ...looksOf(view, stack),
+    ...driftCheckFields(view, stack),
     by: declared.by,
     updatedAt: isoTime(head?.atMs ?? 0),
   }
 }
 
-function looksOf(
+function driftCheckFields(
   view: StateView,
   stack: StackContext,
 ): Pick<DeploymentView, 'lookedAt' | 'nextLookAt' | 'unlooked'> {
-  const [lastMs, nextMs, failed] = [lookedAtMs(stack), nextLookAtMs(view, stack), failedLook(view, stack)]
+  const [lastMs, nextMs, failed] = [
+    lastDriftCheckAtMs(stack),
+    nextDriftCheckAtMs(view, stack),
+    driftCheckFailure(view, stack),
+  ]
   return {
     ...(lastMs > 0 && { lookedAt: isoTime(lastMs) }),
     ...(nextMs !== undefined && { nextLookAt: isoTime(nextMs) }),
@@ -280,7 +301,9 @@ function looksOf(
 }
 
 export function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
-  return isAsOrdered(state) && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
+  return (
+    isInDesiredState(state) && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
+  )
 }
 
 export function heldText({ path, declared, applied }: StackContext): string {
@@ -322,23 +345,23 @@ function gateText(view: StateView, stack: StackContext): string {
       : `approval ${given + 1} of ${needed}, by a publisher other than the requester`
   if (stack.order?.isForgetting)
     return `${who}: ${forgettingText(path)}. To approve, run konor rollout promote ${path}`
-  const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isLoss), losses)
+  const what = losses === 0 ? planText(plan) : changesText(plan.changes.filter(isDestructive), losses)
   const holds = (plan.notes ?? []).filter(note => note.needsApproval).slice(0, 3)
   const why = holds.map(({ text }) => `. ${text.replace(/\.$/, '')}`).join('')
   const nothing = stack.order?.to === 'push' ? 'replace the engine state' : 'change no resources'
-  return `${who}: the plan would ${what || nothing}${orderChanges(stack)}${reachText(view, stack)}${why}. To approve, run konor rollout promote ${path}`
+  return `${who}: the plan would ${what || nothing}${orderChanges(stack)}${impactText(view, stack)}${why}. To approve, run konor rollout promote ${path}`
 }
 
-/** Where a plan comes from, and whom a loss would concern. */
-function reachText(view: StateView, { path, order, applied, plan }: StackContext): string {
+/** Describes what triggered a plan, and how many deployments a destructive change would affect. */
+function impactText(view: StateView, { path, order, applied, plan }: StackContext): string {
   const isFollowing = order?.digest === applied?.digest && order?.given !== applied?.given
   const users =
-    plan !== null && plan.counts.replace + plan.counts.destroy > 0 ? usersOf(view, path).length : 0
+    plan !== null && plan.counts.replace + plan.counts.destroy > 0 ? dependentsOf(view, path).length : 0
   const used = `. ${users === 1 ? '1 deployment uses' : `${users} deployments use`} its outputs (see konor get dependencies ${path})`
   return `${isFollowing ? '. A referenced output changed' : ''}${users === 0 ? '' : used}`
 }
 
-/** What an order changes that no engine's plan shows. */
+/** Describes the requested settings that an engine plan does not show. */
 function orderChanges({ order, applied }: StackContext): string {
   if (order === null || applied === null || order.to === 'destroy') return ''
   const fields = (['with', 'for', 'share', 'prefix', 'upgrade'] as const).filter(

@@ -8,7 +8,7 @@ import type {
   Touched,
 } from '../../../core/contract/platform-views.ts'
 import type { PlatformReads } from '../../../core/contract/reads.ts'
-import { isUsed, neededPaths, needsOf, stepsOf, usersOf } from '../dependencies.ts'
+import { isUsed, neededPaths, needsOf, dependencyDepthsOf, dependentsOf } from '../dependencies.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { quotaAt, usedOf } from '../quotas.ts'
 import { teamsIn } from '../../../core/governance/likely-mistakes.ts'
@@ -18,34 +18,36 @@ import { rolesOf } from '../../../core/governance/reader.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { conditionOf, heldText, isHeldIn } from './deployment-reads.ts'
-import { notFound } from '../../../server/central/reads/look-up.ts'
+import { notFound } from '../../../server/central/reads/lookup.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
 
-type Sight = NonNullable<Parameters<PlatformReads['dependencies']>[1]>
+type Visibility = NonNullable<Parameters<PlatformReads['dependencies']>[1]>
 
-const SEES_ALL: Sight = { isShown: () => true, isOpen: () => true }
+const ALL_VISIBLE: Visibility = { isShown: () => true, isOpen: () => true }
 
-export function createPlatformReads(standing: PositionedState): PlatformReads {
+export function createPlatformReads(positioned: PositionedState): PlatformReads {
   const quotas: PlatformReads['quotas'] = (page, keep = () => true) => {
-    const { view } = standing
+    const { view } = positioned
     const items = namespacePaths(view).filter(path => quotaAt(view, path) !== undefined && keep(path))
     return pageOf({ items, keyOf: path => path, view: path => quotaView(view, path) }, page)
   }
   return {
-    dependencies: (path, sight = SEES_ALL) =>
-      path === undefined ? wholeGraph(standing.view, sight) : graphAround(standing.view, path, sight),
+    dependencies: (path, visibility = ALL_VISIBLE) =>
+      path === undefined
+        ? wholeGraph(positioned.view, visibility)
+        : graphAround(positioned.view, path, visibility),
     quotas,
     teamQuotas(team, page, keep = () => true) {
-      const { view } = standing
+      const { view } = positioned
       refuseUnknownTeam(view, team)
       const own = rolesOf(view, memberOf(team), false).filter(({ role }) => isAtLeast(role, 'editor'))
       const binds = (at: string): boolean => own.some(({ path }) => `${path}/`.startsWith(`${at}/`))
       return quotas(page, path => keep(path) && binds(path))
     },
     teamRoles: (team, keep = () => true) =>
-      rolesOf(standing.view, memberOf(team), false).filter(({ path }) => keep(path)),
+      rolesOf(positioned.view, memberOf(team), false).filter(({ path }) => keep(path)),
     quota(path) {
-      if (namespacePaths(standing.view).includes(path)) return quotaView(standing.view, path)
+      if (namespacePaths(positioned.view).includes(path)) return quotaView(positioned.view, path)
       throw notFound('namespace', path, 'list the Namespaces that have a quota with konor get quotas')
     },
   }
@@ -65,31 +67,33 @@ function quotaView(view: StateView, path: string): QuotaView {
   return { path, limits: limits.toSorted((one, other) => (one.of < other.of ? -1 : 1)) }
 }
 
-function wholeGraph(view: StateView, sight: Sight): DependenciesView {
+function wholeGraph(view: StateView, visibility: Visibility): DependenciesView {
   const all = view
     .list('stack')
     .map(record => contextOf(record))
-    .filter(({ path }) => sight.isShown(path))
+    .filter(({ path }) => visibility.isShown(path))
   const some = all.filter(stack => needsOf(stack).length > 0 || isUsed(view, stack.path))
   const { nodes, edges } = graphOf(
     view,
     some.map(({ path }) => path),
-    sight,
+    visibility,
   )
   const linked = new Set(edges.flatMap(({ from, to }) => [from, to]))
   const shown = nodes.filter(({ path, needsOthers }) => linked.has(path) || needsOthers)
   return { nodes: shown, edges, unconnected: all.length - shown.length }
 }
 
-/** A deployment, all that it needs, and all that a change of its outputs would reach. */
-function graphAround(view: StateView, path: string, sight: Sight): DependenciesView {
+/** Returns a deployment, its dependencies, and all dependents that a change of its outputs would reach. */
+function graphAround(view: StateView, path: string, visibility: Visibility): DependenciesView {
   if (view.get(stackAddress(path)) === undefined) throw notFound('deployment', path)
-  const below = stepsOf([path], one => shownNeeds(view, one, sight)).steps.keys()
-  const reached = new Set(stepsOf([path], one => usersOf(view, one).map(user => user.path)).steps.keys())
+  const below = dependencyDepthsOf([path], one => shownNeeds(view, one, visibility)).steps.keys()
+  const reached = new Set(
+    dependencyDepthsOf([path], one => dependentsOf(view, one).map(user => user.path)).steps.keys(),
+  )
   const { nodes, edges } = graphOf(
     view,
-    [...below, ...reached].filter(one => sight.isShown(one)),
-    sight,
+    [...below, ...reached].filter(one => visibility.isShown(one)),
+    visibility,
   )
   const shown = nodes.filter(node => reached.has(node.path))
   const touches: Touched = {
@@ -100,10 +104,10 @@ function graphAround(view: StateView, path: string, sight: Sight): DependenciesV
   return { nodes, edges, unconnected: 0, touches }
 }
 
-function graphOf(view: StateView, paths: readonly string[], sight: Sight) {
+function graphOf(view: StateView, paths: readonly string[], visibility: Visibility) {
   const among = new Set(paths)
-  const needed = (path: string) => shownNeeds(view, path, sight).filter(one => among.has(one))
-  const inOrder = [...stepsOf(among, needed).steps].sort(
+  const needed = (path: string) => shownNeeds(view, path, visibility).filter(one => among.has(one))
+  const inOrder = [...dependencyDepthsOf(among, needed).steps].sort(
     ([one, step], [other, otherStep]) => step - otherStep || (one < other ? -1 : 1),
   )
   const edges: DependencyEdge[] = []
@@ -114,7 +118,7 @@ function graphOf(view: StateView, paths: readonly string[], sight: Sight) {
     const { uses, for: groups = [] } = stack.declared.spec
     for (const to of needed(path)) edges.push({ from: path, to, outputs: outputsOf(stack, to) })
     const { state } = conditionOf(view, record)
-    const isOpen = sight.isOpen(path)
+    const isOpen = visibility.isOpen(path)
     const node: DependencyNode = {
       path,
       uses,
@@ -122,17 +126,17 @@ function graphOf(view: StateView, paths: readonly string[], sight: Sight) {
       step,
       for: isOpen ? groups : [],
       ...(isHeldIn(view, state, stack) && { held: heldText(stack) }),
-      ...(isOpen && neededPaths(stack).some(one => !sight.isShown(one)) && { needsOthers: true }),
+      ...(isOpen && neededPaths(stack).some(one => !visibility.isShown(one)) && { needsOthers: true }),
     }
     return [node]
   })
   return { nodes, edges }
 }
 
-/** What a deployment refers to is a part of its order. */
-function shownNeeds(view: StateView, path: string, sight: Sight): readonly string[] {
-  const stack = sight.isOpen(path) ? contextAt(view, stackAddress(path)) : undefined
-  return stack === undefined ? [] : neededPaths(stack).filter(one => sight.isShown(one))
+/** A deployment's references are part of its `order`, so they need the same access. */
+function shownNeeds(view: StateView, path: string, visibility: Visibility): readonly string[] {
+  const stack = visibility.isOpen(path) ? contextAt(view, stackAddress(path)) : undefined
+  return stack === undefined ? [] : neededPaths(stack).filter(one => visibility.isShown(one))
 }
 
 function outputsOf(stack: StackContext, path: string): readonly string[] {

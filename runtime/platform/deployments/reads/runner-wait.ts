@@ -3,7 +3,7 @@ import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { mayRun, runnerAccess } from '../runner-access.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { livenessOf } from '../../../server/central/reads/look-up.ts'
+import { livenessOf } from '../../../server/central/reads/lookup.ts'
 import type { RunnerFeature } from '../../../network/links/runner-protocol.ts'
 import { featuresFor } from '../order-flags.ts'
 

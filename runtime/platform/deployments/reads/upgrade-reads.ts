@@ -1,48 +1,48 @@
-import { policyRunOf } from '../../../../actors/upgrade/chart.ts'
+import { policyRunOf } from '../../../../actors/upgrade/statechart.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
 import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Reach } from '../../../../actors/vocabulary/cohort.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { UpgradeReads } from '../../../core/contract/reads.ts'
 import {
-  UPGRADE_STANDINGS,
-  type UpgradeStanding,
+  UPGRADE_STATUSES,
+  type UpgradeStatus,
   type UpgradeState,
   type UpgradeView,
 } from '../../../core/contract/upgrade-views.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { freezeOf } from '../../../core/leader/lookups.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { upgradeActionsOf } from '../upgrades/commands.ts'
 import { upgradePolicy } from '../upgrades/upgrade-policy.ts'
-import { type Standing, standingsOf } from '../upgrades/upgrade-standing.ts'
-import { duePolicyOf, hasFailed, isVolunteers, usualPolicyOf } from '../upgrades/upgrade-waves.ts'
+import { type DeploymentUpgradeStatus, upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
+import { duePolicyOf, hasFailed, isVolunteers, defaultPolicyOf } from '../upgrades/upgrade-waves.ts'
 import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { notFound } from '../../../server/central/reads/look-up.ts'
+import { notFound } from '../../../server/central/reads/lookup.ts'
 import { reachText, type TimeReference } from '../../../server/central/reads/rollout-view.ts'
 import {
-  isWayBackHeld,
-  presentUpgrade,
-  type StandingCounts,
-  standingText,
+  isRollbackHeld,
+  currentUpgrade,
+  type StatusCounts,
+  upgradeStatusText,
   upgradeText,
-} from './upgrade-words.ts'
+} from './upgrade-text.ts'
 
-/** The list of deployments has them all. */
+/** Maximum deployments listed per upgrade. The deployment list has all of them. */
 export const UPGRADE_LISTED_MAX = 50
 
-export function createUpgradeReads(standing: PositionedState, now: () => TimeReference): UpgradeReads {
+export function createUpgradeReads(positioned: PositionedState, now: () => TimeReference): UpgradeReads {
   return {
     upgrade(offer, { isOwner, shows } = { isOwner: true, shows: () => true }) {
-      const { view } = standing
+      const { view } = positioned
       const latest = declaredDocument(view, 'offer', offer)?.head.version
       if (latest === undefined)
         throw notFound('offer', offer, "list your teams' offers with konor get catalog")
-      const record = presentUpgrade(view, offer, latest)
+      const record = currentUpgrade(view, offer, latest)
       const version = record === undefined ? latest : contextOf(record).to.version
-      const all = standingsOf(view, offer, version, record)
+      const all = upgradeStatusesOf(view, offer, version, record)
       const shown = all.filter(({ stack }) => shows(stack.path))
       const counted = isOwner ? all : shown
       const counts = countsOf(counted)
@@ -53,10 +53,10 @@ export function createUpgradeReads(standing: PositionedState, now: () => TimeRef
         return record !== undefined && (action !== 'retry' || isAnyFree || !isThrough)
       })
       const common = { offer, version, latest, counts, deployments: listed(shown, record), actions }
-      if (record === undefined) return { ...common, ...notBegun(view, offer, isAnyFree) }
+      if (record === undefined) return { ...common, ...notStarted(view, offer, isAnyFree) }
       const upgrade = contextOf(record)
-      const back = all.filter(({ is }) => is === 'going-back')
-      const isBackAtGate = back.length > 0 && back.every(isWayBackHeld)
+      const rollingBack = all.filter(({ is }) => is === 'going-back')
+      const isRollbackAtGate = rollingBack.length > 0 && rollingBack.every(isRollbackHeld)
       return {
         ...common,
         state: upgrade.hold === null ? (valueOf(record) as UpgradeState) : 'paused',
@@ -64,7 +64,7 @@ export function createUpgradeReads(standing: PositionedState, now: () => TimeRef
         policy: upgrade.policy.name,
         wave: upgrade.wave?.wave ?? 0,
         waves: wavesOf(upgrade, counted, isOwner),
-        ...upgradeText(view, record, isOwner ? counts : countsOf(all), isBackAtGate),
+        ...upgradeText(view, record, isOwner ? counts : countsOf(all), isRollbackAtGate),
         ...untilOf(view, record, now()),
         by: upgrade.by,
         startedAt: isoTime(upgrade.startedAtMs),
@@ -73,16 +73,16 @@ export function createUpgradeReads(standing: PositionedState, now: () => TimeRef
   }
 }
 
-function countsOf(some: readonly Standing[]): StandingCounts {
-  const counts = Object.fromEntries(UPGRADE_STANDINGS.map(is => [is, 0])) as Record<UpgradeStanding, number>
+function countsOf(some: readonly DeploymentUpgradeStatus[]): StatusCounts {
+  const counts = Object.fromEntries(UPGRADE_STATUSES.map(is => [is, 0])) as Record<UpgradeStatus, number>
   for (const { is } of some) counts[is]++
   return counts
 }
 
-function notBegun(view: StateView, offer: string, isAnyFree: boolean) {
-  const [policy, due] = [usualPolicyOf(view, offer), duePolicyOf(view, offer)]
+function notStarted(view: StateView, offer: string, isAnyFree: boolean) {
+  const [policy, due] = [defaultPolicyOf(view, offer), duePolicyOf(view, offer)]
   const number = contextAt(view, upgradeAddress(offer))?.number ?? 0
-  const said = (state: UpgradeState, reason: string, needsPerson = false) =>
+  const result = (state: UpgradeState, reason: string, needsPerson = false) =>
     ({
       state,
       reason,
@@ -92,20 +92,26 @@ function notBegun(view: StateView, offer: string, isAnyFree: boolean) {
       wave: 0,
       waves: [],
     }) as const
-  if (!isAnyFree) return said('none', 'no deployment is both outdated and eligible for an upgrade')
+  if (!isAnyFree) return result('none', 'no deployment is both outdated and eligible for an upgrade')
   if (due === undefined)
-    return said('none', `deployments stay on their versions until you run konor rollout start offer/${offer}`)
+    return result(
+      'none',
+      `deployments stay on their versions until you run konor rollout start offer/${offer}`,
+    )
   try {
     upgradePolicy(view, due)
-    return said('pending', 'the upgrade is about to start')
+    return result('pending', 'the upgrade is about to start')
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_ENGINE_INVALID')) throw thrown
-    return said('pending', thrown.message, true)
+    return result('pending', thrown.message, true)
   }
 }
 
-function listed(shown: readonly Standing[], upgrade?: ActorRecord<'upgrade'>): UpgradeView['deployments'] {
-  const rankOf = ({ is }: Standing): number => UPGRADE_STANDINGS.indexOf(is)
+function listed(
+  shown: readonly DeploymentUpgradeStatus[],
+  upgrade?: ActorRecord<'upgrade'>,
+): UpgradeView['deployments'] {
+  const rankOf = ({ is }: DeploymentUpgradeStatus): number => UPGRADE_STATUSES.indexOf(is)
   return shown
     .filter(({ is }) => is !== 'current' && is !== 'upgraded')
     .sort((one, other) => rankOf(one) - rankOf(other) || Number(hasFailed(other)) - Number(hasFailed(one)))
@@ -113,12 +119,16 @@ function listed(shown: readonly Standing[], upgrade?: ActorRecord<'upgrade'>): U
     .map(one => ({
       path: one.stack.path,
       is: one.is,
-      reason: standingText(one, upgrade),
+      reason: upgradeStatusText(one, upgrade),
       ...(one.turn && { wave: contextOf(one.turn).wave }),
     }))
 }
 
-function wavesOf({ waves, number }: UpgradeContext, counted: readonly Standing[], isOwner: boolean) {
+function wavesOf(
+  { waves, number }: UpgradeContext,
+  counted: readonly DeploymentUpgradeStatus[],
+  isOwner: boolean,
+) {
   return waves.map(({ to, adds }, index) => {
     const own = counted.filter(({ turn: record }) => {
       const turn = record && contextOf(record)

@@ -1,40 +1,40 @@
-import type { TurnContext } from '../../../../actors/turn/chart.ts'
-import { isUnproven, policyRunOf, TIMED_OUT } from '../../../../actors/upgrade/chart.ts'
+import type { TurnContext } from '../../../../actors/turn/statechart.ts'
+import { isUnproven, policyRunOf, TIMED_OUT } from '../../../../actors/upgrade/statechart.ts'
 import type { Tally, UpgradePlan } from '../../../../actors/upgrade/context.ts'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { turnAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Instruction, spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { UPGRADE_ACTIONS, type UpgradeAction } from '../../../core/contract/upgrade-views.ts'
 import { type ActorRecord, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
-import type { Audit, Route } from '../../../core/kernel/input.ts'
+import type { Audit, CommandHandler } from '../../../core/kernel/input.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { activeStates } from '../../../core/leader/awaits-person.ts'
-import { remember, settledBefore } from '../../../core/leader/commands/idempotency.ts'
+import { activeStates } from '../../../core/leader/awaits-user.ts'
+import { storeReceipt, replayedResult } from '../../../core/leader/commands/idempotency.ts'
 import { refuse } from '../../../core/leader/commands/refusals.ts'
 import { type StoredText, storedText } from '../../../../actors/vocabulary/stored-text.ts'
 
-export interface SteerUpgradeBody {
+export interface ControlUpgradeBody {
   readonly offer: string
   readonly action: UpgradeAction
-  /** Of `start` and `retry`; left out where no deployment could be moved. */
+  /** For `start` and `retry`. Omitted if no deployment can be upgraded. */
   readonly plan?: UpgradePlan
-  /** The upgrade and the wave that somebody looked at. */
+  /** The upgrade and wave that the caller reviewed. */
   readonly number?: number
   readonly wave?: number
 }
 
-/** One step of an upgrade, as the leader has worked it out from the state just before it. */
+/** One step of an upgrade, which the leader derives from the immediately preceding state. */
 export type UpgradeStep =
   | { readonly offer: string; readonly tally: Tally; readonly asOf: number }
-  /** `declare` is a `DeclareBody` with the order; it is left out where that order was refused. */
+  /** `declare` is a `DeclareBody` with the operation. It is omitted if the operation was rejected. */
   | { readonly turn: Omit<TurnContext, 'failure'>; readonly declare?: CborValue }
   | { readonly path: string; readonly job: string; readonly declare: CborValue }
   | { readonly path: string; readonly stranded: string }
 
-/** The owner of an offer steers its upgrade. No action here lets a plan through the gate of a deployment. */
-export const steerUpgradeRoute: Route = (view, input, _, position) => {
-  const { offer, action, plan, number, wave } = input.body as unknown as SteerUpgradeBody
+/** Lets an offer's owner control its upgrade. No action here passes a deployment's approval gate. */
+export const controlUpgradeCommand: CommandHandler = (view, input, _, position) => {
+  const { offer, action, plan, number, wave } = input.body as unknown as ControlUpgradeBody
   const record = view.get(upgradeAddress(offer))
   const upgrade = record && contextOf(record)
   const now = { number: upgrade?.number ?? 0, wave: upgrade?.wave?.wave ?? 0 }
@@ -45,7 +45,7 @@ export const steerUpgradeRoute: Route = (view, input, _, position) => {
       ? { version: plan.to.version, policy: plan.policy.name }
       : { version: upgrade?.to.version ?? 0, ...now },
   }
-  const settled = settledBefore(view, input, position)
+  const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
   if ((number ?? now.number) !== now.number || (wave ?? now.wave) !== now.wave) {
     const message = `upgrade ${now.number} of ${offer} is now at wave ${now.wave}: review it and try again`
@@ -65,16 +65,16 @@ export const steerUpgradeRoute: Route = (view, input, _, position) => {
   }
   const instruction =
     record === undefined || action === 'start' || action === 'retry'
-      ? plan && begin(view, plan)
+      ? plan && startUpgrade(view, plan)
       : control(view, record, action, input.by, storedText({ fold: position.foldVersion }))
   if (instruction === undefined) {
     const message = `no deployment of ${offer} can be upgraded: konor get deployments --uses ${offer} --behind shows why`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { offer }, audit)
   }
-  return { audit, reply: {}, instructions: [instruction, ...remember(view, input, position, {})] }
+  return { audit, reply: {}, instructions: [instruction, ...storeReceipt(view, input, position, {})] }
 }
 
-/** What the state of an offer's upgrade allows; whether the caller may is another matter. */
+/** Returns the actions that the upgrade's state allows. Does not check the caller's permissions. */
 export function upgradeActionsOf(view: StateView, offer: string): readonly UpgradeAction[] {
   const record = view.get(upgradeAddress(offer))
   if (record === undefined) return ['start']
@@ -86,10 +86,10 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
   const possible: Readonly<Record<UpgradeAction, boolean>> = {
     start: !isForward || !isNewest,
     retry: !isForward && isNewest,
-    pause: takes(view, record, 'PAUSE') || hold === TIMED_OUT,
-    resume: takes(view, record, 'RESUME'),
+    pause: acceptsEvent(view, record, 'PAUSE') || hold === TIMED_OUT,
+    resume: acceptsEvent(view, record, 'RESUME'),
     promote:
-      takes(view, record, 'PROMOTE') ||
+      acceptsEvent(view, record, 'PROMOTE') ||
       (isIn(record, 'rolling') && (hold === TIMED_OUT || (hold === null && isHeld))),
     abort: isForward,
     undo: !isIn(record, 'returning'),
@@ -97,17 +97,17 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
   return UPGRADE_ACTIONS.filter(action => possible[action])
 }
 
-/** An order and its turn are one record. Numbers that were counted before the upgrade's last change are dropped. */
-export function upgradeStepRoute(applyDeclare: Route): Route {
+/** Records an operation and its `turn` atomically. Drops a tally that predates the upgrade's last change. */
+export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler {
   return (view, input, at, position) => {
     const step = input.body as unknown as UpgradeStep
     if ('tally' in step) {
       const address = upgradeAddress(step.offer)
       const isFresh = view.get(address)?.changedSeq === step.asOf
-      return { instructions: isFresh ? [tell(address, { type: 'COUNTED', tally: { ...step.tally } })] : [] }
+      return { instructions: isFresh ? [send(address, { type: 'COUNTED', tally: { ...step.tally } })] : [] }
     }
     if ('stranded' in step)
-      return { instructions: [tell(turnAddress(step.path), { type: 'STRAND', reason: step.stranded })] }
+      return { instructions: [send(turnAddress(step.path), { type: 'STRAND', reason: step.stranded })] }
     const ordered =
       step.declare === undefined
         ? { instructions: [] }
@@ -119,16 +119,16 @@ export function upgradeStepRoute(applyDeclare: Route): Route {
             { do: 'stop', address: turnAddress(step.turn.path) },
             spawn(turnAddress(step.turn.path), step.turn as unknown as CborValue),
           ]
-        : [tell(turnAddress(step.path), { type: 'GO_BACK', job: step.job })]
+        : [send(turnAddress(step.path), { type: 'GO_BACK', job: step.job })]
     return { ...ordered, instructions: [...noted, ...ordered.instructions] }
   }
 }
 
-function begin(view: StateView, plan: UpgradePlan): Instruction {
+function startUpgrade(view: StateView, plan: UpgradePlan): Instruction {
   const [address, given] = [upgradeAddress(plan.offer), plan as unknown as CborValue]
   return view.get(address) === undefined
     ? spawn(address, given)
-    : tell(address, { type: 'BEGIN', plan: given })
+    : send(address, { type: 'BEGIN', plan: given })
 }
 
 function control(
@@ -139,18 +139,18 @@ function control(
   text: StoredText,
 ): Instruction {
   if (action === 'abort')
-    return tell(record.address, { type: 'UNDO', reason: text.upgradeAborted(by), by, isWhole: false })
+    return send(record.address, { type: 'UNDO', reason: text.upgradeAborted(by), by, isWhole: false })
   if (action === 'undo')
-    return tell(record.address, { type: 'UNDO', reason: text.upgradeUndone(by), by, isWhole: true })
-  if (action === 'promote' && !takes(view, record, 'PROMOTE'))
-    return tell(record.address, { type: 'PASS_OVER' })
-  // Its policy is paused already, and would go on by itself.
-  if (action === 'pause' && !takes(view, record, 'PAUSE'))
-    return tell(record.address, { type: 'HOLD', reason: `paused by ${by}` })
-  return tell(policyRunOf(contextOf(record)), { type: action.toUpperCase() })
+    return send(record.address, { type: 'UNDO', reason: text.upgradeUndone(by), by, isWhole: true })
+  if (action === 'promote' && !acceptsEvent(view, record, 'PROMOTE'))
+    return send(record.address, { type: 'PASS_OVER' })
+  // The policy is already paused, but would resume automatically.
+  if (action === 'pause' && !acceptsEvent(view, record, 'PAUSE'))
+    return send(record.address, { type: 'HOLD', reason: `paused by ${by}` })
+  return send(policyRunOf(contextOf(record)), { type: action.toUpperCase() })
 }
 
-function takes(view: StateView, record: ActorRecord<'upgrade'>, event: string): boolean {
+function acceptsEvent(view: StateView, record: ActorRecord<'upgrade'>, event: string): boolean {
   const run = isIn(record, 'rolling') ? view.get(policyRunOf(contextOf(record))) : undefined
   return run !== undefined && activeStates(run).some(({ on = {} }) => Object.hasOwn(on, event))
 }

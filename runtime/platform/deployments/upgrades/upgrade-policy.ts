@@ -3,36 +3,39 @@ import type { UpgradePlan } from '../../../../actors/upgrade/context.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { gradual } from '../../../../policies/gradual.ts'
 import type { DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
-import { chartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'
+import { statechartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type ManifestDocument, plainOf } from '../../../core/manifest/manifest-document.ts'
 import { policyNamed } from '../../../core/leader/compile-job.ts'
 
-/** A policy as it steers an upgrade. Throws for one that cannot. `soon` is declared in the same record. */
+/**
+ * Resolves a policy for an offer upgrade, or throws if it is unsuitable. `pendingPolicies` are declared in the same
+ * record.
+ */
 export function upgradePolicy(
   view: StateView,
   name: string,
-  soon: readonly DeclaredPolicy[] = [],
+  pendingPolicies: readonly DeclaredPolicy[] = [],
 ): UpgradePlan['policy'] {
   const refusal = (why: string) =>
     new KonorError('KONOR_ENGINE_INVALID', `policy ${name} cannot be used for an offer upgrade: ${why}`, {
       details: { policy: name },
       help: 'Choose a Policy that uses gradual and has no checks.',
     })
-  const policy = policyNamed(view, name, soon)
+  const policy = policyNamed(view, name, pendingPolicies)
   if (policy === undefined) throw refusal('it does not exist')
-  if (policy.chart !== chartNameOf(gradual)) throw refusal('it does not use gradual')
+  if (policy.chart !== statechartNameOf(gradual)) throw refusal('it does not use gradual')
   if ([policy.options['checks'] ?? []].flat().length > 0)
     throw refusal('its checks measure nodes, and deployments have no nodes')
-  // A database is not taken back because an approval is slow.
+  // A slow approval must not roll back a database.
   return { name, chart: policy.chart, options: { ...policy.options, onTimeout: 'pause' } }
 }
 
-/** Throws for the first Offer among `documents` whose `upgrade` names such a policy. */
-export function refuseUnfitPolicies(view: StateView, documents: readonly ManifestDocument[]): void {
-  const soon = documents.filter(document => document.kind === 'Policy')
+/** Throws for the first Offer in `documents` whose `upgrade` names an unsuitable policy. */
+export function refuseUnsuitablePolicies(view: StateView, documents: readonly ManifestDocument[]): void {
+  const pendingPolicies = documents.filter(document => document.kind === 'Policy')
   for (const { spec } of plainOf(documents, 'offer')) {
     const { upgrade } = spec as unknown as OfferSpec
-    if (upgrade !== undefined) upgradePolicy(view, upgrade.policy, soon)
+    if (upgrade !== undefined) upgradePolicy(view, upgrade.policy, pendingPolicies)
   }
 }

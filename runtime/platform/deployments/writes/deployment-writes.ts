@@ -12,12 +12,12 @@ import { refuseUsedDeployment } from '../references.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { isUnknown } from '../commands.ts'
 import { refuseDenied } from '../../rules/rules.ts'
-import { hiddenAt, kept } from '../../../core/governance/reader.ts'
+import { hiddenAt, viewDenied } from '../../../core/governance/reader.ts'
 import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type PlainDocument } from '../../../core/manifest/manifest-document.ts'
 import { undoOrderOf } from '../reads/deployment-reads.ts'
-import { notFound } from '../../../server/central/reads/look-up.ts'
+import { notFound } from '../../../server/central/reads/lookup.ts'
 import { validateOrders } from './validate-orders.ts'
 import {
   jobRequest,
@@ -33,14 +33,14 @@ export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites,
   return {
     validateOrders: (sources, caller, team) => validateOrders(context, sources, caller, team),
     async forgetDeployment(path, ifVersion, caller) {
-      const asked = jobRequest(context, caller, 'deployment.forget')
-      const job = await submitJob(context, asked, preparation =>
-        prepareDestroy(preparation, asked, path, ifVersion, true),
+      const submission = jobRequest(context, caller, 'deployment.forget')
+      const job = await submitJob(context, submission, preparation =>
+        prepareDestroy(preparation, submission, path, ifVersion, true),
       )
       return { ...job, warnings: [forgettingText(path)] }
     },
-    async steerDeployment(path, action, caller, seen) {
-      const steer = async (what: string) => {
+    async controlDeployment(path, action, caller, seen) {
+      const control = async (what: string) => {
         const body = {
           path,
           action: what,
@@ -50,22 +50,22 @@ export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites,
         const answer = await submitPlain<PlatformCommand>(context, caller, 'steer-stack', body)
         return reads.job((answer.body as { readonly job: string }).job)
       }
-      if (action === 'promote' || action === 'abort') return steer(action)
+      if (action === 'promote' || action === 'abort') return control(action)
       const record = leader.view.get(stackAddress(path))
       if (action === 'retry' && record !== undefined && isUnknown(record)) {
-        // To go on past what nobody knows is a publisher's word, whatever it is called.
-        if (contextOf(record).order !== null) return steer('promote')
+        // Continuing from an unknown state needs a publisher's approval, even if the caller requests a retry.
+        if (contextOf(record).order !== null) return control('promote')
         await submitPlain<PlatformCommand>(context, caller, 'steer-stack', { path, action: 'promote' })
       }
-      const asked = jobRequest(context, caller, `deployment.${action}`)
-      return submitJob(context, asked, preparation =>
-        (action === 'retry' ? prepareRepair : prepareUndo)(preparation, asked, path),
+      const submission = jobRequest(context, caller, `deployment.${action}`)
+      return submitJob(context, submission, preparation =>
+        (action === 'retry' ? prepareRepair : prepareUndo)(preparation, submission, path),
       )
     },
   }
 }
 
-/** The path of a job that ordered a deployment. Refused where a retry there would be of another order. */
+/** Returns the path of a deployment job. Throws if a retry at that path would run a different operation. */
 export function deploymentToRetry(view: StateView, id: string): string | undefined {
   const record = view.get(jobAddress(id))
   const [path, more] = (record && contextOf(record).stacks) ?? []
@@ -76,7 +76,7 @@ export function deploymentToRetry(view: StateView, id: string): string | undefin
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { job: id } })
 }
 
-/** The document stays until the engine says that the thing is gone. */
+/** The document remains until the engine reports that the resources are destroyed. */
 export function prepareDestroy(
   { view }: Preparation,
   request: JobRequest,
@@ -100,12 +100,12 @@ export function prepareDestroy(
     ...made,
     by: request.caller.principal,
     to: 'destroy',
-    // With a digest of its own it takes the place of a destroy that waits, and does not join it.
+    // A distinct digest makes this replace a pending destroy instead of joining it.
     ...(isForgetting && { isForgetting, digest: digestOf(['forget', declared.digest]) }),
   })
 }
 
-/** Its author stays who declared it: a retry by somebody else does not let them approve their own change. */
+/** Retains the original author, so that another user's retry does not let the author approve their own change. */
 export function prepareRepair(preparation: Preparation, request: JobRequest, path: string): Prepared {
   const stack = stackNamed(preparation.view, request, path)
   const { declared, isDeleting, order } = stack
@@ -118,15 +118,15 @@ export function prepareRepair(preparation: Preparation, request: JobRequest, pat
   return prepareOrder(request, path, { ...declaredAgain(stack), to: 'repair' })
 }
 
-/** What is declared, for another order of it. Once an upgrade has been applied, that order is its team's again. */
+/** Returns the declared `order` for reuse. After an upgrade is applied, the `order` is attributed to its team again. */
 export function declaredAgain({ declared, applied }: StackContext): Order {
   const { askedBy: _, ...own } = withoutOrderOptions(declared)
-  // The state of a first order is installed already, and may have advanced since.
+  // The first operation's engine state is already installed and may have advanced since.
   const { state: _state, ...unfinished } = declared
   return declared.digest === applied?.digest ? own : unfinished
 }
 
-/** Declares anew what was ordered before. Its plan goes through the gate like any other. */
+/** Declares the previous configuration again. Its plan passes the approval gate like any other. */
 function prepareUndo(preparation: Preparation, request: JobRequest, path: string): Prepared {
   const stack = stackNamed(preparation.view, request, path)
   const order = undoOrderOf(stack)
@@ -167,7 +167,7 @@ export function stackNamed(
   { caller }: Pick<JobRequest, 'caller'>,
   path: string,
 ): StackContext {
-  if (hiddenAt(view, caller.principal, path)) throw kept(path)
+  if (hiddenAt(view, caller.principal, path)) throw viewDenied(path)
   const record = view.get(stackAddress(path))
   if (record === undefined) throw notFound('deployment', path)
   return contextOf(record)

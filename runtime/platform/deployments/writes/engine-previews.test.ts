@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { FIRST } from '../../../core/leader/engine.test.kit.ts'
+import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { encodeRunnerMessage } from '../../../network/links/runner-protocol.ts'
-import { manifest, output, playedPlatform, thing } from '../controllers/played-platform.test.kit.ts'
+import { manifest, output, playedPlatform, deploymentAt } from '../controllers/played-platform.test.kit.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 
@@ -12,20 +12,20 @@ const offer = (script: string) =>
     { name: 'thing' },
     { owner: 'editors', form: { additionalProperties: true }, engines: [{ script, runners: 'runners' }] },
   )
-const USER = thing('/bank/user', { note: output('/bank/db#password') })
+const USER = deploymentAt('/bank/user', { note: output('/bank/db#password') })
 
 async function start(t: ExecutionContext, hasNamespace = true) {
   const platform = await playedPlatform(t)
-  const { engine, apply, member, tasks } = platform
-  const writes = writesOf(engine, platform.dispatcher())
-  await writes.apply([{ file: 'offer.yaml', text: offer('/thing') }], {}, FIRST)
-  await apply(thing('/bank/db', { password: 'only-for-programs' }))
+  const { core, apply, member, tasks } = platform
+  const writes = writesOf(core, platform.dispatcher())
+  await writes.apply([{ file: 'offer.yaml', text: offer('/thing') }], {}, ROOT)
+  await apply(deploymentAt('/bank/db', { password: 'only-for-programs' }))
   const roles = { editor: ['editors'], publisher: ['publishers'] }
   if (hasNamespace) await apply(manifest('Namespace', { path: '/bank' }, { approvals: 0, roles }))
   const editor = await member('ed', 'editors')
   return {
     ...platform,
-    /** The reason why no engine ran, or the tasks that the runner got. */
+    /** Returns the reason why no engine ran, or the tasks that the runner received. */
     async preview(text: string, by: Caller = editor) {
       const before = tasks.length
       const { diff } = await writes.preview([{ file: 'a.yaml', text }], by)
@@ -33,19 +33,19 @@ async function start(t: ExecutionContext, hasNamespace = true) {
       return { unplanned: plan && 'unplanned' in plan ? plan.unplanned : '', sent: tasks.slice(before) }
     },
     audit: async () =>
-      (await createReads(readsOf(engine)).audit({ limit: 10 }, { action: 'deployment.preview' })).items,
+      (await createReads(readsOf(core)).audit({ limit: 10 }, { action: 'deployment.preview' })).items,
   }
 }
 
 test('a preview that runs an engine is audited with its caller, offer and runner', async t => {
   const { preview, audit } = await start(t)
-  await preview(thing('/bank/new'))
-  await preview(offer('/other') + thing('/bank/new'))
+  await preview(deploymentAt('/bank/new'))
+  await preview(offer('/other') + deploymentAt('/bank/new'))
   const entry = (declared: boolean) => ({ actor: 'key/ed', detail: { offer: 'thing', declared, node: 'r1' } })
   t.like(await audit(), [entry(false), entry(true)])
 })
 
-test('a preview gives a sealed input to a declared version of an offer only', async t => {
+test('a preview passes a sealed input only to a declared version of an offer', async t => {
   const { preview } = await start(t)
   t.like((await preview(offer('/thing') + USER)).sent, [{ values: { note: 'only-for-programs' } }])
   const { unplanned, sent } = await preview(offer('/other') + USER)
@@ -53,10 +53,10 @@ test('a preview gives a sealed input to a declared version of an offer only', as
   t.deepEqual(sent, [])
 })
 
-test('a preview gives engine state to undeclared code only for a caller who may reveal secrets', async t => {
+test('a preview passes engine state to undeclared code only if the caller may reveal secrets', async t => {
   const { preview, stall, apply, tasks, dispatcher, member } = await start(t)
   const finish = stall('/bank/db')
-  await apply(thing('/bank/db', { size: 2 }))
+  await apply(deploymentAt('/bank/db', { size: 2 }))
   const progress = {
     t: 'progress',
     task: tasks.at(-1)?.id ?? '',
@@ -64,23 +64,23 @@ test('a preview gives engine state to undeclared code only for a caller who may 
     log: [],
     state: 'v1.key.text',
   } as const
-  dispatcher().heard('r1', undefined as never, encodeRunnerMessage(progress))
+  dispatcher().onMessage('r1', undefined as never, encodeRunnerMessage(progress))
   await finish()
-  const text = offer('/other') + thing('/bank/db', {}, { version: 3 })
+  const text = offer('/other') + deploymentAt('/bank/db', {}, { version: 3 })
   t.regex((await preview(text)).unplanned, /engine state/)
   t.like((await preview(text, await member('pu', 'editors', 'publishers'))).sent, [{ state: 'v1.key.text' }])
 })
 
 test('a preview runs no engine during a freeze', async t => {
-  const { preview, audit, engine } = await start(t)
-  await engine.submit(FIRST, 'freeze', { reason: 'incident', idempotency: null })
-  const { unplanned, sent } = await preview(thing('/bank/new'))
+  const { preview, audit, core } = await start(t)
+  await core.submit(ROOT, 'freeze', { reason: 'incident', idempotency: null })
+  const { unplanned, sent } = await preview(deploymentAt('/bank/new'))
   t.regex(unplanned, /frozen/)
   t.deepEqual([sent, await audit()], [[], []])
 })
 
 test('without Namespaces a preview runs undeclared code with sealed inputs, also during a freeze', async t => {
-  const { preview, engine } = await start(t, false)
-  await engine.submit(FIRST, 'freeze', { reason: 'incident', idempotency: null })
+  const { preview, core } = await start(t, false)
+  await core.submit(ROOT, 'freeze', { reason: 'incident', idempotency: null })
   t.like((await preview(offer('/other') + USER)).sent, [{ values: { note: 'only-for-programs' } }])
 })

@@ -11,7 +11,7 @@ import { documentDigest } from '../../../core/leader/documents-to-changes.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
 import { type OfferContent } from '../orders.ts'
 import { resolveOrder } from '../resolve-order.ts'
-import { gate } from '../../../core/leader/commands/gate.ts'
+import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { denialsOf, denialText, planForRules } from '../../rules/rules.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
@@ -26,10 +26,10 @@ import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { PreviewedApply } from '../../../server/central/module.ts'
 import type { PlatformCommand } from '../../commands.ts'
 
-/** Plans that one diff asks for at a time: as many as a runner makes side by side. */
+/** Maximum concurrent plans per diff. Matches a runner's concurrency. */
 const PREVIEWS_AT_ONCE = 8
 
-/** Called just before a runner gets a preview. Resolves with the reason why it must not, or with undefined. */
+/** Called just before a runner receives a preview. Resolves to the reason to deny it, or to undefined. */
 export type AdmitPreview = (node: string, task: Task) => Promise<string | undefined>
 
 export interface PlanPreviews {
@@ -41,7 +41,7 @@ export interface PlanPreviews {
   ): Promise<EnginePreview & { readonly unmasked?: string }>
 }
 
-/** What a preview brings along that the journal does not have. */
+/** Preview content that is not in the journal. */
 export interface Undeclared {
   readonly offer?: OfferContent | undefined
   readonly state?: Blob | undefined
@@ -65,7 +65,7 @@ export async function withEnginePlans(
     const some = orders.slice(from, from + PREVIEWS_AT_ONCE)
     deployments.push(...(await Promise.all(some.map(one => planOf(leader, runners, caller, one, documents)))))
   }
-  // What could not be planned is not known to be the same.
+  // A deployment that could not be planned may have changed.
   const changed = diff.changed || deployments.some(one => mayChange(one))
   return { ...diff, changed, deployments }
 }
@@ -81,8 +81,8 @@ async function planOf(
   const offer = given as OfferContent | undefined
   const declared = given === undefined || isDeclared(leader.view, order)
   const preview = await runners.preview(path, order, { offer, state: blob }, async (node, task) => {
-    const obstacle = obstacleTo(leader, caller, task, declared)
-    if (obstacle !== undefined) return obstacle
+    const blocker = previewBlocker(leader, caller, task, declared)
+    if (blocker !== undefined) return blocker
     const body: PreviewBody = { path, offer: order.spec.uses, digest: order.offer.digest, declared, node }
     // The audit entry is durable before the code runs.
     await submitPlain<PlatformCommand>({ leader }, caller, 'preview', body)
@@ -111,8 +111,11 @@ function isDeclared(view: StateView, { spec, offer }: Order): boolean {
   return versions.some(({ digest, deleted }) => !deleted && digest === offer.digest)
 }
 
-/** Why the engine must not run. Without Namespaces every writer may thaw and reveal, so nothing is in the way. */
-function obstacleTo(
+/**
+ * Returns why the engine must not run, if anything. Without Namespaces every writer may thaw and reveal, so no check
+ * applies.
+ */
+function previewBlocker(
   leader: SealingLeader,
   caller: Caller,
   { path, secrets = [], state, kept }: Task,
@@ -128,7 +131,7 @@ function obstacleTo(
   // The engine state holds the deployment's secrets.
   if (
     (state !== null || kept !== undefined) &&
-    gate(leader, inputOf(caller, 'reveal', { path, keys: [] })) !== undefined
+    authorizeCommand(leader, inputOf(caller, 'reveal', { path, keys: [] })) !== undefined
   )
     return `previewing an unapplied offer version exposes the engine state to it, which requires permission to reveal secrets at ${path}. Apply the offer first`
   return undefined

@@ -16,7 +16,7 @@ import {
 } from '../../../server/central/writes/writes-context.ts'
 import type { PlatformCommand } from '../../commands.ts'
 
-/** `konor state pull` and `konor state push`. */
+/** Implements `konor state pull` and `konor state push`. */
 export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pullState' | 'pushState'> {
   return {
     async pullState(path, caller) {
@@ -42,8 +42,8 @@ export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pul
       })
     },
     pushState(path, state, caller) {
-      const asked = jobRequest(context, caller, 'deployment.push-state')
-      return submitJob(context, asked, preparation => preparePush(preparation, asked, path, state))
+      const submission = jobRequest(context, caller, 'deployment.push-state')
+      return submitJob(context, submission, preparation => preparePush(preparation, submission, path, state))
     },
   }
 }

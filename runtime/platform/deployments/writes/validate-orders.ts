@@ -1,7 +1,7 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { ValidationView } from '../../../core/contract/platform-views.ts'
-import { stepsOf } from '../dependencies.ts'
+import { dependencyDepthsOf } from '../dependencies.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
 import { violationsIn, violationsOf } from './violations.ts'
@@ -15,7 +15,10 @@ import { refuseUnknownTeam } from '../reads/platform-reads.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { dryRunJob, jobRequest, type WritesContext } from '../../../server/central/writes/writes-context.ts'
 
-/** What would refuse these Deployments. They are valid only when a dry run of their apply passes, too. */
+/**
+ * Returns the violations that would reject these Deployments. They are valid only if a dry run of their apply also
+ * passes.
+ */
 export async function validateOrders(
   context: WritesContext,
   sources: readonly ManifestSource[],
@@ -23,34 +26,39 @@ export async function validateOrders(
   team: string | undefined,
 ): Promise<ValidationView> {
   const { leader, readManifests } = context
-  const by = team === undefined ? caller.principal : standIn(leader.view, caller, team)
+  const by = team === undefined ? caller.principal : impersonateTeam(leader.view, caller, team)
   const documents = plainOf(
     await (readManifests?.(sources) ?? parseManifests(sources, leader.registry.kinds)),
     'deployment',
   )
-  const asked = jobRequest(
+  const submission = jobRequest(
     context,
     { principal: by, scopes: team === undefined ? caller.scopes : ['admin'] },
     'apply',
   )
   const found = await withBlobs(
     leader,
-    preparation => violationsOf(preparation, { job: asked.id, by }, documents),
+    preparation => violationsOf(preparation, { job: submission.id, by }, documents),
     caller.principal,
   )
   const violations =
     found.violations.length > 0
       ? found.violations
-      : await dryRunJob(context, asked, preparation => prepareApply(preparation, asked, documents)).then(
+      : await dryRunJob(context, submission, preparation =>
+          prepareApply(preparation, submission, documents),
+        ).then(
           () => [],
           (thrown: unknown) => violationsIn(thrown, { check: 'order' }),
         )
   const valid = violations.length === 0
-  return { valid, violations, order: valid ? orderOfMaking(found.orders) : [] }
+  return { valid, violations, order: valid ? creationOrder(found.orders) : [] }
 }
 
-/** The answer tells what the team may see, so it is for callers who see that themselves. */
-function standIn(view: StateView, { principal }: Caller, team: string): string {
+/**
+ * Returns a principal that impersonates the team. The result reveals what the team may see, so the caller must have
+ * that access too.
+ */
+function impersonateTeam(view: StateView, { principal }: Caller, team: string): string {
   const { isOperator, teams } = personOf(view, principal)
   if (!isOperator && !teams.has(team) && (namespacePaths(view).length > 0 || isStrict(view)))
     throw new KonorError(
@@ -61,9 +69,9 @@ function standIn(view: StateView, { principal }: Caller, team: string): string {
   return memberOf(team)
 }
 
-function orderOfMaking(orders: readonly PlacedOrder[]): readonly string[] {
+function creationOrder(orders: readonly PlacedOrder[]): readonly string[] {
   const needs = new Map(orders.map(({ path, order }) => [path, (order.needs ?? []).map(need => need.path)]))
-  // The walk notes a path after all that it needs.
-  const { steps } = stepsOf(needs.keys(), path => needs.get(path) ?? [])
+  // The traversal yields a topological order, with dependencies first.
+  const { steps } = dependencyDepthsOf(needs.keys(), path => needs.get(path) ?? [])
   return [...steps.keys()].filter(path => needs.has(path))
 }

@@ -11,14 +11,14 @@ import { quotasExceeded } from '../quotas.ts'
 import { denialsOf, denialText } from '../../rules/rules.ts'
 import { checkOrder } from '../../access-rules.ts'
 
-/** Asks the checks of an apply one by one, and goes on where an apply stops at the first refusal. */
+/** Runs each check of an apply and collects all violations. A real apply stops at the first one. */
 export function violationsOf(
   preparation: Preparation,
-  asked: { readonly job: string; readonly by: string },
+  request: { readonly job: string; readonly by: string },
   documents: readonly PlainDocument[],
 ): { readonly violations: readonly Violation[]; readonly orders: readonly PlacedOrder[] } {
   const { view } = preparation
-  const { by } = asked
+  const { by } = request
   const violations: Violation[] = []
   const attempt = <Result>(about: Omit<Violation, 'message'>, check: () => Result): Result[] => {
     try {
@@ -33,29 +33,31 @@ export function violationsOf(
     return attempt({ check: 'order', path }, () =>
       orderOf(
         preparation,
-        asked,
+        request,
         document,
         documents,
         (...form) => void attempt({ check: 'form', path }, () => refuseUnfitValues(...form)),
       ),
     )
   })
-  const coming = new Map(orders.map(({ path, order }) => [path, order]))
-  // A reference to an order that could not be read is not wrong for that.
-  const unread = new Set(documents.map(({ name }) => name).filter(path => !coming.has(path)))
+  const pendingOrders = new Map(orders.map(({ path, order }) => [path, order]))
+  // A reference to an operation that failed to parse is not a violation of its own.
+  const unread = new Set(documents.map(({ name }) => name).filter(path => !pendingOrders.has(path)))
   const person = personOf(view, by)
-  // With allowed references alone: a cycle through another one would tell what a hidden deployment refers to.
-  const linked = new Map(coming)
+  // Only allowed references count. A cycle through a forbidden one would reveal the references of a hidden deployment.
+  const linked = new Map(pendingOrders)
   for (const placed of orders) {
     const { path, order } = placed
     const needs = (order.needs ?? [])
       .filter(need => !unread.has(need.path))
       .flatMap(need =>
-        attempt({ check: 'reference', path }, () => allowedNeed(view, by, path, need, coming.get(need.path))),
+        attempt({ check: 'reference', path }, () =>
+          allowedNeed(view, by, path, need, pendingOrders.get(need.path)),
+        ),
       )
     linked.set(path, { ...order, needs })
-    const lack = checkOrder(view, person, placed)
-    if (lack !== undefined) violations.push({ check: 'rights', path, message: lack.message })
+    const refusal = checkOrder(view, person, placed)
+    if (refusal !== undefined) violations.push({ check: 'rights', path, message: refusal.message })
     for (const denial of denialsOf(preparation, placed, undefined))
       violations.push({ check: 'rule', path, message: denialText(denial) })
   }
@@ -65,7 +67,7 @@ export function violationsOf(
   return { violations, orders }
 }
 
-/** A refusal as violations, one for each place that it names. Throws what is no refusal. */
+/** Converts a rejection into one violation per location that it names. Rethrows any other error. */
 export function violationsIn(thrown: unknown, about: Omit<Violation, 'message'>): readonly Violation[] {
   if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
   const check = thrown.code === 'KONOR_ENGINE_DENIED' ? 'rights' : about.check

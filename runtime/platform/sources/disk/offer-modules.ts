@@ -14,24 +14,27 @@ import {
   terraformFilesIn,
 } from '../../../lib/module-files/terraform-text.ts'
 
-/** History, downloaded providers, and states, which hold secrets. */
-const LEFT_OUT = /^\.git$|^\.terraform$|\.tfstate/
+/** Excludes Git history, downloaded providers, and state files, which hold secrets. */
+const EXCLUDED = /^\.git$|^\.terraform$|\.tfstate/
 
-/** An Offer as far as packing needs it. Paths are from `base`, the folder of its manifest. */
+/** The parts of an Offer that packing needs. Paths are relative to `base`, the manifest's folder. */
 interface Offer {
   readonly name: string
   readonly base: string
   readonly at: string
-  /** No folder of it may lie outside of this one. */
+  /** All of the offer's folders must be inside this one. */
   readonly root?: string | undefined
   readonly modules: readonly { readonly engine: string; readonly folder: string }[]
-  /** The folders and files that `include` names. */
+  /** The folders and files in `include`. */
   readonly included: readonly string[]
   /** The paths of `spec.files`. */
   readonly inline: readonly string[]
 }
 
-/** A manifest with the modules of its offers, and the folders that they came from: all within `root`, if given. */
+/**
+ * Packs the modules of a manifest's offers, and also returns their folders. If `root` is given, they must all be
+ * inside it.
+ */
 export function withModules(
   source: ManifestSource,
   root?: string,
@@ -65,11 +68,11 @@ export function withModules(
 }
 
 export function isWithin(folder: string, path: string): boolean {
-  const way = relative(folder, path)
-  return way.split(sep)[0] !== '..' && !isAbsolute(way)
+  const relativePath = relative(folder, path)
+  return relativePath.split(sep)[0] !== '..' && !isAbsolute(relativePath)
 }
 
-/** What is wrong with a document is passed over here: central says it, with all else that is wrong. */
+/** Skips invalid documents. Central reports them together with all other errors. */
 function offersIn(source: ManifestSource): readonly Offer[] {
   return readDocuments(source, () => {}).flatMap(({ value, lineOf }) => {
     const { kind, metadata, spec } = fieldsOf(value)
@@ -96,7 +99,7 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
 }
 
-/** What its engines name and include, and what the Terraform modules among them call or read. */
+/** Returns the paths that the offer's engines name or include, and those that its Terraform modules call or read. */
 function foldersOf(offer: Offer): readonly string[] {
   const found = new Set<string>()
   const scanned = new Set<string>()
@@ -117,7 +120,7 @@ function foldersOf(offer: Offer): readonly string[] {
         visit(posix.join(folder, called, '.'), root, `calls in ${source.file}`)
       for (const { path, from } of pathsReadBy(source)) {
         const read = posix.join(from === 'module' ? folder : root, path, '.')
-        if (isPackedUnasked(offer, read, folder)) add(read, `reads in ${source.file}`, false)
+        if (isPackedImplicitly(offer, read, folder)) add(read, `reads in ${source.file}`, false)
       }
     }
   }
@@ -130,9 +133,12 @@ function foldersOf(offer: Offer): readonly string[] {
   return [...found]
 }
 
-/** A parent of the module may be a whole repository, and a hidden folder may hold credentials. Those need `include`. */
-function isPackedUnasked({ base }: Offer, path: string, module: string): boolean {
-  const isHidden = path.split('/').some(name => isLeftOut(name) || /^\.[^.]/.test(name))
+/**
+ * A parent of the module may be a whole repository, and a hidden folder may hold credentials. Both require an explicit
+ * `include`.
+ */
+function isPackedImplicitly({ base }: Offer, path: string, module: string): boolean {
+  const isHidden = path.split('/').some(name => isExcluded(name) || /^\.[^.]/.test(name))
   return !isHidden && !isWithin(join(base, path), join(base, module)) && existsSync(join(base, path))
 }
 
@@ -140,8 +146,8 @@ const MISSING_HELP =
   "Folders are relative to the manifest's folder, or to the current directory for standard input. You can also list the files in spec.files."
 
 /**
- * Returns path → base64, and path → mode. A link is packed as its target. That target has to be packed as well, or be a
- * Terraform file such as a shared `versions.tf`.
+ * Returns base64 content and modes, keyed by path. A symlink is packed as its target, which must either be packed too
+ * or be a Terraform file such as a shared `versions.tf`.
  */
 function pack(
   offer: Offer,
@@ -151,7 +157,7 @@ function pack(
   const isSharedCode = (path: string, real: string): boolean =>
     [path, real].every(name => TERRAFORM_FILE.test(name)) && isWithin(offer.root ?? real, real)
   const isPacked = (real: string): boolean =>
-    roots.some(root => isWithin(root, real) && !relative(root, real).split(sep).some(isLeftOut))
+    roots.some(root => isWithin(root, real) && !relative(root, real).split(sep).some(isExcluded))
   const files = new Map<string, string>()
   const modes = new Map<string, string>()
   let sizeBytes = 0
@@ -171,7 +177,7 @@ function pack(
       )
     if (found.isDirectory() && !within.includes(real))
       for (const name of readdirSync(place).sort())
-        if (!isLeftOut(name)) add(posix.join(path, name), folder, [...within, real])
+        if (!isExcluded(name)) add(posix.join(path, name), folder, [...within, real])
     if (!found.isFile() || files.has(path)) return
     sizeBytes += found.size
     if (files.size >= OFFER_FILES_MAX || sizeBytes > OFFER_BYTES_MAX) {
@@ -189,8 +195,8 @@ function pack(
   return { files, modes }
 }
 
-function isLeftOut(name: string): boolean {
-  return LEFT_OUT.test(name)
+function isExcluded(name: string): boolean {
+  return EXCLUDED.test(name)
 }
 
 function refusal({ at, name }: Offer, why: string, help: string): KonorError {

@@ -5,56 +5,61 @@ import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-
 import type { SourceSpec } from '../../../core/contract/source-views.ts'
 import { CommitFiles, type Entry } from '../../../lib/git/commit-files.ts'
 import { writtenFor } from '../../../lib/git/delivered-file.ts'
-import { GitCopy } from '../../../lib/git/git-copy.ts'
+import { GitMirror } from '../../../lib/git/git-mirror.ts'
 import { BRANCH_DEFAULT } from '../kind.ts'
 import { type FoundFile, listFolder, manifestsIn, refuseLarge, unreadable } from './source-folder.ts'
 
 const SECRET_BYTES_MAX = 16 * 1024
 
-export interface Look {
+export interface SourceReadRequest {
   readonly name: string
   readonly spec: SourceSpec
-  /** The `mark` of the files that the caller has. */
+  /** The `mark` of the files that the caller already has. */
   readonly has: string | undefined
-  /** Files that declared something: they are manifests, whatever a mistake has made of their `apiVersion`. */
+  /** Files that previously declared resources. They count as manifests even if their `apiVersion` is now broken. */
   readonly known: ReadonlySet<string>
-  /** Git is ended when this resolves with a reason. */
+  /** Git is killed when this resolves with a reason. */
   readonly stalled: Promise<string>
 }
 
 export interface SourceFiles {
-  /** The same as long as the files are. */
+  /** A fingerprint that changes when the files change. */
   readonly mark: string
   readonly commit?: string
   readonly files: readonly FoundFile[]
 }
 
-/** How central gets at sources. One look at a time for each name. */
+/** Central's access to sources. Only one read per source name may run at a time. */
 export interface SourceDisk {
-  /** The manifests as they are now; undefined when the caller has them. Throws when the source cannot be read. */
-  read(look: Look): Promise<SourceFiles | undefined>
-  /** Removes the copy of a source. */
+  /** Returns the current manifests, or `undefined` if they are unchanged. Throws if the source cannot be read. */
+  read(request: SourceReadRequest): Promise<SourceFiles | undefined>
+  /** Removes the local clone of a source. */
   forget(name: string): Promise<void>
   secretIn(file: string): Promise<string>
 }
 
-/** Keeps a copy of each repository below `sources/` of the data directory. It is made anew when it is missing. */
+/** Stores a clone of each repository under `sources/` in the data directory. A missing clone is recreated. */
 export function createSourceDisk(dataDir: string): SourceDisk {
   const homeOf = (name: string): string => resolve(dataDir, 'sources', name)
   return {
-    read: look => (isPlainFolder(look.spec) ? readFolder(look) : readRepository(look, homeOf(look.name))),
+    read: request =>
+      isPlainFolder(request.spec) ? readFolder(request) : readRepository(request, homeOf(request.name)),
     forget: name => rm(homeOf(name), { recursive: true, force: true }),
     secretIn,
   }
 }
 
-/** Of a folder that is a repository only the commits count, as for a clone. */
+/** If a local folder is a Git repository, only its commits count, as for a remote one. */
 function isPlainFolder({ url, branch }: SourceSpec): boolean {
   const has = (name: string): boolean => existsSync(join(url, name))
   return url.startsWith('/') && branch === undefined && !has('.git') && !(has('HEAD') && has('objects'))
 }
 
-async function readFolder({ spec: { url, path = '' }, has, known }: Look): Promise<SourceFiles | undefined> {
+async function readFolder({
+  spec: { url, path = '' },
+  has,
+  known,
+}: SourceReadRequest): Promise<SourceFiles | undefined> {
   const root = await realpath(join(url, path)).catch((cause: unknown) => {
     throw unreadableFile(`cannot read the folder ${join(url, path)}`, cause)
   })
@@ -66,15 +71,15 @@ async function readFolder({ spec: { url, path = '' }, has, known }: Look): Promi
   return { mark: listing.mark, files }
 }
 
-async function readRepository(look: Look, home: string): Promise<SourceFiles | undefined> {
-  const { url, branch = BRANCH_DEFAULT, path = '', tokenFile, user } = look.spec
+async function readRepository(request: SourceReadRequest, home: string): Promise<SourceFiles | undefined> {
+  const { url, branch = BRANCH_DEFAULT, path = '', tokenFile, user } = request.spec
   const token = tokenFile === undefined ? undefined : await secretIn(tokenFile)
-  const remote = { url, branch, token, user, tokenSetting: 'tokenFile', stalled: look.stalled }
-  const copy = new GitCopy(join(home, 'copy.git'), remote)
+  const remote = { url, branch, token, user, tokenSetting: 'tokenFile', stalled: request.stalled }
+  const copy = new GitMirror(join(home, 'copy.git'), remote)
   const commit = await copy.mirror()
-  if (commit === look.has) return undefined
+  if (commit === request.has) return undefined
   const { entry } = await (await CommitFiles.of(copy, url, commit)).find(path)
-  // A mistyped path is no wish to remove everything.
+  // A mistyped path must not be treated as a request to delete everything.
   if (entry?.children === undefined)
     throw unreadable(`folder ${path} not found at commit ${commit.slice(0, 12)}`)
   const sizes = sizesBelow(entry)
@@ -90,16 +95,19 @@ async function readRepository(look: Look, home: string): Promise<SourceFiles | u
     await copy.writeTree(entry.id, folder)
     const root = await realpath(folder)
     await removeDelivered(root)
-    return { mark: commit, commit, files: await manifestsIn(root, await listFolder(root), look.known) }
+    return { mark: commit, commit, files: await manifestsIn(root, await listFolder(root), request.known) }
   } finally {
     await clear()
   }
 }
 
-/** An offer's author decides what runners commit, and must not get a file into the catalog or a module that way. */
+/**
+ * Ignores files that runners committed. An offer's author controls their content, and must not be able to inject files
+ * into the catalog or a module.
+ */
 async function removeDelivered(root: string): Promise<void> {
   for (const file of (await listFolder(root)).candidates.map(name => join(root, name))) {
-    // A link may lead to a file that is removed already.
+    // A symlink may point to a file that was already removed.
     const text = existsSync(file) ? await readFile(file, 'utf8') : ''
     if (writtenFor(text) !== undefined) await rm(file)
   }
@@ -109,7 +117,7 @@ function sizesBelow({ children, sizeBytes }: Entry): readonly number[] {
   return children === undefined ? [sizeBytes] : [...children.values()].flatMap(sizesBelow)
 }
 
-/** Read at each use, so that people can renew it while central runs. */
+/** Reads the file on every use, so that users can rotate the secret while central runs. */
 async function secretIn(file: string): Promise<string> {
   let secret = ''
   try {

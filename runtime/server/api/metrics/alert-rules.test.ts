@@ -6,8 +6,8 @@ import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 
 const testWithPromtool = await testWith('promtool')
 
-/** Minutes of three centrals: the leader is lost after the fifth, and nobody takes over before the tenth. */
-const STORY = (rules: string) => `
+/** Three centrals, by the minute. The leader fails after minute five, and no central takes over before minute ten. */
+const SCENARIO = (rules: string) => `
 rule_files: [${JSON.stringify(rules)}]
 tests:
   - interval: 1m
@@ -70,14 +70,14 @@ ${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve stal
       - { eval_time: 18m, alertname: KonorAgentStale }
 `
 
-/** At that time the alert fires once, and for nothing else. */
+/** Expects exactly one instance of the alert at this time. */
 function fires(at: string, name: string, labels: string, summary: string): string {
   const alert = `{ exp_labels: { ${labels} }, exp_annotations: { summary: '${summary}' } }`
   return `      - { eval_time: ${at}, alertname: ${name}, exp_alerts: [${alert}] }`
 }
 
-testWithPromtool('the alerts of the guide fire for what is wrong, and end with it', (t, promtool) => {
-  const story = join(tempDir(t), 'story.yaml')
-  writeFileSync(story, STORY(resolve('docs/guides/prometheus.rules.yaml')))
-  t.notThrows(() => execFileSync(promtool, ['test', 'rules', story], { encoding: 'utf8' }))
+testWithPromtool("the guide's alerts fire on failures and clear on recovery", (t, promtool) => {
+  const scenarioFile = join(tempDir(t), 'story.yaml')
+  writeFileSync(scenarioFile, SCENARIO(resolve('docs/guides/prometheus.rules.yaml')))
+  t.notThrows(() => execFileSync(promtool, ['test', 'rules', scenarioFile], { encoding: 'utf8' }))
 })

@@ -20,7 +20,7 @@ function fedMetrics() {
   return metrics
 }
 
-test('what was counted, set and observed stands in the text', async t => {
+test('counters, gauges and histograms appear in the text output', async t => {
   const metrics = fedMetrics()
   const stop = metrics.onScrape(() => metrics.set('konor_links', {}, 7))
   const text = await metrics.text()
@@ -34,27 +34,27 @@ test('what was counted, set and observed stands in the text', async t => {
   t.false((await metrics.text()).includes('konor_nodes{'))
 })
 
-test('two centrals in one process count apart', async t => {
+test('two centrals in one process have separate metrics', async t => {
   const [one, other] = [createMetrics('1'), createMetrics('1')]
   one.count('konor_events_sent_total', {}, 5)
   t.true((await one.text()).includes('konor_events_sent_total 5'))
   t.true((await other.text()).includes('konor_events_sent_total 0'))
 })
 
-test('names follow the rules of Prometheus', t => {
+test('names follow Prometheus conventions', t => {
   for (const name of Object.keys(COUNTERS)) t.regex(name, /^konor_[a-z_]+_total$/)
   for (const name of [...Object.keys(GAUGES), ...Object.keys(HISTOGRAMS)])
     t.regex(name, /^konor_(?!.*_(total|count|sum|ms)$)[a-z_]+$/)
 })
 
-testWithPromtool('promtool finds nothing to object to', async (t, promtool) => {
+testWithPromtool('promtool reports no problems', async (t, promtool) => {
   const child = spawn(promtool, ['check', 'metrics'], { stdio: ['pipe', 'pipe', 'pipe'] })
-  let said = ''
-  child.stdout.on('data', (data: Buffer) => (said += data.toString()))
-  child.stderr.on('data', (data: Buffer) => (said += data.toString()))
+  let output = ''
+  child.stdout.on('data', (data: Buffer) => (output += data.toString()))
+  child.stderr.on('data', (data: Buffer) => (output += data.toString()))
   const closed = once(child, 'close')
   child.stdin.end(await fedMetrics().text())
   const [code] = (await closed) as [number]
-  t.is(said, '')
+  t.is(output, '')
   t.is(code, 0)
 })

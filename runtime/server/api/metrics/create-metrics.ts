@@ -12,35 +12,37 @@ import {
 
 type Labels<Names extends readonly string[]> = Readonly<Record<Names[number], string | number>>
 
-/** Everything that a central measures of itself. Each call costs well under a microsecond and never throws. */
+/** Central's own metrics. Each call takes well under a microsecond and never throws. */
 export interface Metrics {
-  /** Counts `by` more (1 unless said). */
+  /** Increments a counter by `by`, which defaults to 1. */
   count<Name extends CounterName>(
     name: Name,
     labels: Labels<(typeof COUNTERS)[Name]['labels']>,
     by?: number,
   ): void
-  /** Sets a level. */
   set<Name extends GaugeName>(
     name: Name,
     labels: Labels<(typeof GAUGES)[Name]['labels']>,
     value: number,
   ): void
-  /** Forgets every level of a gauge: before it is set anew from a list that may have become shorter. */
+  /** Removes all series of a gauge. Call before refilling it from a list that may have shrunk. */
   resetGauge(name: GaugeName): void
-  /** Notes one measurement, in the unit of the metric's name. */
+  /** Records one observation, in the unit of the metric's name. */
   observe<Name extends HistogramName>(
     name: Name,
     labels: Labels<(typeof HISTOGRAMS)[Name]['labels']>,
     value: number,
   ): void
-  /** Runs before each scrape: for levels that are cheaper to read when asked. Answers how to stop it. */
+  /**
+   * Registers a callback that runs before each scrape, for gauges that are cheaper to compute on demand. Returns an
+   * unsubscribe function.
+   */
   onScrape(refresh: () => void): () => void
-  /** The Prometheus text format, version 0.0.4. */
+  /** Renders the Prometheus text format, version 0.0.4. */
   text(): Promise<string>
 }
 
-/** Metrics with a registry of their own, so that several centrals may live in one process (tests, the demo). */
+/** Creates metrics with their own registry, so that several centrals can share a process in tests and the demo. */
 export function createMetrics(version: string): Metrics {
   const registry = new Registry()
   const registers = [registry]
@@ -83,7 +85,7 @@ function build<Table extends object, Metric>(
   >
 }
 
-/** Reads what the process itself uses, at each scrape. */
+/** Samples the process's resource use on each scrape. */
 function measureProcess(
   gauges: Readonly<Record<GaugeName, Gauge<string>>>,
   counters: Readonly<Record<CounterName, Counter<string>>>,

@@ -18,7 +18,7 @@ const testWithBoth = nats.path === undefined ? testWithout(nats.missing) : await
 /** The queries with these legends have a series only when something is wrong. */
 const EMPTY_WHEN_WELL = new Set(['centrals without quorum', '{{kind}}'])
 
-/** Answers how to ask it as Grafana would. */
+/** Starts Prometheus and returns a function that queries it as Grafana would. */
 async function scrape(t: ExecutionContext, prometheus: string, home: string, url: string) {
   const job = {
     job_name: 'konor',
@@ -45,7 +45,7 @@ async function scrape(t: ExecutionContext, prometheus: string, home: string, url
 }
 
 testWithBoth(
-  'every query of the dashboard finds numbers in a Prometheus that scrapes a central',
+  'every dashboard query returns data from a Prometheus that scrapes a central',
   async (t, prometheus) => {
     const { home, url, up, konor, agent } = await startCluster(t)
     const servers = await startNats(t, nats.path ?? '', 1)

@@ -5,7 +5,7 @@ interface Panel {
   readonly targets?: readonly { readonly expr: string; readonly legendFormat: string }[]
 }
 
-/** Every query of the dashboard for Grafana, with the title of its panel. */
+/** Returns every query of the Grafana dashboard, with its panel's title. */
 export function dashboardQueries() {
   const text = readFileSync('docs/guides/grafana-dashboard.json', 'utf8')
   const { panels } = JSON.parse(text) as { readonly panels: readonly Panel[] }

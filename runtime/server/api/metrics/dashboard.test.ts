@@ -13,7 +13,7 @@ function all(text: string, pattern: RegExp): readonly string[] {
   return [...text.matchAll(pattern)].flatMap(([, found = '']) => found.split(/, */))
 }
 
-test('the dashboard names only metrics and labels that exist, each within the chosen job', t => {
+test('the dashboard uses only existing metrics and labels, scoped to the selected job', t => {
   const queries = dashboardQueries()
   t.true(queries.length > 20)
   for (const { title, expr, legendFormat } of queries) {

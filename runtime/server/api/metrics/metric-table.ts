@@ -3,7 +3,7 @@ interface MetricSpec {
   readonly labels: readonly string[]
 }
 
-/** A metric under its old name. It is still exported, so existing dashboards keep working. */
+/** Declares a metric's deprecated name, which is still exported for existing dashboards. */
 function renamedTo(name: string): { readonly help: string; readonly labels: [] } {
   return { help: `Deprecated. Use ${name}.`, labels: [] }
 }
@@ -12,11 +12,11 @@ function table<const T extends Record<`konor_${string}`, MetricSpec>>(metrics: T
   return metrics
 }
 
-/** From an fsync on a good disk to a request that waits. */
+/** Spans from an fsync on a fast disk to a long-polling request. */
 const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60] as const
 const SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024] as const
 
-/** The one declaration of every metric: the registry and `docs/reference/metrics.md` are made from it. */
+/** The single source of all metrics. The registry and `docs/reference/metrics.md` are generated from it. */
 export const COUNTERS = table({
   konor_alert_deliveries_total: {
     help: 'Attempts to deliver an alert to a webhook or receiver, by outcome (delivered or failed).',

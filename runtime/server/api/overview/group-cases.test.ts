@@ -13,7 +13,7 @@ function caseOf(group: object, ...nodes: readonly Partial<GroupNodeView>[]) {
   )
 }
 
-test('a node has drifted when it is there and stays on another revision', t => {
+test('a live node that stays on another revision has diverged', t => {
   const coming = { progress: { revision: 4, phase: 'staged' } }
   t.is(caseOf({}, coming, { liveness: 'offline' }, { draining: true }), undefined)
   t.like(caseOf({}, coming, { fallback: { from: 4, reason: 'billing died' } }), {
@@ -22,7 +22,7 @@ test('a node has drifted when it is there and stays on another revision', t => {
   })
 })
 
-test('a refusal outweighs that a rollout waits, and a freeze is no case of each group', t => {
+test('a rejection outranks a waiting rollout, and a freeze is not reported per group', t => {
   const rollout = { revision: 5, job: 'j', needsPerson: true, counts: { rejected: 1 } }
   const waiting = { state: 'rolling', candidate: { revision: 5 }, rollout }
   t.like(caseOf(waiting, { progress: { revision: 5, phase: 'rejected', reason: 'billing: too much' } }), {

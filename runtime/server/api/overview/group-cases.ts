@@ -1,5 +1,5 @@
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { BY_SOMEBODY } from '../../../monitoring/health/watch-rollouts.ts'
+import { USER_ROLLBACK_REASON } from '../../../monitoring/health/watch-rollouts.ts'
 import type { CaseView, NeedKind } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
@@ -7,7 +7,7 @@ import { waveText } from '../../../core/contract/wave-text.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { spreadOf } from '../../../core/kinds/group/spread.ts'
 
-/** Something that needs somebody. Cases of one kind and cause are one item. */
+/** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {
   readonly kind: NeedKind
   readonly cause: string
@@ -15,12 +15,12 @@ export interface Case {
 }
 
 export const ALL = { limit: Number.MAX_SAFE_INTEGER }
-/** Nodes that a reason names; of more it says how many. */
+/** Maximum nodes named in a reason. The rest are counted. */
 const NAMED_MAX = 3
 
-/** What a group needs most, if anything: a group is never more than one case. */
+/** Returns a group's most urgent case, if any. A group has at most one. */
 export function groupCase(reads: StateReads, group: GroupView): Case | undefined {
-  const { name, state, rollout, candidate, committed, wentBack } = group
+  const { name, state, rollout, candidate, committed, wentBack: rolledBack } = group
   const one = (kind: NeedKind, view: Omit<CaseView, 'name'>): Case => ({
     kind,
     cause: view.job ?? name,
@@ -28,7 +28,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   })
   const afterRollback = canKeepRunning(group) ? (['retry', 'keep'] as const) : (['retry'] as const)
   if (state === 'degraded') {
-    const job = wentBack?.job ?? committed?.job
+    const job = rolledBack?.job ?? committed?.job
     return one('group-degraded', { reason: group.reason ?? '', verbs: afterRollback, ...(job && { job }) })
   }
   if (rollout !== undefined && candidate !== undefined) {
@@ -36,13 +36,13 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     const refusing =
       (rollout.counts['rejected'] ?? 0) > 0 ? named(reads, name, refusalOf(revision)) : undefined
     const about = { revision, job, at }
-    // A freeze is one cause, whatever it holds up.
+    // A freeze is reported once, not for each group that it blocks.
     if (state !== 'paused' && (!needsPerson || group.frozen !== undefined))
       return refusing === undefined
         ? undefined
         : one('rollout-refused', { ...about, reason: refusing, verbs: ['abort'] })
     const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
-    const waits = `${reachText(group)}; ${why ?? `${reachText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`}`
+    const waits = `${progressText(group)}; ${why ?? `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`}`
     const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
     return refusing === undefined
       ? one('rollout-waits', { ...about, reason: waits, verbs })
@@ -51,10 +51,11 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   if (state !== 'steady') return undefined
   const held = group.held.filter(({ job }) => job === undefined)
   if (held.length > 0) {
-    const { job, revision, reason = '', outcome } = wentBack ?? {}
-    const isByItself = (outcome === 'rolled-back' || outcome === 'failed') && !BY_SOMEBODY.test(reason)
-    return one(isByItself ? 'went-back' : 'group-held', {
-      reason: isByItself ? reason : '',
+    const { job, revision, reason = '', outcome } = rolledBack ?? {}
+    const isAutomatic =
+      (outcome === 'rolled-back' || outcome === 'failed') && !USER_ROLLBACK_REASON.test(reason)
+    return one(isAutomatic ? 'went-back' : 'group-held', {
+      reason: isAutomatic ? reason : '',
       verbs: afterRollback,
       held,
       ...(job !== undefined && { job }),
@@ -66,8 +67,8 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   return drift === undefined ? undefined : one('group-drifted', { reason: drift })
 }
 
-/** What somebody wants to know before they let it go on. */
-function reachText(group: GroupView): string {
+/** Describes the rollout's progress, for a user who decides whether to continue it. */
+function progressText(group: GroupView): string {
   const { done, of, words } = spreadOf(group)
   const wave = group.rollout?.wave
   const nodes = `${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'}`
@@ -84,7 +85,7 @@ function refusalOf(revision: number): Finding {
       : undefined
 }
 
-/** A node that is away, drained or still fetching the revision has not drifted. */
+/** A node that is unreachable, draining or still fetching the revision has not diverged. */
 function driftOf(revision: number): Finding {
   return ({ liveness, draining, active, progress, fallback }) => {
     if (liveness !== 'alive' || draining === true || active === null || active === revision) return undefined
@@ -95,7 +96,7 @@ function driftOf(revision: number): Finding {
   }
 }
 
-/** The first nodes of which there is something to say, each as `NODE: WHAT`. */
+/** Lists the first few nodes with a finding, each as `NODE: WHAT`. */
 function named(reads: StateReads, group: string, finding: Finding): string | undefined {
   const found = reads.oddNodes(group).flatMap(one => {
     const what = finding(one)
@@ -106,14 +107,14 @@ function named(reads: StateReads, group: string, finding: Finding): string | und
   return [...found.slice(0, NAMED_MAX), ...more].join('; ')
 }
 
-/** Adds what costs a look-up each, so only for the cases that are shown: who asked, why, and the nodes named. */
+/** Adds the author, message and named nodes. Each costs a lookup, so call it only for displayed cases. */
 export function withDetails(reads: StateReads, view: CaseView): CaseView {
   const { job: id, ...rest } = view
-  const job = id === undefined ? undefined : ifThere(() => reads.job(id))
-  // Refusals are kept as `NODE: REASON`.
+  const job = id === undefined ? undefined : orUndefined(() => reads.job(id))
+  // Rejections are stored as `NODE: REASON`.
   const words = new Set(view.reason.match(/(?<=^|[:;] )[^\s:;]+(?=: )/g))
   const nodes = [...words].filter(word =>
-    ifThere(() => reads.node(word))?.groups.some(({ group }) => group === view.name),
+    orUndefined(() => reads.node(word))?.groups.some(({ group }) => group === view.name),
   )
   return {
     ...(job && { job: job.id, by: job.by, at: job.finishedAt ?? job.createdAt }),
@@ -123,7 +124,7 @@ export function withDetails(reads: StateReads, view: CaseView): CaseView {
   }
 }
 
-function ifThere<View>(read: () => View): View | undefined {
+function orUndefined<View>(read: () => View): View | undefined {
   try {
     return read()
   } catch (thrown) {

@@ -8,7 +8,7 @@ const cases = fc
   .array(fc.record({ kind: fc.constantFrom(...KINDS), cause: fc.nat(6).map(String) }), { size: 'medium' })
   .map(all => all.map(one => ({ ...one, view: { name: one.cause, reason: '' } })))
 
-test('folded needs count every case once, give one cause one item, and are bounded', t => {
+test('folding counts every case once, creates one item per cause, and is bounded', t => {
   fc.assert(
     fc.property(cases, all => {
       const items = fold(all)

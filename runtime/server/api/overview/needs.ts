@@ -13,22 +13,22 @@ import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { ALL, type Case, groupCase, withDetails } from './group-cases.ts'
 
-/** Items of one kind: with more causes than this, the last item is all the others. */
+/** Maximum items per kind. The last item collects all further causes. */
 export const ITEMS_OF_KIND_MAX = 4
-/** Cases that an item tells of; the others are counted. */
+/** Maximum cases listed per item. The rest are counted. */
 export const CASES_MAX = 5
-/** Deployments of one state whose causes are compared; the others are counted. */
+/** Maximum deployments per state that are grouped by cause. The rest are counted. */
 const DEPLOYMENTS_MAX = 100
 const REASON_LENGTH_MAX = 700
 
-/** What a reader may see, and nothing else. */
-export interface Looked {
+/** The inputs, already filtered by the reader's permissions. */
+export interface NeedsInput {
   readonly reads: StateReads
-  /** The open ones, with what keeps the reader from each step. */
+  /** Open change requests, with the reader's blockers for each step. */
   readonly requests: readonly RequestView[]
-  /** Of the offers whose upgrades the reader may steer. */
+  /** Upgrades that the reader may control. */
   readonly upgrades: readonly UpgradeView[]
-  /** What central can tell of the present only; left out for a moment of the past. */
+  /** Data that exists only for the present. Omitted for a past state. */
   readonly now?: {
     readonly isFrozen: boolean
     readonly alerts: readonly AlertView[]
@@ -36,8 +36,11 @@ export interface Looked {
   }
 }
 
-/** All that stands still or went wrong until somebody acts, the gravest first; its size is bounded. */
-export async function needsOf({ reads, requests, upgrades, now }: Looked): Promise<NeedsView> {
+/**
+ * Returns everything that is stalled or failed and needs manual action, most severe first. The result's size is
+ * bounded.
+ */
+export async function needsOf({ reads, requests, upgrades, now }: NeedsInput): Promise<NeedsView> {
   const groups = reads.groups(ALL).items
   const { cases: deployments, uncompared } = await deploymentCases(reads)
   const own = [
@@ -63,7 +66,7 @@ export async function needsOf({ reads, requests, upgrades, now }: Looked): Promi
 
 type Uncompared = Partial<Record<NeedKind, number>>
 
-/** One item for each cause; `uncompared` are further cases of a kind, whose causes nobody looked at. */
+/** Groups cases into one item per cause. `uncompared` counts further cases of a kind whose causes were not examined. */
 export function fold(cases: readonly Case[], uncompared: Uncompared = {}): readonly NeedView[] {
   return (Object.keys(NEED_TONES) as NeedKind[]).flatMap(kind => {
     const byCause = new Map<string, Case[]>()
@@ -99,7 +102,7 @@ const DEPLOYMENT_NEEDS = [
 ] as const satisfies readonly (readonly [DeploymentState, NeedKind])[]
 
 async function deploymentCases(reads: StateReads): Promise<{ cases: Case[]; uncompared: Uncompared }> {
-  // Most of the time all is well, and one walk over the deployments says so.
+  // Usually all deployments are healthy, which one scan confirms.
   const { counts, held } = await reads.deployments({ limit: 1 })
   const cases: Case[] = []
   const uncompared: Uncompared = {}
@@ -123,7 +126,10 @@ function deploymentCase(kind: NeedKind, { path, waitsFor, held, actions, job }: 
   return { kind, cause: job === '' ? path : job, view: { name: path, reason, verbs, job } }
 }
 
-/** One that only waits at the gates of deployments, with nothing left for its owner to decide, is told by those. */
+/**
+ * Skips an upgrade that only waits at deployment gates and needs no decision from its owner. Those deployments are
+ * reported instead.
+ */
 function upgradeCases({ offer, state, needsPerson, actions, reason }: UpgradeView): Case[] {
   const isForOwner = state === 'pending' || actions.includes('promote') || actions.includes('resume')
   return needsPerson && isForOwner
@@ -158,28 +164,28 @@ function frozenCase(groups: readonly GroupView[]): Case {
   return { kind: 'frozen', cause: '', view: { name: 'cluster', reason } }
 }
 
-/** Alerts but those that say again, some seconds later, what the state of a group, deployment or source says. */
+/** Skips alerts that duplicate the state of a group, deployment or source. */
 function alertCases(
   alerts: readonly AlertView[],
   own: readonly Case[],
   groups: readonly GroupView[],
 ): Case[] {
-  const told = new Set([
+  const reported = new Set([
     ...own.map(({ kind, view }) => (kind === 'source-behind' ? `source/${view.name}` : view.name)),
     ...groups.filter(({ state }) => state !== 'steady').map(({ name }) => name),
   ])
-  const isTold = ({ kind, subject, evidence: { group } }: AlertView): boolean => {
-    if (kind === 'failed-rollout') return typeof group === 'string' && told.has(group)
+  const isReported = ({ kind, subject, evidence: { group } }: AlertView): boolean => {
+    if (kind === 'failed-rollout') return typeof group === 'string' && reported.has(group)
     return (
       kind === 'waiting-rollout' ||
       kind === 'degraded-group' ||
       kind === 'drifted-deployment' ||
       kind === 'conflicting-deployment' ||
-      (kind === 'source-behind' && told.has(subject))
+      (kind === 'source-behind' && reported.has(subject))
     )
   }
   return alerts
-    .filter(alert => !isTold(alert))
+    .filter(alert => !isReported(alert))
     .map(({ kind, severity, subject, summary, raisedAt }) => ({
       kind: severity === 'critical' ? 'critical-alert' : 'alert',
       cause: kind,

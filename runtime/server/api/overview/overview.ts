@@ -3,11 +3,14 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
 
-/** Rollouts, and deployments, that are told one by one. */
+/** Maximum rollouts, and deployments, listed individually. */
 const MOVING_MAX = 6
-const AWAY_MAX = 5
+const UNREACHABLE_MAX = 5
 
-/** What moves by itself, and the numbers of the rest. A group that needs somebody is neither moving nor steady. */
+/**
+ * Returns what is in progress, and counts of the rest. A group that needs attention counts as neither moving nor
+ * steady.
+ */
 export async function overviewOf(reads: StateReads): Promise<OverviewView> {
   const all = reads.groups(ALL).items
   const groups = all.filter(group => groupCase(reads, group) === undefined)
@@ -15,10 +18,10 @@ export async function overviewOf(reads: StateReads): Promise<OverviewView> {
   const nodes = reads.nodeBriefs()
   const counts = { alive: 0, suspect: 0, offline: 0, left: 0 }
   for (const { liveness } of nodes) counts[liveness]++
-  const away = nodes
+  const unreachable = nodes
     .filter(({ liveness }) => liveness === 'offline' || liveness === 'suspect')
     .sort((one, other) => other.sinceMs - one.sinceMs)
-    .slice(0, AWAY_MAX)
+    .slice(0, UNREACHABLE_MAX)
     .map(({ name, liveness, sinceMs }) => ({ name, liveness, since: isoTime(sinceMs) }))
   const { next: _, ...deployments } = await reads.deployments(
     { limit: MOVING_MAX },
@@ -32,6 +35,6 @@ export async function overviewOf(reads: StateReads): Promise<OverviewView> {
       items: moving.slice(0, MOVING_MAX),
     },
     deployments,
-    nodes: { counts, away },
+    nodes: { counts, away: unreachable },
   }
 }

@@ -1,17 +1,17 @@
 import test from 'ava'
 import type { NeedsView, SearchView } from '../../../core/contract/overview-views.ts'
-import { type Ask, governed, manifests } from '../../../core/governance/central.test.kit.ts'
+import { type ApiCall, governed, manifests } from '../../../core/governance/central.test.kit.ts'
 
-async function found(ask: Ask, text: string, more = ''): Promise<readonly string[]> {
+async function found(ask: ApiCall, text: string, more = ''): Promise<readonly string[]> {
   const { items } = (await ask('GET', `search?search=${encodeURIComponent(text)}${more}`)).body as SearchView
   return items.map(({ kind, name, detail }) => `${kind} ${name}${kind === 'key' ? `=${detail}` : ''}`)
 }
 
-async function needed(ask: Ask): Promise<readonly string[]> {
+async function needed(ask: ApiCall): Promise<readonly string[]> {
   return ((await ask('GET', 'needs')).body as NeedsView).items.map(({ kind }) => kind)
 }
 
-test('search and needs tell each reader what is theirs, and no secret', async t => {
+test('search and needs return only what each reader may see, and no secrets', async t => {
   const { first, person } = await governed(t)
   const [ana, ada, ben] = [await person('ana', 'a'), await person('ada', 'a'), await person('ben', 'b')]
   const apply = (...lines: string[]) => first('POST', 'apply', manifests(...lines), { prefer: 'wait=60' })

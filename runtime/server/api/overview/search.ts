@@ -9,21 +9,21 @@ import type { RequestView } from '../../../core/contract/request-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 
-/** Names of one kind that a search looks through. */
+/** Maximum names searched per kind. */
 const NAMES_MAX = 50_000
-/** Of jobs and requests the newest: each is a large view. */
+/** Only the newest jobs and requests are searched, because their views are large. */
 export const NEWEST_MAX = 1_000
 const DETAIL_LENGTH_MAX = 120
 
-/** What a reader may see, and nothing else. */
-export interface Searched {
+/** The inputs, already filtered by the reader's permissions. */
+export interface SearchInput {
   readonly reads: StateReads
   readonly keys: readonly ApiKeyView[]
   readonly requests: { readonly items: readonly RequestView[]; readonly next: string | null }
 }
 
 interface Candidate extends Omit<FoundView, 'kind'> {
-  /** What else it is found by. */
+  /** Additional search terms. */
   readonly words?: readonly string[]
 }
 
@@ -32,8 +32,10 @@ interface Found {
   readonly count: number
 }
 
-/** Everything in which all words of a text stand, in any case: `limit` of each kind, and whole names first. */
-export async function search(searched: Searched, text: string, limit: number): Promise<SearchView> {
+/**
+ * Finds resources that match all words, ignoring case. Returns up to `limit` per kind, with exact name matches first.
+ */
+export async function search(searched: SearchInput, text: string, limit: number): Promise<SearchView> {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean)
   if (words.length === 0) return { items: [], counts: {}, unseen: [] }
   const { reads } = searched
@@ -67,7 +69,7 @@ export async function search(searched: Searched, text: string, limit: number): P
   }
 }
 
-function candidatesOf({ reads, keys, requests }: Searched) {
+function candidatesOf({ reads, keys, requests }: SearchInput) {
   const page = { limit: NAMES_MAX }
   const lists = {
     groups: reads.groups(page),
@@ -111,7 +113,7 @@ function jobCandidate({ id, kind, state, by, message, groups, deployments = [] }
   return { name: id, state, detail: message === undefined ? what : `${what}: ${message}`, words: targets }
 }
 
-/** Those who have a key, and those who signed in otherwise and changed something of late. */
+/** Returns API keys, and signed-in users who made a recent change. */
 function peopleOf(keys: readonly ApiKeyView[], jobs: readonly JobView[]): readonly Candidate[] {
   const signedIn = new Set(jobs.map(({ by }) => by).filter(by => by.startsWith('person/')))
   return [
@@ -126,7 +128,7 @@ function peopleOf(keys: readonly ApiKeyView[], jobs: readonly JobView[]): readon
 
 function best(kind: FoundKind, all: readonly Candidate[], words: readonly string[], limit: number): Found {
   const found = all.filter(({ name, detail = '', words: more = [] }) => {
-    // A short word stands in many ids by chance.
+    // Short words match many IDs by chance.
     const isId = kind === 'job' || kind === 'request'
     const text = [isId ? '' : name, detail, ...more].join(' ').toLowerCase()
     return words.every(word => text.includes(word) || (isId && name.startsWith(word) && word.length > 3))
@@ -144,7 +146,9 @@ function best(kind: FoundKind, all: readonly Candidate[], words: readonly string
   return { items, count: found.length }
 }
 
-/** 0: the words are its name, with or without what stands before its last slash. 1: they are part of it. */
+/**
+ * Returns 0 if the words equal the name or its last path segments, 1 if the name contains them all, and 2 otherwise.
+ */
 function rankOf(name: string, words: readonly string[]): number {
   const [own, text] = [name.toLowerCase(), words.join(' ')]
   if (own === text || own.endsWith(`/${text}`)) return 0

@@ -2,8 +2,8 @@ import type { FastifyInstance } from 'fastify'
 import type { ActorFilter } from '../../../core/contract/reads.ts'
 import type { ApiContext } from '../api-context.ts'
 import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandActor } from '../guard-reads.ts'
-import { atQuery, historyAtQuery, readerOf, readsAt, untilGone } from '../consistency.ts'
+import { requireActorAccess } from '../guard-reads.ts'
+import { atQuery, historyAtQuery, readerOf, readsAt, disconnectSignal } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { ref, text } from '../../../core/manifest/json-schema.ts'
@@ -51,8 +51,8 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/actors/:address',
     { schema: oneSchema },
     async (request, reply) => {
-      demandActor(readerOf(context, request), request.params.address)
-      return control.actor(request.params.address, request.query.at, untilGone(context, reply))
+      requireActorAccess(readerOf(context, request), request.params.address)
+      return control.actor(request.params.address, request.query.at, disconnectSignal(context, reply))
     },
   )
 
@@ -69,7 +69,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
     { schema: eventsSchema },
     async request => {
       const { address } = request.params
-      demandActor(readerOf(context, request), address)
+      requireActorAccess(readerOf(context, request), address)
       const list = `actors/${address}/events`
       return sealPage(list, await control.actorEvents(address, historyRequest(list, request.query)))
     },

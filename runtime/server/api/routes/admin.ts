@@ -17,25 +17,25 @@ import {
   time,
 } from '../../../core/manifest/json-schema.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { type PageQuery, pageRequest, sealPage, seqIn } from '../cursor.ts'
-import { demandPath, guardReads } from '../guard-reads.ts'
+import { requirePathAccess, guardReads } from '../guard-reads.ts'
 import { readerOf } from '../consistency.ts'
-import { jobAnswers, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, pageQuery, routeSchema } from '../schemas/route-schema.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { centralsOf } from './cluster.ts'
 
-/** The rest of such a URL is one path, slashes included. */
+/** The rest of such a URL is one path, including slashes. */
 export const ADMIN_AUDIT = '/api/v1/admin/audit/'
 const tag = 'admin'
 
-/** What Confman offers its admins, in its words. */
+/** Admin routes that are compatible with Confman and use its terms. */
 export function adminRoutes(app: FastifyInstance, context: ApiContext): void {
   statusRoute(app, context)
   rollbackRoute(app, context)
@@ -96,17 +96,17 @@ function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
         },
       },
     ),
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.post<{ Body: { readonly namespace: string; readonly version?: number } }>(
     '/api/v1/admin/rollback',
     { schema },
     async (request, reply) => {
       const { namespace: path, version: from } = request.body
-      demandPath(readerOf(context, request), path)
+      requirePathAccess(readerOf(context, request), path)
       const version = from === undefined ? {} : { from }
       const change = { path, set: {}, remove: [], ...version, isRollback: true } as const
-      return answerJob(context, request, reply, await control.changeEntries(change, callerOf(request)))
+      return respondWithJob(context, request, reply, await control.changeEntries(change, callerOf(request)))
     },
   )
 }
@@ -145,7 +145,7 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
     async request => {
       const namespace = assertConfigPath(request.params.namespace)
       const reader = readerOf(context, request)
-      demandPath(reader, namespace)
+      requirePathAccess(reader, namespace)
       const list = `admin-audit${namespace}`
       const keep = (data: CborValue): boolean => isAbout(data, namespace)
       const page = await guardedAudit(context.control, reader, pageRequest(list, request.query), { keep })
@@ -156,7 +156,7 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
   )
 }
 
-/** An audit entry is about a namespace when it changes a ConfigSet there, or what is declared of the namespace. */
+/** Whether an audit entry changes a ConfigSet in the namespace, or one of the namespace's own documents. */
 function isAbout(data: CborValue, namespace: string): boolean {
   const { resource, detail } = data as unknown as AuditView
   if (setsBelow({ detail }, namespace).length > 0) return true
@@ -170,7 +170,7 @@ function isBelow(address: string, namespace: string): boolean {
   return isAtPath && (path === namespace || path.startsWith(`${namespace}/`))
 }
 
-/** One event for each ConfigSet that an entry changed. */
+/** Returns one event for each ConfigSet that an entry changed. */
 async function eventsOf(reads: StateReads, entry: AuditView, namespace: string) {
   const { at, actor, ip, outcome, detail } = entry
   const common = {
@@ -194,7 +194,7 @@ async function eventsOf(reads: StateReads, entry: AuditView, namespace: string) 
   const workflow = requestId === undefined ? {} : { workflow: { requestId, state: 'published' } }
   return Promise.all(
     sets.map(async set => {
-      // A refused change published nothing, so its values are not shown.
+      // A rejected change published nothing, so its values are not shown.
       const { key, ...values } = outcome === 'accepted' ? await changedValues(reads, set) : {}
       return {
         ...common,
@@ -212,7 +212,7 @@ function actionOf({ before, digest }: AuditedSet): string {
   return before === 0 ? 'config.created' : 'config.updated'
 }
 
-/** A ConfigSet that an audit entry is about, as the fold noted it. */
+/** A ConfigSet as recorded in an audit entry. */
 export interface AuditedSet {
   readonly path: string
   readonly before: number
@@ -222,20 +222,20 @@ export interface AuditedSet {
 
 type Values = Readonly<Record<string, CborValue>>
 
-/** What one change did to one ConfigSet. Of a single key the values stand alone; of several each by its key. */
+/** One change to one ConfigSet. For a single key the values are bare. For several keys they are maps by key. */
 export interface ChangedValues {
   readonly key?: string
   readonly previousValue?: CborValue | Values
   readonly newValue?: CborValue | Values
 }
 
-/** The ConfigSets at a path or below it that an audit entry is about. */
+/** Returns an audit entry's ConfigSets at or below a path. */
 function setsBelow({ detail }: Pick<AuditView, 'detail'>, namespace: string): readonly AuditedSet[] {
   const sets = (detail['sets'] ?? []) as unknown as readonly AuditedSet[]
   return sets.filter(({ path }) => path === namespace || path.startsWith(`${namespace}/`))
 }
 
-/** The values before and after a change; nothing where those versions are not kept any more. */
+/** Returns the values before and after a change, or nothing if those versions are no longer retained. */
 export async function changedValues(
   reads: Pick<StateReads, 'path'>,
   { path, before, after, digest }: AuditedSet,
@@ -256,7 +256,7 @@ export async function changedValues(
   return { previousValue: by('before'), newValue: by('after') }
 }
 
-/** The entries of a version; undefined when there are none to be read. */
+/** Returns the entries of a version, or undefined if it is deleted or compacted. */
 async function entriesAt(
   reads: Pick<StateReads, 'path'>,
   path: string,

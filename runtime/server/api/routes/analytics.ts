@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { FleetOrder, HealthRange } from '../../../core/contract/analytics-views.ts'
 import type { ApiContext } from '../api-context.ts'
-import { demandListed, listed } from '../guard-reads.ts'
+import { requireListed, listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
@@ -56,7 +56,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
     },
     async request => {
       const { from, to, resolution: wanted = '10s' } = request.query
-      return control.nodeHealth(demandListed(readerOf({ control }, request), 'node', request.params.name), {
+      return control.nodeHealth(requireListed(readerOf({ control }, request), 'node', request.params.name), {
         resolution: wanted,
         ...(from === undefined ? {} : { fromMs: Date.parse(from) }),
         ...(to === undefined ? {} : { toMs: Date.parse(to) }),

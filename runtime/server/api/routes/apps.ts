@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { kept } from '../../../core/governance/reader.ts'
+import { viewDenied } from '../../../core/governance/reader.ts'
 import { APP_ACTIONS, type AppAction } from '../../../network/links/protocol.ts'
 import { closed, nullable, ref, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -24,14 +24,14 @@ const SUMMARIES: Readonly<Record<AppAction, string>> = {
   retry: 'Retry a release that did not become healthy',
 }
 
-/** Applications from Git, on the servers whose agents keep them. */
+/** Routes for the Git-deployed applications that agents manage. */
 export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
-  // The status of an application quotes its containers.
+  // An application's status quotes output from its containers.
   const readableNode = (request: FastifyRequest<ByName>): string => {
     const { node } = request.params
     if (!readerOf({ control }, request).reads(nodeAddress(node)))
-      throw kept(`the applications of node ${node}`)
+      throw viewDenied(`the applications of node ${node}`)
     return node
   }
   app.get<{ Querystring: PageQuery }>(
@@ -90,8 +90,8 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
       async (request, reply) => {
         const [node, name] = [readableNode(request), request.params.name]
         const to = request.body?.to
-        const asked = { node, app: name, action, ...(to === undefined ? {} : { to }) }
-        return reply.status(202).send(await control.steerApp(asked, callerOf(request)))
+        const command = { node, app: name, action, ...(to === undefined ? {} : { to }) }
+        return reply.status(202).send(await control.controlApp(command, callerOf(request)))
       },
     )
 }

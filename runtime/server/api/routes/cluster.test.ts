@@ -1,7 +1,7 @@
 import test from 'ava'
 import { startTestApi } from '../start-test-api.test.kit.ts'
 
-test('a central that is alone says that there is none to hand over to', async t => {
+test('a single central reports that it has no successor for a handover', async t => {
   const { send } = await startTestApi(t)
   const answer = await send('POST', '/api/v1/centrals/hand-over', {})
   t.is(answer.status, 409)

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
-import { demandClusterWide } from '../guard-reads.ts'
+import { requireClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
@@ -13,7 +13,7 @@ import type { CentralView } from '../../../core/contract/fleet-views.ts'
 const tag = 'cluster'
 const answers = { 200: object({ frozen: boolean }) }
 
-/** The cluster-wide freeze: no new stage anywhere; rollback stays allowed. */
+/** Routes for the cluster-wide freeze, which blocks new staging but allows rollbacks. */
 export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): void {
   app.get(
     '/api/v1/freeze',
@@ -58,7 +58,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
   )
 }
 
-/** Which central leads, which follow, and how far behind; and the way to another leader. */
+/** Routes for listing centrals with their roles and lag, for handover, and for address announcements. */
 export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = centralsOf(context)
   const schema = routeSchema({
@@ -72,7 +72,7 @@ export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   announceRoute(app, context)
 }
 
-/** Half of what an agent is told: the other half is for the centrals that there are. */
+/** Half of the addresses that an agent receives. The other half is reserved for existing centrals. */
 const ANNOUNCED_MAX = LINK_CENTRALS_MAX / 2
 
 function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
@@ -117,12 +117,12 @@ function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
   })
 }
 
-/** The centrals that there are. One that is alone has led since it started. */
+/** Returns a function that lists the centrals. A single central has been the leader since it started. */
 export function centralsOf({ centrals, control, clock }: ApiContext) {
   const since = new Date(clock.wallMs()).toISOString()
   return ({ protocol, host }: FastifyRequest): readonly CentralView[] => {
     const { epoch, role } = control.health()
-    const alone = {
+    const single = {
       name: host,
       role: 'leading',
       epoch,
@@ -130,11 +130,11 @@ export function centralsOf({ centrals, control, clock }: ApiContext) {
       behind: 0,
       since,
     } as const
-    return (centrals?.list() ?? [alone]).map(one => ({ ...one, role: role ?? one.role }))
+    return (centrals?.list() ?? [single]).map(one => ({ ...one, role: role ?? one.role }))
   }
 }
 
-/** Gossip as central takes part in it, and the rotation of its key. */
+/** Routes for gossip status and key rotation. */
 export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
   app.get(
@@ -148,7 +148,7 @@ export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): voi
       }),
     },
     async request => {
-      demandClusterWide(readerOf({ control }, request), 'the gossip members')
+      requireClusterWide(readerOf({ control }, request), 'the gossip members')
       return control.gossip()
     },
   )

@@ -2,16 +2,16 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { EntryChange } from '../../../core/contract/writes.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
-import { demandedVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
+import { requiredVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf, sealing, startVersion } from '../schemas/components.ts'
-import { forceQuery, jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { forceQuery, jobResponses, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import {
   anyValue,
@@ -151,9 +151,9 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     entries: Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'>,
   ): Promise<FastifyReply> => {
     const path = assertConfigPath(request.params.path)
-    const version = demandedVersion(request.headers)
+    const version = requiredVersion(request.headers)
     const ifMatch = version === undefined ? {} : { ifMatch: { version, key: request.params.key } }
-    return answerJob(
+    return respondWithJob(
       context,
       request,
       reply,
@@ -179,7 +179,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
         query: query(fromQuery),
         params: keyParams,
         body,
-        answers: jobAnswers,
+        answers: jobResponses,
       }),
     },
     async (request, reply) => change(request, reply, editOf(request.params.key, request.body)),
@@ -195,7 +195,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
         summary: 'Remove one key',
         query: query(fromQuery),
         params: keyParams,
-        answers: jobAnswers,
+        answers: jobResponses,
       }),
     },
     async (request, reply) => change(request, reply, { set: {}, remove: [request.params.key] }),
@@ -216,15 +216,15 @@ function removePathRoute(app: FastifyInstance, context: ApiContext): void {
         summary: 'Delete a ConfigSet that no group uses',
         query: query(forceQuery),
         params: pathParams,
-        answers: jobAnswers,
+        answers: jobResponses,
       }),
     },
     async (request, reply) => {
       const path = assertConfigPath(request.params.path)
-      const version = demandedVersion(request.headers)
+      const version = requiredVersion(request.headers)
       const { force = false } = request.query
       const job = await control.remove('configset', path, version, callerOf(request), { force })
-      return answerJob(context, request, reply, job)
+      return respondWithJob(context, request, reply, job)
     },
   )
 }
@@ -244,7 +244,7 @@ function editOf(
 
 type ChangeBody = Partial<Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'>>
 
-/** Several keys of one path in one job. */
+/** Changes several keys of one path in one job. */
 function changeRoute(app: FastifyInstance, context: ApiContext): void {
   const schema = routeSchema({
     access: 'command',
@@ -253,18 +253,18 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
     query: query(fromQuery),
     params: pathParams,
     body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing }),
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.patch<OfPath & { Querystring: FromQuery; Body: ChangeBody }>(
     '/api/v1/config/:path/',
     { config: { isVersioned: true }, schema, bodyLimit: MANIFEST_BYTES_MAX },
     async (request, reply) => {
       const path = assertConfigPath(request.params.path)
-      const version = demandedVersion(request.headers)
+      const version = requiredVersion(request.headers)
       const { set = {}, remove = [], ...sealed } = request.body
       const ifMatch = version === undefined ? {} : { ifMatch: { version } }
       const change = { path, set, remove, ...sealed, ...ifMatch, ...request.query }
-      return answerJob(
+      return respondWithJob(
         context,
         request,
         reply,
@@ -296,8 +296,11 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
     const list = `history${path}`
     const page = pageRequest(list, query)
     const reads = await readsAt(context, request, reply)
-    const isTold = query.changes === true || query.key !== undefined
-    return sealPage(list, isTold ? await reads.changes(path, page, query.key) : reads.history(path, page))
+    const includesChanges = query.changes === true || query.key !== undefined
+    return sealPage(
+      list,
+      includesChanges ? await reads.changes(path, page, query.key) : reads.history(path, page),
+    )
   })
 }
 
@@ -307,8 +310,8 @@ export interface Entry {
 }
 
 /**
- * One page of a path's keys, in order. The cursor holds the version, so that all pages come from one immutable
- * version, whatever is declared in between.
+ * Returns one page of a path's keys, sorted. The cursor includes the version, so that all pages come from one
+ * immutable version.
  */
 async function pageOfEntries(
   reads: Pick<StateReads, 'path'>,

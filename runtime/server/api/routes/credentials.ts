@@ -38,7 +38,7 @@ const made = object(
   { person, expiresAt: time },
 )
 
-/** API keys of people and services. */
+/** Routes for the API keys of users and services. */
 export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const schema = routeSchema({
@@ -65,7 +65,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 201: made },
   })
   app.post('/api/v1/keys/rotation', { schema: rotation }, async (request, reply) =>
-    reply.status(201).send(await control.rotateFirstKey(callerOf(request))),
+    reply.status(201).send(await control.rotateRootKey(callerOf(request))),
   )
 
   app.get<{ Querystring: PageQuery }>(
@@ -233,10 +233,10 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 }
 
-/** `expires` in the body of what is good for a while. */
+/** The `expires` field of keys and tokens. */
 const expiresSchema: Schema = { ...timeout, examples: ['30m', '24h', '7d'] }
 
-/** Milliseconds until it expires; `KONOR_API_INVALID_REQUEST` for none at all. */
+/** Parses `expires` to milliseconds. Throws `KONOR_API_INVALID_REQUEST` unless it is a positive duration. */
 function expiryMs(text: string): number {
   const expiresInMs = parseDuration(text)
   if (expiresInMs !== undefined && expiresInMs > 0) return expiresInMs

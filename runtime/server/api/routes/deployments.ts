@@ -7,22 +7,29 @@ import {
   type JobLogView,
 } from '../../../core/contract/deployment-views.ts'
 import { boolean, closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf, clientOf, stillHolds } from '../authenticate.ts'
-import { atQuery, readsAt, untilGone } from '../consistency.ts'
+import { callerOf, clientOf, isCredentialValid } from '../authenticate.ts'
+import { atQuery, readsAt, disconnectSignal } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { demandedVersion, JSON_TYPE, negotiate } from '../representations.ts'
+import { requiredVersion, JSON_TYPE, negotiate } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
-import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import {
+  forceQuery,
+  jobResponses,
+  nameParam,
+  pageQuery,
+  query,
+  routeSchema,
+} from '../schemas/route-schema.ts'
 
-/** How often a log that is followed is looked at; after so many looks a comment keeps proxies from closing it. */
+/** Poll interval of a followed log, and the number of polls between keepalive comments for proxies. */
 const FOLLOW_MS = 250
-const SILENT_LOOKS_MAX = 60
+const KEEPALIVE_POLLS = 60
 
-const STEERING = [
+const CONTROLS = [
   ['promote', 'rollout/promote', 'Approve the pending plan. In the state `unknown`, create a new plan'],
   ['abort', 'rollout/abort', 'Abort the current operation, and stop a running apply'],
   ['retry', 'rollout/retry', 'Plan the deployment again and repair drift'],
@@ -165,22 +172,22 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
         summary,
         query: query({ ...forceQuery, forget }),
         params,
-        answers: jobAnswers,
+        answers: jobResponses,
       }),
     },
     async (request, reply) => {
-      const version = demandedVersion(request.headers)
+      const version = requiredVersion(request.headers)
       const asked = [pathOf(request), version, callerOf(request)] as const
       const job = await (request.query.forget === true
         ? control.forgetDeployment(...asked)
         : control.remove('deployment', ...asked))
-      return answerJob(context, request, reply, job)
+      return respondWithJob(context, request, reply, job)
     },
   )
-  steeringRoutes(app, context)
+  controlRoutes(app, context)
 }
 
-function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
+function controlRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const seen = {
     plan: {
@@ -188,22 +195,22 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
       pattern: '^[0-9a-f]{8,64}$',
     },
   }
-  for (const [action, tail, about] of STEERING) {
+  for (const [action, tail, about] of CONTROLS) {
     const body = nullable(closed({}, action === 'promote' ? seen : {}))
     app.post<ByPath & { Body: { readonly plan?: string } | null | undefined }>(
       `${url}/:path/${tail}`,
       {
         config: { hasNoRateLimit: action === 'abort' },
-        schema: routeSchema({ access: 'command', tag, summary: about, params, body, answers: jobAnswers }),
+        schema: routeSchema({ access: 'command', tag, summary: about, params, body, answers: jobResponses }),
       },
       async (request, reply) => {
-        const job = await control.steerDeployment(
+        const job = await control.controlDeployment(
           pathOf(request),
           action,
           callerOf(request),
           request.body?.plan,
         )
-        return answerJob(context, request, reply, job)
+        return respondWithJob(context, request, reply, job)
       },
     )
   }
@@ -245,16 +252,16 @@ export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
   })
 }
 
-/** A log is bounded, so all of it fits the buffer of a reader that does not read. */
+/** Needs no backpressure, because a log is bounded and fits in the buffer of a stalled client. */
 async function followLog(
   context: ApiContext,
   request: FastifyRequest,
   reply: FastifyReply,
   read: () => Promise<JobLogView>,
 ): Promise<void> {
-  const gone = untilGone(context, reply)
+  const gone = disconnectSignal(context, reply)
   const sent = new Map<string, number>()
-  for (let looks = 1; !gone.aborted && stillHolds(context, request); looks++) {
+  for (let polls = 1; !gone.aborted && isCredentialValid(context, request); polls++) {
     const { parts, isEnded } = await read()
     for (const { id, lines, ...about } of parts) {
       for (const line of lines.slice(sent.get(id) ?? 0))
@@ -262,7 +269,7 @@ async function followLog(
       sent.set(id, Math.max(lines.length, sent.get(id) ?? 0))
     }
     if (isEnded) return void reply.raw.write('event: end\ndata: {}\n\n')
-    if (looks % SILENT_LOOKS_MAX === 0) reply.raw.write(':\n\n')
+    if (polls % KEEPALIVE_POLLS === 0) reply.raw.write(':\n\n')
     await new Promise<void>(resolve => context.clock.startTimer(FOLLOW_MS, resolve))
   }
 }

@@ -2,12 +2,12 @@ import type { FastifyInstance } from 'fastify'
 import { ENGINE_STATE_BYTES_MAX, MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { closed, object, text } from '../../../core/manifest/json-schema.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { jobAnswers, routeSchema } from '../schemas/route-schema.ts'
-import { kept } from '../../../core/governance/reader.ts'
+import { jobResponses, routeSchema } from '../schemas/route-schema.ts'
+import { viewDenied } from '../../../core/governance/reader.ts'
 import { readerOf } from '../consistency.ts'
 
 interface ByPath {
@@ -51,7 +51,7 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
     ...common,
     summary: "Replace a deployment's engine state. Requires the publisher role, and approval rules apply",
     body: closed({ state: stateField }),
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.post<ByPath & { Body: { readonly state: string } }>(
     '/api/v1/deployments/:path/state/push',
@@ -63,11 +63,11 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
     },
     async (request, reply) => {
       const path = assertConfigPath(request.params.path)
-      // A caller without a role gets 403, whatever the body is.
-      if (!readerOf(context, request).may('viewer', path)) throw kept(path)
+      // A caller without a role gets 403, regardless of the body.
+      if (!readerOf(context, request).may('viewer', path)) throw viewDenied(path)
       if (request.validationError !== undefined) throw request.validationError
       const state = decodeState(request.body.state)
-      return answerJob(
+      return respondWithJob(
         context,
         request,
         reply,

@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from '../api-context.ts'
-import { clientOf, stillHolds } from '../authenticate.ts'
+import { clientOf, isCredentialValid } from '../authenticate.ts'
 import { EVENT_ID_PATTERN, EVENT_STREAM, sinceSchema, STREAM_HEADERS, streamEvents } from '../event-stream.ts'
 import { redactEvent } from '../redact.ts'
 import { negotiate } from '../representations.ts'
@@ -21,7 +21,7 @@ const STREAM =
   'A message without `data` only advances the position. Before the first `id`, the position is `Konor-Index` followed by `.999999999`. ' +
   'To resume on another central, also send the TIMELINE-SEQ part of the position as `?index=`. Otherwise, a lagging central responds with `reset`.'
 
-/** How soon a reader connects again, in milliseconds. */
+/** Client reconnect delay, in milliseconds. */
 const RECONNECT_MS = 1000
 
 export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -47,7 +47,7 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
     { schema, exposeHeadRoute: false },
     (request, reply) => {
       negotiate(request.headers.accept, [EVENT_STREAM])
-      // The header, which a browser sends when it connects again, is newer than the position in the URL.
+      // A reconnecting browser sends the header, which is newer than the position in the URL.
       const since = lastEventId(request.headers['last-event-id']) ?? request.query.since
       // Each event gets a new reader, because roles can change while the stream is open.
       readerOf(context, request)
@@ -56,7 +56,7 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
       const signal = AbortSignal.any([gone.signal, closing])
       reply.raw.once('close', () => gone.abort())
       const mayRead = (): boolean => {
-        if (!stillHolds(context, request)) gone.abort()
+        if (!isCredentialValid(context, request)) gone.abort()
         return !gone.signal.aborted
       }
       reply.hijack()

@@ -4,20 +4,20 @@ import { COMMIT_ACTION } from '../../../core/contract/deployment-views.ts'
 import { PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
 import { array, closed, nullable, object, ref, text, time } from '../../../core/manifest/json-schema.ts'
 import { nameSchema } from '../../../core/manifest/schemas.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf, readsAt } from '../consistency.ts'
 import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { jobAnswers, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, pageQuery, routeSchema } from '../schemas/route-schema.ts'
 import { maySeeSource, syncSource } from './sources.ts'
 
 const tag = 'gitops'
 const next = nullable(text('the cursor for the next page'))
 
-/** Sources and delivered deployments side by side, as Nestor names them. */
+/** Routes that combine sources and delivered deployments, using Nestor's names. */
 export function gitopsRoutes(app: FastifyInstance, context: ApiContext): void {
   statusRoute(app, context)
   syncRoute(app, context)
@@ -57,14 +57,14 @@ function syncRoute(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Poll a source now, or start a job that reconciles a deployment in Git and Argo CD',
     body: { ...body, minProperties: 1, maxProperties: 1 },
-    answers: { ...jobAnswers, 200: { anyOf: [ref('Sync'), ref('Job')] } },
+    answers: { ...jobResponses, 200: { anyOf: [ref('Sync'), ref('Job')] } },
   })
   app.post('/api/v1/gitops/sync', { schema }, async (request: FastifyRequest<{ Body: SyncBody }>, reply) => {
     const asked = request.body
     if ('source' in asked) return syncSource(context, request, asked.source, false)
     const path = assertConfigPath(asked.deployment)
-    const job = await context.control.steerDeployment(path, 'retry', callerOf(request))
-    return answerJob(context, request, reply, job)
+    const job = await context.control.controlDeployment(path, 'retry', callerOf(request))
+    return respondWithJob(context, request, reply, job)
   })
 }
 

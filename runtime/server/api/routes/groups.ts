@@ -1,14 +1,14 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandedVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
+import { requiredVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
-import { demandListed } from '../guard-reads.ts'
+import { requireListed } from '../guard-reads.ts'
 import { pageOf } from '../schemas/components.ts'
-import { jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { boolean, closed, integer, nullable, object, ref } from '../../../core/manifest/json-schema.ts'
 import type { RolloutAction } from '../../../core/contract/writes.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import { callerOf } from '../authenticate.ts'
 
 interface ByName {
@@ -19,7 +19,7 @@ const tag = 'groups'
 const params = nameParam
 const awaited = { ...boolean, description: 'return only nodes that have a problem or are still updating' }
 
-/** What belongs to a group; the group itself is served as every kind is. */
+/** Routes for a group's subresources. `kindRoutes` serves the group itself. */
 export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const revisions = routeSchema({
     access: 'filtered',
@@ -126,12 +126,12 @@ const promotion = nullable(
 )
 
 /**
- * Controls of a rollout address the job that holds the group's lock: they never queue behind it. `If-Match` names the
- * revision that somebody saw when they decided.
+ * Rollout controls target the job that holds the group's lock, so they never queue behind it. `If-Match` names the
+ * revision that the user saw when deciding.
  */
 export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const common = { tag: 'rollouts', params, answers: jobAnswers }
+  const common = { tag: 'rollouts', params, answers: jobResponses }
   for (const action of ACTIONS)
     app.post<ByName & { Body: { readonly wave?: number } | null | undefined }>(
       `/api/v1/groups/:name/rollout/${action}`,
@@ -145,10 +145,10 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
         }),
       },
       async (request, reply) => {
-        const seen = demandedVersion(request.headers)
+        const seen = requiredVersion(request.headers)
         const wave = action === 'promote' ? request.body?.wave : undefined
         const job = await control.rollout(request.params.name, action, callerOf(request), seen, wave)
-        return answerJob(context, request, reply, job)
+        return respondWithJob(context, request, reply, job)
       },
     )
 
@@ -157,9 +157,9 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/groups/:name/rollout/keep',
     { schema: routeSchema({ access: 'command', ...common, summary }) },
     async (request, reply) => {
-      const seen = demandedVersion(request.headers)
+      const seen = requiredVersion(request.headers)
       const job = await control.keepRunning(request.params.name, callerOf(request), seen)
-      return answerJob(context, request, reply, job)
+      return respondWithJob(context, request, reply, job)
     },
   )
 
@@ -174,7 +174,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/groups/:name/undo',
     { config: { answeredBy: 'leader' }, schema: undo },
     async request => ({
-      to: await control.undoTarget(demandListed(readerOf(context, request), 'group', request.params.name)),
+      to: await control.undoTarget(requireListed(readerOf(context, request), 'group', request.params.name)),
     }),
   )
 
@@ -184,15 +184,15 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     summary: 'Roll back: create a revision that restores revision `to`, or the previous revision',
     params,
     body: nullable(closed({}, { to: integer })),
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.post<ByName & { Body: { readonly to?: number } | null | undefined }>(
     '/api/v1/groups/:name/rollback',
     { config: { hasNoRateLimit: true }, schema },
     async (request, reply) => {
-      const seen = demandedVersion(request.headers)
+      const seen = requiredVersion(request.headers)
       const job = await control.rollback(request.params.name, request.body?.to, callerOf(request), seen)
-      return answerJob(context, request, reply, job)
+      return respondWithJob(context, request, reply, job)
     },
   )
 }

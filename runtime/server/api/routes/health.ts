@@ -38,7 +38,7 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
   )
 }
 
-/** The media type of the Prometheus text format; scrapers that only accept others know this one too. */
+/** The media type of the Prometheus text format. Scrapers that prefer other formats also support it. */
 const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** Policies are the only resources that metrics name. */

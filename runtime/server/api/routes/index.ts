@@ -6,7 +6,7 @@ import { analyticsRoutes } from './analytics.ts'
 import { appRoutes } from './apps.ts'
 import { centralRoutes, clusterRoutes, gossipRoutes } from './cluster.ts'
 import { configRoutes, historyRoutes } from './config.ts'
-import { courseRoutes } from './courses.ts'
+import { timelineRoutes } from './timelines.ts'
 import { keyRoutes, tokenRoutes } from './credentials.ts'
 import { catalogRoutes, deploymentRoutes, jobLogRoutes } from './deployments.ts'
 import { dependencyRoutes, quotaRoutes } from './platform.ts'
@@ -30,13 +30,10 @@ import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 import { gitHookRoute, sourceRoutes } from './sources.ts'
 import { upgradeRoutes } from './upgrades.ts'
 
-/**
- * Declares the routes of one resource; each runs in a scope of its own. `../route-facts.ts` says what their
- * `config` may hold.
- */
+/** Declares the routes of one resource, in their own scope. See `../route-facts.ts` for the `config` options. */
 export type DeclareRoutes = (app: FastifyInstance, context: ApiContext) => void
 
-/** All resources, in the order in which the OpenAPI document lists them. */
+/** All resources, in the order of the OpenAPI document. */
 export const routes: readonly DeclareRoutes[] = [
   healthRoutes,
   metricsRoutes,
@@ -50,7 +47,7 @@ export const routes: readonly DeclareRoutes[] = [
   kindRoutes,
   groupRoutes,
   rolloutRoutes,
-  courseRoutes,
+  timelineRoutes,
   tokenRoutes,
   keyRoutes,
   requestRoutes,

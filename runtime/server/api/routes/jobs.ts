@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { kept } from '../../../core/governance/reader.ts'
-import { answerJob } from '../answer-job.ts'
+import { viewDenied } from '../../../core/governance/reader.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -9,7 +9,7 @@ import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { jobAnswers, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
 
 interface JobsQuery extends PageQuery {
@@ -80,10 +80,10 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     },
     async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
   )
-  steeringRoutes(app, context)
+  controlRoutes(app, context)
 }
 
-function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
+function controlRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const cancelSchema = routeSchema({
     access: 'filtered-command',
@@ -92,7 +92,7 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
       'Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes',
     params,
     body: nullable(closed({}, { mode: oneOf('stop-after-current', 'abort-and-observe') })),
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.post<ById & { Body: CancelBody | null | undefined }>(
     '/api/v1/jobs/:id/cancel',
@@ -100,7 +100,7 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => {
       const mode = request.body?.mode ?? 'stop-after-current'
       const job = await control.cancelJob(shownId(context, request), mode, callerOf(request))
-      return answerJob(context, request, reply, job)
+      return respondWithJob(context, request, reply, job)
     },
   )
 
@@ -112,11 +112,11 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
         tag,
         summary: 'Retry a paused or failed job',
         params,
-        answers: jobAnswers,
+        answers: jobResponses,
       }),
     },
     async (request, reply) =>
-      answerJob(
+      respondWithJob(
         context,
         request,
         reply,
@@ -125,10 +125,10 @@ function steeringRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 }
 
-/** A refusal would name the paths of a job that is kept from the caller. */
+/** Authorize first, because a later rejection would name the paths of a hidden job. */
 function shownId(context: ApiContext, request: FastifyRequest<ById>): string {
   const { id } = request.params
-  if (readerOf(context, request).isKept(jobAddress(id))) throw kept(`job ${id}`)
+  if (readerOf(context, request).mentionsHidden(jobAddress(id))) throw viewDenied(`job ${id}`)
   return id
 }
 

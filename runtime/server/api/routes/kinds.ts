@@ -1,20 +1,27 @@
 import type { FastifyInstance } from 'fastify'
 import type { Kind, KindRoutes } from '../../../core/kinds/kind.ts'
 import { ref } from '../../../core/manifest/json-schema.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandedVersion } from '../representations.ts'
+import { requiredVersion } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import {
+  forceQuery,
+  jobResponses,
+  nameParam,
+  pageQuery,
+  query,
+  routeSchema,
+} from '../schemas/route-schema.ts'
 
 interface ByName {
   readonly Params: { readonly name: string }
 }
 
-/** The list, one and `DELETE` of every kind that has no routes of a form of its own. */
+/** Declares list, get and `DELETE` routes for every kind without custom routes. */
 export function kindRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const kind of context.kinds) if (kind.routes !== undefined) routesOf(app, context, kind, kind.routes)
 }
@@ -66,16 +73,16 @@ function routesOf(
     summary: summaries.remove,
     query: query(forceQuery),
     params,
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.delete<ByName & { Querystring: { readonly force?: boolean } }>(
     `${url}/:name`,
     { schema: removeSchema },
     async (request, reply) => {
-      const version = demandedVersion(request.headers)
+      const version = requiredVersion(request.headers)
       const { force = false } = request.query
       const job = await control.remove(singular, request.params.name, version, callerOf(request), { force })
-      return answerJob(context, request, reply, job)
+      return respondWithJob(context, request, reply, job)
     },
   )
 }

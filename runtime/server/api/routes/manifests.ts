@@ -12,13 +12,13 @@ import {
   ref,
   text,
 } from '../../../core/manifest/json-schema.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
-import { demandAll, shownDiff, shownPlan } from '../guard-reads.ts'
+import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
-import { jobAnswers, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, query, routeSchema } from '../schemas/route-schema.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
 
@@ -29,7 +29,7 @@ interface ApplyQuery {
   readonly supersede?: boolean
 }
 
-/** What the body parsers make of manifests in any accepted media type. */
+/** The shape that the body parsers produce from manifests in any accepted media type. */
 const body = closed({
   sources: array(
     closed(
@@ -50,7 +50,7 @@ const body = closed({
 const tag = 'manifests'
 export const dryRunSchema = object({ dryRun: boolean, plan: ref('Plan'), diff: ref('Diff') })
 
-/** `apply`, `plan` and `diff`: manifests in, YAML or JSON. */
+/** Routes for `apply`, `plan` and `diff`, which accept manifests as YAML or JSON. */
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   acceptManifestBodies(app)
@@ -66,7 +66,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
     }),
     body,
-    answers: { ...jobAnswers, 200: { anyOf: [ref('Job'), dryRunSchema] } },
+    answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] } },
   })
   app.post<{ Body: ManifestBody; Querystring: ApplyQuery }>(
     '/api/v1/apply',
@@ -80,8 +80,8 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(onFailure === undefined ? {} : { onFailure }),
         ...(supersede === undefined ? {} : { supersede }),
       }
-      if (dryRun === true) return answerDryRun(context, request, sources, options)
-      return answerJob(context, request, reply, await control.apply(sources, options, caller))
+      if (dryRun === true) return dryRunResponse(context, request, sources, options)
+      return respondWithJob(context, request, reply, await control.apply(sources, options, caller))
     },
   )
 
@@ -90,7 +90,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
   previewRoutes(app, context)
 }
 
-export async function answerDryRun(
+export async function dryRunResponse(
   context: ApiContext,
   request: FastifyRequest,
   sources: ManifestBody['sources'],
@@ -151,7 +151,7 @@ function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
     },
     { changes: array(ref('EntryDiff')) },
   )
-  const look = object({
+  const recovery = object({
     told: { ...integer, description: 'the number of nodes that reported their revisions' },
     unheard: names('a node that has not connected'),
     tooOld: names('a node whose agent is too old to report its revisions'),
@@ -162,11 +162,11 @@ function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered',
     tag,
     summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
-    answers: { 200: object({ changed: boolean, groups: array(group) }, { look }) },
+    answers: { 200: object({ changed: boolean, groups: array(group) }, { look: recovery }) },
   })
   app.get('/api/v1/fleet/diff', { config: { answeredBy: 'leader' }, schema }, async request => {
-    // The bundles of nodes do not say which path a value is of, so nothing of them can be left out for a reader.
-    demandAll(readerOf(context, request), 'the configuration of all nodes')
+    // Node bundles do not record the source path of a value, so they cannot be filtered per reader.
+    requireFullAccess(readerOf(context, request), 'the configuration of all nodes')
     return context.control.fleetDiff()
   })
 }

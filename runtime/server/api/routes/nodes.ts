@@ -125,8 +125,8 @@ function nodeRemovalRoutes(app: FastifyInstance, { control }: ApiContext): void 
       } = request
       const caller = callerOf(request)
       if (validationError !== undefined) {
-        // A caller without the role is told that first, as on the other routes of a node.
-        const denied = control.hindrance(caller.principal, nodeAddress(name))
+        // Report a missing role before a validation error, as the other node routes do.
+        const denied = control.blocker(caller.principal, nodeAddress(name))
         throw denied === undefined ? validationError : new KonorError('KONOR_ENGINE_DENIED', denied)
       }
       return redactNode(readerOf({ control }, request), await control.forgetProcess(name, body, caller))

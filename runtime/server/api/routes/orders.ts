@@ -11,17 +11,17 @@ import {
   text,
 } from '../../../core/manifest/json-schema.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
-import { jobAnswers, nameParam, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, nameParam, routeSchema } from '../schemas/route-schema.ts'
 import type { OrderFlags } from '../../../../actors/vocabulary/engine-plan.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import type { OrderOptions } from '../../../core/contract/writes.ts'
 import { decodeState, engineStateRoutes, stateField } from './engine-states.ts'
-import { answerDryRun, dryRunSchema } from './manifests.ts'
+import { dryRunResponse, dryRunSchema } from './manifests.ts'
 
-/** Orders that one validation takes. */
+/** Maximum deployments per validation. */
 export const VALIDATED_MAX = 1_000
 const REPLACED_MAX = 32
 
@@ -73,11 +73,11 @@ function deployRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/deploy',
     {
       config: { holdsValues: true },
-      schema: routeSchema({ ...common, summary, answers: jobAnswers }),
+      schema: routeSchema({ ...common, summary, answers: jobResponses }),
       bodyLimit,
     },
     async (request, reply) =>
-      answerJob(
+      respondWithJob(
         context,
         request,
         reply,
@@ -92,7 +92,7 @@ function deployRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<Deploy>(
     '/api/v1/deploy/preview',
     { config: { isPreview: true }, schema: preview, bodyLimit },
-    request => answerDryRun(context, request, ...applyOf(request.body)),
+    request => dryRunResponse(context, request, ...applyOf(request.body)),
   )
 }
 
@@ -106,7 +106,10 @@ function applyOf({ replace, forceConflicts, adopt, state, ...body }: Deploy['Bod
   return [[sourceOf(body, 'request')], { order: options }] as const
 }
 
-/** Orders as plain JSON, for portals. Each becomes a Deployment document, and goes the way of every manifest. */
+/**
+ * Accepts deployments as plain JSON, for portals. Each becomes a Deployment document and is processed like any
+ * manifest.
+ */
 export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const tag = 'deployments'

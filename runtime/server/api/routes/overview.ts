@@ -21,11 +21,11 @@ import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { listed, shownRequest } from '../guard-reads.ts'
 import { ALL } from '../overview/group-cases.ts'
-import { type Looked, needsOf } from '../overview/needs.ts'
+import { type NeedsInput, needsOf } from '../overview/needs.ts'
 import { overviewOf } from '../overview/overview.ts'
 import { NEWEST_MAX, search } from '../overview/search.ts'
 import { query, routeSchema } from '../schemas/route-schema.ts'
-import { withHindrances } from './requests.ts'
+import { withBlockers } from './requests.ts'
 import { maySeeSource } from './sources.ts'
 
 const tag = 'overview'
@@ -65,7 +65,10 @@ const found = object(
   { path: text('the ConfigSet that contains the key'), state: text(), detail: text() },
 )
 
-/** What needs the caller, what moves, and a search of everything: each made of reads that the caller may do. */
+/**
+ * Routes for problems that need attention, work in progress, and search. Each uses only reads that the caller may
+ * perform.
+ */
 export function overviewRoutes(app: FastifyInstance, context: ApiContext): void {
   const needs = routeSchema({
     access: 'filtered',
@@ -75,7 +78,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     answers: { 200: object({ items: array(need), unseen }) },
   })
   app.get('/api/v1/needs', { schema: needs }, async (request, reply) =>
-    needsOf(await lookedAt(context, request, await readsAt(context, request, reply))),
+    needsOf(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
   )
 
   const moving = routeSchema({
@@ -119,18 +122,22 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
   )
 }
 
-async function lookedAt(context: ApiContext, request: FastifyRequest, reads: StateReads): Promise<Looked> {
+async function collectNeedsInput(
+  context: ApiContext,
+  request: FastifyRequest,
+  reads: StateReads,
+): Promise<NeedsInput> {
   const { control } = context
   const reader = readerOf(context, request)
   const open = await Promise.all(
     ['pending-review', 'approved'].map(state => requestsOf(reads, reader, state)),
   )
-  const requests = open.flatMap(({ items }) => items.map(one => withHindrances(context, request, one)))
+  const requests = open.flatMap(({ items }) => items.map(one => withBlockers(context, request, one)))
   const { principal } = callerOf(request)
-  const steers = (offer: string) =>
-    reader.seesOffer(offer) && control.hindrance(principal, upgradeAddress(offer)) === undefined
+  const mayControl = (offer: string) =>
+    reader.seesOffer(offer) && control.blocker(principal, upgradeAddress(offer)) === undefined
   const upgrades = reads
-    .catalog(ALL, undefined, steers)
+    .catalog(ALL, undefined, mayControl)
     .items.map(({ name }) => reads.upgrade(name, { isOwner: true, shows: () => false }))
   if ('at' in (request.query as object)) return { reads, requests, upgrades }
   const now = {
@@ -144,7 +151,7 @@ async function lookedAt(context: ApiContext, request: FastifyRequest, reads: Sta
 async function requestsOf(reads: StateReads, reader: Reader, state?: string) {
   const { items, next } = await reads.requests(
     { limit: NEWEST_MAX },
-    { ...(state !== undefined && { state }), keep: ({ id }) => !reader.isKept(requestAddress(id)) },
+    { ...(state !== undefined && { state }), keep: ({ id }) => !reader.mentionsHidden(requestAddress(id)) },
   )
   return { items: items.map(one => shownRequest(reader, one)), next }
 }

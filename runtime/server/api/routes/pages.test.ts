@@ -26,7 +26,7 @@ async function servePages(t: ExecutionContext) {
   return startTestApi(t, {}, nodeClock, { pages: await readPageFiles(folder) })
 }
 
-/** As it came: `fetch` would tidy the path and unpack the body. */
+/** Sends a raw request. `fetch` would normalize the path and decompress the body. */
 async function raw(url: string, path: string, headers: Record<string, string> = {}) {
   const { hostname, port } = new URL(url)
   const [answer] = (await once(get({ hostname, port, path, headers }), 'response')) as [IncomingMessage]
@@ -35,7 +35,7 @@ async function raw(url: string, path: string, headers: Record<string, string> = 
   return { status: answer.statusCode, headers: answer.headers, body: Buffer.concat(pieces) }
 }
 
-test('every address of the inspector is its page, without a key, and is asked for anew each time', async t => {
+test('every inspector URL serves the page without a key and is revalidated each time', async t => {
   const { url } = await servePages(t)
   const addresses = ['/', '/groups/payments-prod?at=12', '/nodes', '/nodes/n1', '/config/teams/a/b', '/jobs']
   const others = ['/jobs/01J', '/policies/strong', '/requests/7', '/actors/sub/web/n1', '/audit?index=9-9']
@@ -52,7 +52,7 @@ test('every address of the inspector is its page, without a key, and is asked fo
   t.is((await fetch(`${url}/icon.svg`)).headers.get('content-type'), 'image/svg+xml')
 })
 
-test('its files are kept for ever, and come compressed: by the build, or once in memory', async t => {
+test('hashed assets are cached forever, and compressed by the build or once in memory', async t => {
   const { url } = await servePages(t)
   const plain = await raw(url, '/assets/app-4F2A7K1Q.js')
   t.is(plain.body.toString(), SCRIPT)
@@ -66,7 +66,7 @@ test('its files are kept for ever, and come compressed: by the build, or once in
   t.deepEqual(gzip.body, gzipSync(`${SCRIPT}// by the build`))
 })
 
-test('no path of a request reaches the disk, and the API is as closed as before', async t => {
+test('no request path reaches the disk, and the API still requires a key', async t => {
   const { url } = await servePages(t)
   for (const path of ['/assets/none.js', '/assets/..%2Findex.html', '/assets/%2e%2e/index.html'])
     t.not((await raw(url, path)).status, 200, path)
@@ -77,7 +77,7 @@ test('no path of a request reaches the disk, and the API is as closed as before'
   t.is(api.headers.get('content-security-policy'), "default-src 'none'; frame-ancestors 'none'")
 })
 
-test('without a build the page says how to make one', async t => {
+test('without a build, the page explains how to create one', async t => {
   const { url } = await startTestApi(t)
   const page = await fetch(`${url}/groups/web`)
   t.is(page.status, 503)

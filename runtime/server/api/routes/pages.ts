@@ -3,13 +3,15 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { INSPECTOR_SECTIONS } from '../../../core/contract/inspector-sections.ts'
 import type { ApiContext } from '../api-context.ts'
-import { prefixOf } from '../below-path.ts'
+import { prefixOf } from '../path-prefix.ts'
 import { PageFile } from '../page-files.ts'
 
 const NAMED = /^https?:\/\/[a-z0-9.-]+(:\d+)?$/
 const NUMBERED = /^(https?:\/\/)\[[0-9a-f:.]+\](:\d+)?$/
 
-/** How a policy names a central. It knows no addresses of IPv6: of such a one it can tell the port alone. */
+/**
+ * Converts a central's URL to a CSP source. CSP cannot express IPv6 addresses, so those match only by scheme and port.
+ */
 function sourceOf(url: string): readonly string[] {
   if (NAMED.test(url)) return [url]
   const [, scheme, port = ''] = NUMBERED.exec(url) ?? []
@@ -17,7 +19,8 @@ function sourceOf(url: string): readonly string[] {
 }
 
 /**
- * The inspector runs its own files alone, and speaks with this central. The others it only asks whether they are there.
+ * The inspector runs only its own files and talks to this central. It contacts other centrals only to check that they
+ * are up.
  */
 function contentSecurityPolicy(others: readonly string[]): string {
   return [
@@ -34,11 +37,11 @@ function contentSecurityPolicy(others: readonly string[]): string {
   ].join('; ')
 }
 
-/** Such a name holds the hash of the content (`main-VKNPEB76.css`): under it the file is always the same. */
+/** Matches names with a content hash, such as `main-VKNPEB76.css`. These files are immutable. */
 const HASHED = /-[A-Z0-9]{8}\./
-const FOR_EVER = 'public, max-age=31536000, immutable'
-/** Kept, but asked about each time: its tag says whether it changed. */
-const ASK_FIRST = 'no-cache'
+const CACHE_FOREVER = 'public, max-age=31536000, immutable'
+/** Cached, but revalidated by ETag on each use. */
+const REVALIDATE = 'no-cache'
 
 const NOT_BUILT = `Central is running, but the inspector was not built.
 
@@ -46,17 +49,23 @@ Run "npm install && npm run build" in the checkout, then restart central.
 Until then, use "konor get groups" and "konor watch".
 `
 
-/** Not in the OpenAPI document: pages are for people. They hold no data, so they need no key. */
+/** Pages are omitted from the OpenAPI document. They contain no data, so they need no key. */
 const schema = { access: 'public', hide: true, security: [] } as const
 
-/** The inspector: one page for all of its addresses, and the files that it loads. */
+/** Serves the inspector, a single-page app, and its assets. */
 export function pageRoutes(app: FastifyInstance, { pages, centrals, options }: ApiContext): void {
   const policy = (): string => contentSecurityPolicy(centrals?.urls() ?? [])
   const index = pages.get('index.html')
   const sendIndex = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
     index === undefined
       ? reply.status(503).type('text/plain; charset=utf-8').send(NOT_BUILT)
-      : sendFile(request, reply, below(prefixOf(request, options.publicPath), index), ASK_FIRST, policy())
+      : sendFile(
+          request,
+          reply,
+          withPrefix(prefixOf(request, options.publicPath), index),
+          REVALIDATE,
+          policy(),
+        )
   const sections = INSPECTOR_SECTIONS.flatMap(({ path }) => (path === '/' ? [path] : [path, `${path}/*`]))
   for (const url of ['/sign-in', ...sections]) app.get(url, { schema }, sendIndex)
 
@@ -65,17 +74,17 @@ export function pageRoutes(app: FastifyInstance, { pages, centrals, options }: A
     const file = pages.get(`assets/${name}`)
     if (file === undefined)
       throw new KonorError('KONOR_API_NOT_FOUND', 'inspector file not found: reload the page')
-    return sendFile(request, reply, file, HASHED.test(name) ? FOR_EVER : ASK_FIRST)
+    return sendFile(request, reply, file, HASHED.test(name) ? CACHE_FOREVER : REVALIDATE)
   })
 
-  // Such as an icon: few, and named by the build.
+  // The few top-level files from the build, such as the icon.
   for (const [name, file] of pages)
     if (!name.includes('/') && file !== index)
-      app.get(`/${name}`, { schema }, async (request, reply) => sendFile(request, reply, file, ASK_FIRST))
+      app.get(`/${name}`, { schema }, async (request, reply) => sendFile(request, reply, file, REVALIDATE))
 }
 
-/** The page learns its path from where its own files are. */
-function below(prefix: string, index: PageFile): PageFile {
+/** The page derives its base path from its asset URLs. */
+function withPrefix(prefix: string, index: PageFile): PageFile {
   if (prefix === '') return index
   return new PageFile(
     'index.html',
@@ -104,7 +113,7 @@ async function sendFile(
   return reply.header('Content-Encoding', encoding).send(await file.encoded(encoding))
 }
 
-/** A browser goes on with the policy that it kept beside a page: another policy makes it another page. */
+/** A browser caches the CSP with the page, so the ETag must change with the policy. */
 function tagOf({ entityTag }: PageFile, policy: string): string {
   const hash = createHash('sha256').update(policy).digest('base64url').slice(0, 8)
   return entityTag.replace(/"$/, `-${hash}"`)

@@ -2,7 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import { ref, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
-import { demandListed } from '../guard-reads.ts'
+import { requireListed } from '../guard-reads.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -53,7 +53,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/teams/:name/quotas',
     { schema: ofTeam },
     async (request, reply) => {
-      const team = demandListed(readerOf(context, request), 'team', request.params.name)
+      const team = requireListed(readerOf(context, request), 'team', request.params.name)
       const reads = await readsAt(context, request, reply)
       return sealPage('quotas', reads.teamQuotas(team, pageRequest('quotas', request.query)))
     },

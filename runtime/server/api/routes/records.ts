@@ -4,7 +4,7 @@ import { array, integer, object, text, time } from '../../../core/manifest/json-
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
-import { demandAll } from '../guard-reads.ts'
+import { requireFullAccess } from '../guard-reads.ts'
 import { historyAtQuery, readerOf } from '../consistency.ts'
 import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import type { AuditFilter } from '../../../core/contract/reads.ts'
@@ -16,7 +16,7 @@ interface RecordsQuery {
   readonly limit: number
 }
 
-/** The moments that `?at=SEQ` can name. */
+/** Routes for the records that `?at=SEQ` can name. */
 export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, closing } = context
   momentRoute(app, context)
@@ -41,7 +41,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: object({ items: array(record), first: integer, last: integer }) },
   })
   app.get<{ Querystring: RecordsQuery }>('/api/v1/records', { schema }, async request => {
-    demandAll(readerOf(context, request), 'the journal records')
+    requireFullAccess(readerOf(context, request), 'the journal records')
     return control.records(request.query.around, request.query.limit)
   })
 
@@ -67,7 +67,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
       }),
     },
     async (request, reply) => {
-      demandAll(readerOf(context, request), 'the journal records')
+      requireFullAccess(readerOf(context, request), 'the journal records')
       const gone = new AbortController()
       reply.raw.once('close', () => gone.abort())
       return control.record(request.params.seq, AbortSignal.any([gone.signal, closing]))
@@ -75,7 +75,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 }
 
-/** A number and two times tell nothing that a namespace keeps from anybody: every reader may ask. */
+/** Open to every caller, because a sequence number and two timestamps reveal nothing that a Namespace protects. */
 function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
   const schema = routeSchema({
     access: 'authenticated',

@@ -22,7 +22,7 @@ export function openApiRoutes(app: FastifyInstance): void {
 
 const MARKDOWN = 'text/markdown'
 
-/** The pages that the `type` of a problem refers to. They need no key: a refusal may be about that. */
+/** Serves the pages that a problem's `type` links to. They need no key, because the problem may be a missing key. */
 export function errorPageRoutes(app: FastifyInstance): void {
   const schema = routeSchema({
     access: 'public',
@@ -39,7 +39,7 @@ export function errorPageRoutes(app: FastifyInstance): void {
       const code = ERROR_CODES.find(known => errorPageName(known) === params.page)
       if (code === undefined)
         throw new KonorError('KONOR_API_NOT_FOUND', `error page ${JSON.stringify(params.page)} not found`)
-      // A browser would save Markdown to a file, and shows plain text.
+      // A browser would download Markdown, but displays plain text.
       const type = headers.accept?.includes('text/html') === true ? RAW_TYPE : MARKDOWN
       return reply.type(`${type}; charset=utf-8`).send(errorPage(code))
     },

@@ -3,7 +3,11 @@ import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import type { RehearsalRequest } from '../../../core/rehearsals/rehearsal-view.ts'
-import { FAULT_PROFILES, STRIKE_KINDS, STRIKES_MAX } from '../../../core/rehearsals/rehearsal-spec.ts'
+import {
+  FAULT_PROFILES,
+  INJECTED_FAULT_KINDS,
+  INJECTED_FAULTS_MAX,
+} from '../../../core/rehearsals/rehearsal-spec.ts'
 import type { Rehearsals } from '../../../core/rehearsals/rehearsals.ts'
 import type { ApiContext } from '../api-context.ts'
 import { allRoutesHave } from '../route-facts.ts'
@@ -43,8 +47,8 @@ const limits = closed(
     maxTime: closed({ quantile: share, ms: { type: 'integer', minimum: 0 } }),
   },
 )
-const strike = closed(
-  { kind: oneOf(...STRIKE_KINDS), atMs: milliseconds, forMs: milliseconds },
+const injectedFault = closed(
+  { kind: oneOf(...INJECTED_FAULT_KINDS), atMs: milliseconds, forMs: milliseconds },
   { node: text() },
 )
 const body = closed(
@@ -53,14 +57,14 @@ const body = closed(
     seeds: { type: 'integer', minimum: 1 },
     seed: { type: 'integer', minimum: 0 },
     faults: oneOf(...FAULT_PROFILES),
-    strikes: { ...array(strike), maxItems: STRIKES_MAX },
+    strikes: { ...array(injectedFault), maxItems: INJECTED_FAULTS_MAX },
     rejectShare: share,
     slowP99Ms: milliseconds,
     limits,
   },
 )
 
-/** Rehearsals of this central: played beside its work, kept in memory. */
+/** Routes for rehearsals, which run in the background on this central and are stored in memory. */
 export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
   app.post<{ Body: StartBody }>(
@@ -169,13 +173,13 @@ function rehearsalsOf({ rehearsals }: ApiContext): Rehearsals {
   throw new KonorError('KONOR_REHEARSAL_UNAVAILABLE', 'this central was started without a simulator')
 }
 
-/** A list of reports with stories would be long, and each is one request away. */
+/** Reports include long traces, so lists omit them. */
 function withoutReport(view: ReturnType<Rehearsals['get']>) {
   const { report: _, ...rest } = view
   return rest
 }
 
-/** A reader hears of progress at most so often, however fast seeds are played. */
+/** Minimum interval between progress events. */
 const REHEARSAL_PROGRESS_MS = 250
 
 interface Stream {
@@ -188,27 +192,27 @@ interface Stream {
 }
 
 /**
- * Writes where a rehearsal stands until it has ended or the reader leaves. Level-triggered: a slow reader
- * misses steps in between, never the end; one that takes nothing for too long is let go.
+ * Streams a rehearsal's status until it ends or the client disconnects. Level-triggered: a slow client misses
+ * intermediate updates but never the end. A client that stalls for too long is disconnected.
  */
 async function streamRehearsal({ raw, rehearsals, id, principal, signal, clock }: Stream): Promise<void> {
-  let moved: () => void = () => {}
-  let stirred: () => void = () => {}
-  const stopWatching = rehearsals.watch(id, () => moved())
-  const stir = (): void => stirred()
-  signal.addEventListener('abort', stir)
-  raw.on('drain', stir)
+  let onProgress: () => void = () => {}
+  let wake: () => void = () => {}
+  const stopWatching = rehearsals.watch(id, () => onProgress())
+  const onWake = (): void => wake()
+  signal.addEventListener('abort', onWake)
+  raw.on('drain', onWake)
   const pause = (ms: number, wakesWhenMoved: boolean): Promise<void> =>
     new Promise(resolve => {
       const cancel = clock.startTimer(ms, resolve)
-      stirred = () => {
+      wake = () => {
         cancel()
         resolve()
       }
-      moved = wakesWhenMoved ? stirred : () => {}
+      onProgress = wakesWhenMoved ? wake : () => {}
     })
   try {
-    for (let told = -1; !signal.aborted;) {
+    for (let sentRuns = -1; !signal.aborted;) {
       const view = rehearsals.get(id, principal)
       if (raw.writableNeedDrain) {
         await pause(EVENT_STALL_MS_MAX, false)
@@ -217,17 +221,17 @@ async function streamRehearsal({ raw, rehearsals, id, principal, signal, clock }
         raw.write(frame('ended', view))
         return
       } else {
-        raw.write(view.runs === told ? ': heartbeat\n\n' : frame('progress', view))
-        told = view.runs
+        raw.write(view.runs === sentRuns ? ': heartbeat\n\n' : frame('progress', view))
+        sentRuns = view.runs
         await pause(REHEARSAL_PROGRESS_MS, false)
         const now = rehearsals.get(id, principal)
-        const isNews = now.runs !== told || now.state !== 'running'
-        if (!isNews && !signal.aborted) await pause(EVENT_HEARTBEAT_MS, true)
+        const hasChanged = now.runs !== sentRuns || now.state !== 'running'
+        if (!hasChanged && !signal.aborted) await pause(EVENT_HEARTBEAT_MS, true)
       }
     }
   } finally {
     stopWatching()
-    signal.removeEventListener('abort', stir)
+    signal.removeEventListener('abort', onWake)
     raw.end()
   }
 }

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { RequestContext } from '../../../../actors/request/chart.ts'
+import type { RequestContext } from '../../../../actors/request/statechart.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
@@ -21,7 +21,7 @@ import {
 } from '../../../core/manifest/json-schema.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
-import { kept } from '../../../core/governance/reader.ts'
+import { viewDenied } from '../../../core/governance/reader.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import { callerOf, callerOfSecond } from '../authenticate.ts'
@@ -42,7 +42,7 @@ interface ById {
   readonly Params: { readonly id: string }
 }
 
-interface Said {
+interface StepBody {
   readonly reason?: string
   readonly digest?: Digest
 }
@@ -50,9 +50,9 @@ interface Said {
 const tag = 'requests'
 const params = { id: text() }
 const reason = { ...text(), maxLength: 1_000 }
-/** Paths that one request may change by their keys. */
+/** Maximum paths that one request may edit by key. */
 const CHANGES_MAX = 100
-/** Manifests are asked for as they are applied. */
+/** A change request accepts manifests as large as an apply does. */
 const bodyLimit = MANIFEST_BODY_BYTES_MAX
 
 const body = closed(
@@ -73,7 +73,7 @@ const body = closed(
   },
 )
 
-/** Changes that others have to agree to: drafts, reviews, approvals, publishing. */
+/** Routes for change requests: drafts, reviews, approvals and publishing. */
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { holdsValues: true })
   const { control } = context
@@ -121,11 +121,11 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => {
       const { state, ...page } = request.query
       const reader = readerOf(context, request)
-      const keep = ({ id }: RequestContext): boolean => !reader.isKept(requestAddress(id))
+      const keep = ({ id }: RequestContext): boolean => !reader.mentionsHidden(requestAddress(id))
       const filter = { ...(state === undefined ? {} : { state }), keep }
       const reads = await readsAt(context, request, reply)
       const found = await reads.requests(pageRequest('requests', page), filter)
-      const items = found.items.map(one => withHindrances(context, request, shownRequest(reader, one)))
+      const items = found.items.map(one => withBlockers(context, request, shownRequest(reader, one)))
       return sealPage('requests', { ...found, items })
     },
   )
@@ -144,7 +144,11 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
     },
     async (request, reply) => {
       const reads = await readsAt(context, request, reply)
-      return withHindrances(context, request, await lookedAt(context, request, request.params.id, reads))
+      return withBlockers(
+        context,
+        request,
+        await readVisibleRequest(context, request, request.params.id, reads),
+      )
     },
   )
 
@@ -159,7 +163,7 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/requests/:id/diff',
     { config: { answeredBy: 'leader' }, schema: diff },
     async request => {
-      await lookedAt(context, request, request.params.id)
+      await readVisibleRequest(context, request, request.params.id)
       const found = await control.requestDiff(request.params.id)
       return shownRequestDiff(control, readerOf(context, request), found)
     },
@@ -185,7 +189,7 @@ function editRoute(app: FastifyInstance, { control }: ApiContext): void {
   })
 }
 
-const said = nullable(
+const stepBody = nullable(
   closed({}, { reason, digest: { ...digest, description: 'the digest of the reviewed plan' } }),
 )
 
@@ -198,7 +202,7 @@ const STEPS: Readonly<Record<RequestStep, string>> = {
 
 function stepRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [step, summary] of Object.entries(STEPS))
-    app.post<ById & { Body: Said | null }>(
+    app.post<ById & { Body: StepBody | null }>(
       `/api/v1/requests/:id/${step}`,
       {
         schema: routeSchema({
@@ -206,7 +210,7 @@ function stepRoutes(app: FastifyInstance, context: ApiContext): void {
           tag,
           summary,
           params,
-          body: said,
+          body: stepBody,
           answers: { 200: ref('Request') },
         }),
       },
@@ -241,8 +245,8 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/requests/:id/publish',
     { schema },
     async request => {
-      // The refusal of an early publication would name the state of a hidden request.
-      await lookedAt(context, request, request.params.id)
+      // Authorize first, because rejecting a premature publish would reveal the state of a hidden request.
+      await readVisibleRequest(context, request, request.params.id)
       return context.control.publishRequest(request.params.id, request.body ?? {}, callerOf(request))
     },
   )
@@ -277,9 +281,9 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
     const caller = callerOf(request)
     const { about } = request.query
     const reader = readerOf({ control }, request)
-    // A refusal names the paths of the group or node.
+    // A denial would name the paths of the group or node.
     const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.sees(about)
-    const unless = isHidden ? kept(about).message : about && control.hindrance(caller.principal, about)
+    const unless = isHidden ? viewDenied(about).message : about && control.blocker(caller.principal, about)
     return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
   })
 }
@@ -296,17 +300,17 @@ function contentOf({ title, changes = [], documents = [] }: Body): RequestConten
   }
 }
 
-/** Buttons say beforehand what central would refuse. */
-export function withHindrances(
+/** Adds the caller's blockers, so that the UI can show in advance what central would deny. */
+export function withBlockers(
   { control }: ApiContext,
   request: FastifyRequest,
   found: RequestView,
 ): RequestView {
-  const unless = control.stepHindrances(callerOf(request).principal, found.id)
+  const unless = control.stepBlockers(callerOf(request).principal, found.id)
   return Object.keys(unless).length === 0 ? found : { ...found, unless }
 }
 
-async function lookedAt(
+async function readVisibleRequest(
   context: ApiContext,
   request: FastifyRequest,
   id: string,
@@ -314,7 +318,7 @@ async function lookedAt(
 ): Promise<RequestView> {
   const found = await reads.request(id)
   const reader = readerOf(context, request)
-  if (reader.isKept(requestAddress(id)))
+  if (reader.mentionsHidden(requestAddress(id)))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
       `permission denied: to view request ${id}, you must be able to edit its resources or publish one of them`,
@@ -322,12 +326,15 @@ async function lookedAt(
   return shownRequest(reader, found)
 }
 
-/** A request that could not be submitted stays as a draft: its author should mend it, and not make another one. */
+/**
+ * A request that fails to submit remains a draft. Point its author to it, so that they fix it instead of creating
+ * another.
+ */
 function keptAsDraft(thrown: unknown, id: string): unknown {
   if (!isKonorError(thrown)) return thrown
   const { code, message, details, errors } = thrown
-  const told = `${message}. The request was saved as a draft: konor request show ${id}`
-  return new KonorError(code, told, { details, errors, cause: thrown })
+  const withDraftHint = `${message}. The request was saved as a draft: konor request show ${id}`
+  return new KonorError(code, withDraftHint, { details, errors, cause: thrown })
 }
 
 function invalid(message: string): KonorError {

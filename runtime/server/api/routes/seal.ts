@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
-import { demandClusterWide } from '../guard-reads.ts'
+import { requireClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
@@ -25,7 +25,7 @@ const key = object({
   values: { ...integer, description: 'the number of values in use that are sealed with this key' },
 })
 
-/** The keys of sealed values. */
+/** Routes for the keys of sealed values. */
 export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   allRoutesHave(app, { answeredBy: 'leader' })
@@ -48,7 +48,7 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
       }),
     },
     async request => {
-      demandClusterWide(readerOf(context, request), 'the keys for sealed values')
+      requireClusterWide(readerOf(context, request), 'the keys for sealed values')
       return control.sealStatus()
     },
   )

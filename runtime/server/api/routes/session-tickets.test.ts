@@ -6,7 +6,7 @@ import { GOOD_KEY, READ_KEY } from '../memory-control.test.kit.ts'
 import { PageFile } from '../page-files.ts'
 import { EndedSessions } from '../sessions/ended-sessions.ts'
 import { Sessions, TICKET_MS } from '../sessions/sessions.ts'
-import { centralBeside, startTestApi } from '../start-test-api.test.kit.ts'
+import { fakeCentrals, startTestApi } from '../start-test-api.test.kit.ts'
 
 interface SessionView {
   readonly name: string
@@ -21,7 +21,7 @@ function post(url: string, path: string, headers: Record<string, string>, body: 
   return fetch(`${url}/api/v1/session${path}`, init)
 }
 
-/** Two centrals of one cluster. Each hears at once what is over at the other. */
+/** Starts two centrals of one cluster that share their ended sessions. */
 async function startTwo(t: ExecutionContext) {
   let aheadMs = 0
   let isLed = true
@@ -31,7 +31,7 @@ async function startTwo(t: ExecutionContext) {
     startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs, fire),
   }
   const [secret, ended] = [nodeRandom.bytes(32), new EndedSessions(clock)]
-  const centrals = { ...centralBeside(), leads: () => isLed }
+  const centrals = { ...fakeCentrals(), leads: () => isLed }
   const start = () => {
     const sessions = new Sessions({ secret, clock, random: nodeRandom, ended })
     return startTestApi(t, {}, clock, { sessions, centrals })
@@ -40,7 +40,7 @@ async function startTwo(t: ExecutionContext) {
   return {
     first,
     second,
-    /** What a browser that showed a key at the first one sends from then on. */
+    /** Signs in at the first central and returns the headers that the browser then sends. */
     async signIn(apiKey: string) {
       const answer = await post(first.url, '', {}, { apiKey })
       const { csrf } = (await answer.json()) as SessionView
@@ -57,7 +57,7 @@ async function startTwo(t: ExecutionContext) {
   }
 }
 
-test('a ticket goes on with a session at another central, once, also while nobody leads', async t => {
+test('a ticket continues a session at another central once, even without a leader', async t => {
   const { first, second, signIn, ticketOf, goOn, loseLeader } = await startTwo(t)
   const reader = await signIn(READ_KEY)
   loseLeader()
@@ -72,7 +72,7 @@ test('a ticket goes on with a session at another central, once, also while nobod
   t.is(again.headers.get('set-cookie'), null)
 })
 
-test('a ticket is good for a few minutes, and no longer than the session and the rights behind it', async t => {
+test('a ticket expires after a few minutes, or with its session or credential', async t => {
   const { first, second, signIn, ticketOf, goOn, forward } = await startTwo(t)
   const one = await signIn(GOOD_KEY)
   const [fresh, old] = [await ticketOf(one), await ticketOf(one)]
@@ -89,7 +89,7 @@ test('a ticket is good for a few minutes, and no longer than the session and the
   t.is((await goOn(revoked)).status, 401, 'its key is revoked')
 })
 
-test('only who is signed in gets a ticket; one that nobody gave lets nobody in, nor does a cookie', async t => {
+test('only a signed-in browser gets a ticket, and forged tickets and cookies are rejected', async t => {
   const { first, signIn, goOn } = await startTwo(t)
   t.is((await post(first.url, '/tickets', { 'x-api-key': GOOD_KEY })).status, 401)
   const { cookie } = await signIn(GOOD_KEY)
@@ -98,14 +98,14 @@ test('only who is signed in gets a ticket; one that nobody gave lets nobody in, 
     t.is((await goOn(made)).status, 401)
 })
 
-test('a page may ask the other centrals whether they are there, and is another page when they change', async t => {
+test('the CSP allows connections to the other centrals, and the ETag changes with them', async t => {
   let urls = [
     'http://konor-2:7600',
     "http://x;script-src'unsafe-inline'",
     'http://a b',
     'https://[fd00::2]:7600',
   ]
-  const centrals = { ...centralBeside(), urls: () => urls }
+  const centrals = { ...fakeCentrals(), urls: () => urls }
   const pages = new Map([['index.html', new PageFile('index.html', Buffer.from('<!doctype html>'))]])
   const { url } = await startTestApi(t, {}, nodeClock, { centrals, pages })
   const page = await fetch(url)

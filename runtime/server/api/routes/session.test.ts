@@ -16,7 +16,7 @@ interface SessionView {
   readonly csrf: string
 }
 
-/** A clock that goes on by `forward` alone; its timers are real. */
+/** A real clock that `forward` can advance. Its timers are real. */
 function movedClock(): Clock & { forward(ms: number): void } {
   let aheadMs = 0
   return {
@@ -31,12 +31,12 @@ function signIn(url: string, body: unknown): Promise<Response> {
   return fetch(`${url}/api/v1/session`, { method: 'POST', headers: JSON_BODY, body: JSON.stringify(body) })
 }
 
-/** What a browser would send from then on. */
+/** Returns the cookie that a browser would send next. */
 function cookieOf(answer: Response): string {
   return answer.headers.get('set-cookie')?.split(';', 1)[0] ?? ''
 }
 
-test('a key begins a session; its cookie is as good as the key, and writes need its token', async t => {
+test('a key starts a session whose cookie acts as the key, and writes need the CSRF token', async t => {
   const { url, callers } = await startTestApi(t, { environment: { label: 'staging', colour: 'teal' } })
   const answer = await signIn(url, { apiKey: GOOD_KEY })
   const view = (await answer.json()) as SessionView
@@ -66,7 +66,7 @@ test('a key begins a session; its cookie is as good as the key, and writes need 
   t.is((await as('GET', '/api/v1/groups')).status, 401, 'a copy of the cookie is worth nothing either')
 })
 
-test('a key that may only read is a viewer; a revoked key ends its sessions and their streams at once', async t => {
+test('a read-only key is a viewer, and revoking a key ends its sessions and streams at once', async t => {
   const { url, revoke, publish } = await startTestApi(t)
   const answer = await signIn(url, { apiKey: READ_KEY })
   t.like(await answer.json(), { name: 'reader', role: 'viewer' })
@@ -79,7 +79,7 @@ test('a key that may only read is a viewer; a revoked key ends its sessions and 
   t.is((await fetch(`${url}/api/v1/groups`, { headers })).status, 401)
 })
 
-test('the events of a session end with it', async t => {
+test("a session's event stream ends with the session", async t => {
   const clock = movedClock()
   const { url, publish } = await startTestApi(t, {}, clock)
   const headers = { cookie: cookieOf(await signIn(url, { apiKey: GOOD_KEY })) }
@@ -93,16 +93,16 @@ test('a session lasts twelve hours from its last use', async t => {
   const clock = movedClock()
   const { url } = await startTestApi(t, {}, clock)
   const first = cookieOf(await signIn(url, { apiKey: GOOD_KEY }))
-  const look = (cookie: string) => fetch(`${url}/api/v1/session`, { headers: { cookie } })
-  t.is((await look(first)).headers.get('set-cookie'), null)
+  const getSession = (cookie: string) => fetch(`${url}/api/v1/session`, { headers: { cookie } })
+  t.is((await getSession(first)).headers.get('set-cookie'), null)
   clock.forward(SESSION_MS - PROLONG_AFTER_MS)
-  const prolonged = await look(first)
+  const prolonged = await getSession(first)
   clock.forward(PROLONG_AFTER_MS)
-  t.is((await look(first)).status, 401)
-  t.is((await look(cookieOf(prolonged))).status, 200)
+  t.is((await getSession(first)).status, 401)
+  t.is((await getSession(cookieOf(prolonged))).status, 200)
 })
 
-test('a code signs in once, for ten minutes', async t => {
+test('a sign-in code works once and expires after ten minutes', async t => {
   const clock = movedClock()
   const { url, send } = await startTestApi(t, {}, clock)
   const code = async () => {
@@ -117,7 +117,7 @@ test('a code signs in once, for ten minutes', async t => {
   t.is((await signIn(url, { code: old })).status, 401)
 })
 
-test('bad sign-ins are refused, counted, and tell nothing of what was sent', async t => {
+test('failed sign-ins are rejected and counted, and do not echo the input', async t => {
   const { url } = await startTestApi(t)
   for (const body of [{}, { apiKey: GOOD_KEY, code: 'x' }, { apiKey: 5 }, { key: GOOD_KEY }])
     t.is((await signIn(url, body)).status, 400)
@@ -132,7 +132,7 @@ test('bad sign-ins are refused, counted, and tell nothing of what was sent', asy
   t.is((await signIn(url, { apiKey: GOOD_KEY })).status, 200)
 })
 
-test('sessions and their ends outlive a restart; another cluster knows none of them', async t => {
+test('sessions and sign-outs survive a restart, and are invalid in another cluster', async t => {
   const secret = nodeRandom.bytes(32)
   let saved = ''
   const start = () => {
@@ -149,9 +149,9 @@ test('sessions and their ends outlive a restart; another cluster knows none of t
   const leave = { cookie: cookieOf(left), 'x-konor-csrf': csrf }
   t.is((await fetch(`${before.url}/api/v1/session`, { method: 'DELETE', headers: leave })).status, 204)
   const [after, stranger] = [await start(), await startTestApi(t)]
-  const look = (url: string, answer: Response) =>
+  const getSession = (url: string, answer: Response) =>
     fetch(`${url}/api/v1/session`, { headers: { cookie: cookieOf(answer) } })
-  t.deepEqual(await (await look(after.url, kept)).json(), await kept.json())
-  t.is((await look(after.url, left)).status, 401)
-  t.is((await look(stranger.url, kept)).status, 401)
+  t.deepEqual(await (await getSession(after.url, kept)).json(), await kept.json())
+  t.is((await getSession(after.url, left)).status, 401)
+  t.is((await getSession(stranger.url, kept)).status, 401)
 })

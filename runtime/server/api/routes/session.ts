@@ -12,9 +12,9 @@ import {
   time,
 } from '../../../core/manifest/json-schema.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
-import type { Admitted, Holder } from '../../../core/contract/caller.ts'
+import type { AuthenticatedCaller, CredentialHolder } from '../../../core/contract/caller.ts'
 import type { ApiContext } from '../api-context.ts'
-import { inNoTeam, vouchedFor } from '../authenticate.ts'
+import { inNoTeam, verifyOrDeny } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
 import {
   clearSessionCookie,
@@ -25,7 +25,7 @@ import {
 import { SignInCodes } from '../sessions/sign-in.ts'
 import { centralsOf } from './cluster.ts'
 
-/** What providers answer is a code and a state; some add more. */
+/** Providers return a code and a state, and some add more. */
 const RETURNED_LENGTH_MAX = 8_192
 
 interface SignInBody {
@@ -54,7 +54,7 @@ const signInBody = {
   maxProperties: 1,
 }
 
-/** Signs browsers in: for a key, a code that stands for one, or the word of the identity provider they get a cookie. */
+/** Routes that exchange an API key, a sign-in code or an SSO sign-in for a session cookie. */
 export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, sessions, clock, random } = context
   const codes = new SignInCodes(clock, random)
@@ -71,14 +71,14 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     { config: { needsNoJournal: true }, schema: signInSchema },
     async (request, reply) => {
       const { apiKey, code = '', returned } = request.body
-      if (returned !== undefined) return comeBack(app, context, request, reply, returned)
+      if (returned !== undefined) return finishSignIn(app, context, request, reply, returned)
       const holder = apiKey === undefined ? codes.redeem(code) : { keyDigest: apiKeyDigest(apiKey) }
       const principal = holder && control.principalOf(holder)
       if (holder === undefined || principal === undefined) {
         const old = 'the sign-in link has expired or was already used: run `konor ui` for a new one'
         return app.deny(request, reply, apiKey === undefined ? old : 'the API key is invalid')
       }
-      return beginSession(context, request, reply, holder, principal)
+      return startSession(context, request, reply, holder, principal)
     },
   )
   providerRoutes(app, context)
@@ -103,7 +103,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     '/api/v1/session',
     { config: { answeredBy: 'each' }, schema: endSchema },
     async (request, reply) => {
-      // First: also where the disk is full, this browser has signed out.
+      // Clear the cookie first, so that the browser signs out even if the disk is full.
       clearSessionCookie(sessions, request, reply)
       if (request.session !== undefined) await sessions.end(request.session)
       return reply.status(204).send()
@@ -130,7 +130,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 }
 
-/** Signing in at the identity provider: where that is, and the way there. */
+/** Routes that describe the identity provider and start an SSO sign-in. */
 function providerRoutes(app: FastifyInstance, { sessions, options: { identity } }: ApiContext): void {
   const terminal = object(
     {
@@ -140,7 +140,7 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
     },
     { clientSecret: text('the secret of that client, if the provider requires one. It is not confidential') },
   )
-  const askSchema = routeSchema({
+  const providerSchema = routeSchema({
     access: 'public',
     tag,
     summary: 'Get the SSO identity provider, if one is configured',
@@ -148,11 +148,11 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
       200: object({}, { provider: object({ name: text('the host name of the provider') }, { terminal }) }),
     },
   })
-  app.get('/api/v1/sign-in', { schema: askSchema }, async () =>
+  app.get('/api/v1/sign-in', { schema: providerSchema }, async () =>
     identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
   )
 
-  const goSchema = routeSchema({
+  const startSchema = routeSchema({
     access: 'public',
     tag,
     summary:
@@ -164,11 +164,11 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
   })
   app.post<{ Body: { readonly returnTo: string } }>(
     '/api/v1/sign-in',
-    { schema: goSchema },
+    { schema: startSchema },
     async (request, reply) => {
       const { returnTo } = request.body
       if (identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
-      // The provider only sends browsers to addresses that somebody registered there.
+      // The provider redirects only to URLs that are registered with it.
       if (!URL.canParse(returnTo) || !/^https?:\/\/[^?#]+\/sign-in$/.test(returnTo))
         throw new KonorError('KONOR_API_INVALID_REQUEST', 'returnTo: expected https://HOST/sign-in')
       const { url, memory } = await identity.begin(returnTo)
@@ -178,8 +178,8 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
   )
 }
 
-/** Somebody comes back from the identity provider: to the browser that went there, and to no other. */
-async function comeBack(
+/** Completes an SSO sign-in, only for the browser that started it. */
+async function finishSignIn(
   app: FastifyInstance,
   context: ApiContext,
   request: FastifyRequest,
@@ -191,20 +191,20 @@ async function comeBack(
   const memory = sessions.signIns.in(request.headers.cookie)
   if (memory === undefined)
     return app.deny(request, reply, 'the sign-in expired or was not started in this browser: sign in again')
-  const vouched = await vouchedFor(app, request, reply, options.identity.finish(returned, memory))
+  const vouched = await verifyOrDeny(app, request, reply, options.identity.finish(returned, memory))
   const principal = await control.meet(vouched)
   if (principal === undefined) throw inNoTeam(vouched)
-  return beginSession(context, request, reply, { person: restOf(principal.principal as Address) }, principal)
+  return startSession(context, request, reply, { person: restOf(principal.principal as Address) }, principal)
 }
 
 const NO_PROVIDER = 'SSO is not configured: central was started without --oidc-issuer'
 
-function beginSession(
+function startSession(
   context: ApiContext,
   request: FastifyRequest,
   reply: FastifyReply,
-  holder: Holder,
-  principal: Admitted,
+  holder: CredentialHolder,
+  principal: AuthenticatedCaller,
 ) {
   const { sessions, logger } = context
   const session = sessions.begin({ ...holder, locks: principal.locks ?? 0 })
@@ -215,15 +215,15 @@ function beginSession(
   return sessionView(context, principal, session)
 }
 
-/** Of a sealed session with the longest name that a person may have. */
+/** Fits an encrypted session with the longest allowed user name. */
 const TICKET_LENGTH_MAX = 2_048
 
-/** How a page of the inspector goes on at another central when its own is gone. */
+/** Routes that let the inspector continue its session at another central after a failure. */
 export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, sessions, logger } = context
   const centrals = centralsOf(context)
 
-  const giveSchema = routeSchema({
+  const createSchema = routeSchema({
     access: 'authenticated',
     tag,
     summary:
@@ -237,7 +237,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   })
   app.post(
     '/api/v1/session/tickets',
-    { config: { answeredBy: 'each' }, schema: giveSchema },
+    { config: { answeredBy: 'each' }, schema: createSchema },
     async (request, reply) => {
       const { session, host } = request
       if (session === undefined) return app.deny(request, reply, 'tickets require a browser session')
@@ -247,7 +247,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
     },
   )
 
-  const takeSchema = routeSchema({
+  const redeemSchema = routeSchema({
     access: 'public',
     tag,
     summary: 'Redeem a failover ticket and set the same session cookie on this central',
@@ -260,13 +260,13 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   })
   app.post<{ Body: { readonly ticket: string } }>(
     '/api/v1/session/continue',
-    { config: { answeredBy: 'each' }, schema: takeSchema },
+    { config: { answeredBy: 'each' }, schema: redeemSchema },
     async (request, reply) => {
       const ticket = sessions.tickets.open(request.body.ticket)
       const principal = ticket && control.principalOf(ticket.session.holder)
       if (ticket === undefined || principal === undefined)
         return app.deny(request, reply, 'the ticket has expired or was already used: sign in again')
-      // Where the disk is full it is spent until this central starts again.
+      // If the disk is full, the ticket stays spent only until this central restarts.
       await sessions.tickets
         .spend(ticket)
         .catch((cause: unknown) =>
@@ -283,8 +283,8 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
   )
 }
 
-/** What a browser is told of its session. */
-const LOOKING =
+/** The session warning in recovery mode. */
+const RECOVERY_MODE_WARNING =
   'Central is in read-only recovery mode. Nodes and rollouts show their last recorded state, which may be out of date.'
 
 function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
@@ -301,10 +301,10 @@ function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
 
 function sessionView(
   { control, sessions, options }: Pick<ApiContext, 'control' | 'sessions' | 'options'>,
-  { principal, scopes, warning: own }: Admitted,
+  { principal, scopes, warning: own }: AuthenticatedCaller,
   session: BrowserSession,
 ) {
-  const warning = control.health().role === 'looking' ? LOOKING : own
+  const warning = control.health().role === 'looking' ? RECOVERY_MODE_WARNING : own
   return {
     name: restOf(principal as Address),
     role: scopes.includes('admin') ? 'admin' : 'viewer',

@@ -1,42 +1,49 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import type { SourceView } from '../../../core/contract/source-views.ts'
-import { kept } from '../../../core/governance/reader.ts'
+import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { boolean, object, oneOf, ref } from '../../../core/manifest/json-schema.ts'
-import { answerJob } from '../answer-job.ts'
+import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { demandedVersion } from '../representations.ts'
+import { requiredVersion } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
-import { forceQuery, jobAnswers, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import {
+  forceQuery,
+  jobResponses,
+  nameParam,
+  pageQuery,
+  query,
+  routeSchema,
+} from '../schemas/route-schema.ts'
 
 interface ByName {
   readonly Params: { readonly name: string }
 }
 
-/** Anybody may send a webhook, and it is held in memory until it is checked. */
+/** Webhooks are unauthenticated, and each is buffered in memory until it is verified. */
 const HOOK_BYTES_MAX = 5 * 1024 * 1024
 
 const tag = 'sources'
 const url = '/api/v1/sources'
 const params = nameParam
-/** Only the leader looks at sources. */
+/** Only the leader polls sources. */
 const config = { answeredBy: 'leader' } as const
 
-/** The problems of a Source quote its documents. One without an owner can hold the documents of all teams. */
+/** A Source's problems quote its documents, and a Source without an owner can hold documents of all teams. */
 export function maySeeSource(reader: Reader, { name, status }: SourceView): boolean {
   return (
     reader.sees(addressNamed('source', name)) &&
-    !status.documents.some(({ address }) => reader.isKept(address))
+    !status.documents.some(({ address }) => reader.mentionsHidden(address))
   )
 }
 
 function shown(context: ApiContext, request: FastifyRequest, source: SourceView): SourceView {
   if (maySeeSource(readerOf(context, request), source)) return source
-  throw kept(`all resources of source ${source.name}`)
+  throw viewDenied(`all resources of source ${source.name}`)
 }
 
 export async function syncSource(context: ApiContext, request: FastifyRequest, name: string, prune: boolean) {
@@ -77,12 +84,12 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
     summary,
     query: query(forceQuery),
     params,
-    answers: jobAnswers,
+    answers: jobResponses,
   })
   app.delete<ByName>(`${url}/:name`, { schema: remove }, async (request, reply) => {
-    const version = demandedVersion(request.headers)
+    const version = requiredVersion(request.headers)
     const job = await control.remove('source', request.params.name, version, callerOf(request))
-    return answerJob(context, request, reply, job)
+    return respondWithJob(context, request, reply, job)
   })
   const sync = routeSchema({
     access: 'filtered-command',
@@ -103,7 +110,7 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
 }
 
 export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): void {
-  // The signature is over the bytes as they came, whatever their type.
+  // The signature covers the raw bytes, regardless of content type.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   const answer = object({ outcome: oneOf('woken', 'other-branch') })

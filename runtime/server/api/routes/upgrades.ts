@@ -1,7 +1,11 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import { type UpgradeAction, upgradeTail, type UpgradeWish } from '../../../core/contract/upgrade-views.ts'
+import {
+  type UpgradeAction,
+  upgradeActionPath,
+  type UpgradeOptions,
+} from '../../../core/contract/upgrade-views.ts'
 import { closed, integer, nullable, ref } from '../../../core/manifest/json-schema.ts'
 import { nameSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -9,7 +13,7 @@ import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
 
-const STEERING: Readonly<Record<UpgradeAction, string>> = {
+const SUMMARIES: Readonly<Record<UpgradeAction, string>> = {
   start: "Upgrade an offer's deployments to its latest version, in waves",
   pause: 'Pause the upgrade. Operations that have started continue',
   resume: 'Resume a paused upgrade',
@@ -43,7 +47,7 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
     const { name } = request.params
     const reader = readerOf(context, request)
     control.offer(name, reader.seesOffer)
-    const isOwner = control.hindrance(callerOf(request).principal, upgradeAddress(name)) === undefined
+    const isOwner = control.blocker(callerOf(request).principal, upgradeAddress(name)) === undefined
     return reads.upgrade(name, { isOwner, shows: path => reader.may('viewer', path) })
   }
   const summary = 'Get the upgrade of an offer, with its waves and outdated deployments'
@@ -52,16 +56,16 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
     { schema: routeSchema({ access: 'filtered', ...common, summary, query: query(atQuery) }) },
     async (request, reply) => shown(await readsAt(context, request, reply), request),
   )
-  for (const action of Object.keys(STEERING) as UpgradeAction[]) {
+  for (const action of Object.keys(SUMMARIES) as UpgradeAction[]) {
     const body = nullable(closed({}, action === 'start' || action === 'retry' ? { ...seen, policy } : seen))
-    app.post<ByName & { Body: UpgradeWish | null | undefined }>(
-      `${url}/${upgradeTail(action)}`,
+    app.post<ByName & { Body: UpgradeOptions | null | undefined }>(
+      `${url}/${upgradeActionPath(action)}`,
       {
         config: { hasNoRateLimit: action === 'abort' || action === 'pause' },
-        schema: routeSchema({ access: 'filtered-command', ...common, summary: STEERING[action], body }),
+        schema: routeSchema({ access: 'filtered-command', ...common, summary: SUMMARIES[action], body }),
       },
       async request => {
-        await control.steerUpgrade(request.params.name, action, callerOf(request), request.body ?? {})
+        await control.controlUpgrade(request.params.name, action, callerOf(request), request.body ?? {})
         return shown(control, request)
       },
     )

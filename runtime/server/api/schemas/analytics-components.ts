@@ -70,7 +70,7 @@ const history = object({
 
 const shares = { nodes: integer, live: integer }
 
-/** The shapes of health, analytics and alerts. */
+/** Schemas for health, analytics and alerts. */
 export const analyticsComponents: Readonly<Record<string, Schema>> = {
   Alert: object(
     {

@@ -27,7 +27,7 @@ import {
 import { analyticsComponents } from './analytics-components.ts'
 import { index, job, warnings } from './job-components.ts'
 
-/** Where a change of single keys begins. */
+/** The base version of a key edit. */
 export const startVersion: Schema = {
   ...integer,
   description: 'the base version for the change, if groups run different versions',
@@ -45,7 +45,7 @@ const entryDiff = object(
   },
 )
 
-/** What becomes of values in an edit of keys. */
+/** Sealing options of a key edit. */
 export const sealing = {
   seal: {
     ...array(text()),
@@ -351,14 +351,14 @@ const common: Readonly<Record<string, Schema>> = {
   Token: token,
 }
 
-/** Every shape that an answer may have, by the name it has in the OpenAPI document. */
+/** Returns every response schema, by its name in the OpenAPI document. */
 export function componentsOf(kinds: readonly Kind[]): Readonly<Record<string, Schema>> {
   const all = Object.assign({}, common, ...kinds.map(kind => kind.components)) as typeof common
   const byName = Object.entries(all).sort(([a], [b]) => (a < b ? -1 : 1))
   return { ...Object.fromEntries(byName), ...analyticsComponents }
 }
 
-/** A page of a list: `{ items, next }`. */
+/** Returns the schema of a page, `{ items, next }`. */
 export function pageOf(component: string): Schema {
   return object({ items: array(ref(component)), next: nullable(text('the cursor for the next page')) })
 }

@@ -40,7 +40,7 @@ const groupOutcome = object(
   },
 )
 
-/** In answers to writes. */
+/** Only in responses to writes. */
 export const warnings = array(text('a warning about input that is valid but probably a mistake'))
 
 export const job = object(

@@ -11,13 +11,13 @@ interface Route {
   readonly query?: Schema
   readonly params?: Readonly<Record<string, Schema>>
   readonly body?: Schema
-  /** Status → schema of the JSON answer; an answer without a body is `null`. */
+  /** Response schemas by status. `null` means no body. */
   readonly answers: Readonly<Record<number, Schema | null>>
-  /** Media types of the answers, JSON unless said. */
+  /** Response media types. Defaults to JSON. */
   readonly produces?: readonly string[]
 }
 
-/** The schema of a route as fastify and the OpenAPI document want it; problems are common to all. */
+/** Builds a route schema for Fastify and the OpenAPI document, adding the common problem response. */
 export function routeSchema(route: Route): Record<string, unknown> {
   const produces = route.produces ?? [JSON_TYPE]
   const response: Record<string, unknown> = {
@@ -55,8 +55,8 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   503: 'Not ready',
 }
 
-/** The answers of a route that makes a job, `Prefer: wait` included. */
-export const jobAnswers: Readonly<Record<number, Schema>> = {
+/** The responses of a route that creates a job, including with `Prefer: wait`. */
+export const jobResponses: Readonly<Record<number, Schema>> = {
   200: ref('Job'),
   202: ref('Job'),
 }
@@ -77,12 +77,12 @@ const paging: Readonly<Record<string, Schema>> = {
   cursor: { type: 'string', minLength: 1, description: 'the `next` value of the previous page' },
 }
 
-/** The query of a route: what every route knows, and `own`. Unknown parameters are refused. */
+/** Builds a query schema from the common parameters and `own`. Unknown parameters are rejected. */
 export function query(own: Readonly<Record<string, Schema>> = {}): Schema {
   return { type: 'object', properties: { ...consistency, ...own }, additionalProperties: false }
 }
 
-/** Of a deletion. */
+/** The `force` parameter of deletions. */
 export const forceQuery: Readonly<Record<string, Schema>> = {
   force: {
     type: 'boolean',
@@ -91,7 +91,7 @@ export const forceQuery: Readonly<Record<string, Schema>> = {
   },
 }
 
-/** The query of a list. */
+/** Builds the query schema of a list. */
 export function pageQuery(own: Readonly<Record<string, Schema>> = {}): Schema {
   return query({ ...paging, ...own })
 }

@@ -4,7 +4,7 @@ import type { Random } from '../../../lib/ports/random.ts'
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
-/** Seals what a browser keeps for us: it can neither be read nor changed there. */
+/** Encrypts and authenticates cookie values with AES-256-GCM. */
 export class CookieSeal {
   readonly #key: Uint8Array
   readonly #random: Random
@@ -22,7 +22,7 @@ export class CookieSeal {
     )
   }
 
-  /** Undefined for what was sealed by another cluster, or by nobody. */
+  /** Returns undefined for a forged value or one from another cluster. */
   open(text: string): Buffer | undefined {
     const sealed = Buffer.from(text, 'base64url')
     if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined
@@ -38,7 +38,7 @@ export class CookieSeal {
   }
 }
 
-/** The value of a cookie in the `Cookie` header of a request. */
+/** Returns a cookie's value from a `Cookie` header. */
 export function cookieIn(cookies: string | undefined, name: string): string | undefined {
   const prefix = `${name}=`
   return cookies

@@ -1,11 +1,11 @@
 import type { Clock } from '../../../lib/ports/clock.ts'
 
-/** Ended sessions that are remembered; past that the first are forgotten, and a copy of their cookie is good again. */
+/** Maximum ended sessions remembered. The oldest are evicted, which makes a copy of their cookie valid again. */
 export const ENDED_SESSIONS_MAX = 10_000
 
 /**
- * The sessions that somebody ended before they ran out, until they would have. `save` keeps them where a restart finds
- * them again; without it they are in memory alone.
+ * A denylist of signed-out sessions, retained until they would have expired. `save` persists it across restarts.
+ * Without `save`, it is only in memory.
  */
 export class EndedSessions {
   readonly #clock: Clock
@@ -26,11 +26,11 @@ export class EndedSessions {
     return this.#untilMs.has(id)
   }
 
-  /** Ends a session at once. Resolves when that is on disk, and so outlives a restart. */
+  /** Ends a session immediately. Resolves when the change is durable. */
   add(id: string, untilMs: number): Promise<void> {
     this.#untilMs.set(id, untilMs)
     this.#forget()
-    // One after the other: the file is written whole, and the last one must win.
+    // Serialize saves, because each rewrites the whole file and the last one must win.
     this.#saving = this.#saving.catch(() => undefined).then(() => this.#save(this.#text()))
     return this.#saving
   }

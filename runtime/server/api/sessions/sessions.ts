@@ -1,44 +1,44 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { isDigest } from '../../../../actors/vocabulary/canonical/digest.ts'
-import type { Holder } from '../../../core/contract/caller.ts'
+import type { CredentialHolder } from '../../../core/contract/caller.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
-import type { SignInMemory } from '../../../core/identity/identity-provider.ts'
+import type { SignInState } from '../../../core/identity/identity-provider.ts'
 import { cookieIn, CookieSeal } from './cookie-seal.ts'
 import { EndedSessions } from './ended-sessions.ts'
-import { SIGN_IN_MS, SignInMemories } from './sign-in.ts'
+import { SIGN_IN_MS, SignInStates } from './sign-in.ts'
 
-/** How long a session lasts after it was last used. */
+/** Session lifetime after its last use. */
 export const SESSION_MS = 12 * 60 * 60 * 1000
-/** Using a session prolongs it when it is older than this: not every answer needs to carry a cookie. */
+/** A session is extended only after this long, so that not every response sets a cookie. */
 export const PROLONG_AFTER_MS = 10 * 60 * 1000
 
 const ID_BYTES = 16
 const DIGEST_BYTES = 32
 const TIME_BYTES = 6
-/** Behind them stands the name of a person, and how often they had been locked out. */
+/** The fixed-size prefix. The user's name and lockout count follow it. */
 const PLAIN_BYTES = ID_BYTES + DIGEST_BYTES + TIME_BYTES
 
 export interface SessionsOptions {
-  /** A secret that central keeps on its disk, so that sessions outlive a restart. */
+  /** A secret from central's disk, so that sessions survive a restart. */
   readonly secret: Uint8Array
   readonly clock: Clock
   readonly random: Random
-  /** Left out: in memory alone. */
+  /** Defaults to an in-memory list. */
   readonly ended?: EndedSessions
 }
 
 /**
- * The sessions of browsers. A session is in its cookie, sealed, and nowhere else: central keeps only the ids of those
- * that were ended before their time.
+ * Stateless browser sessions. A session exists only in its encrypted cookie. Central stores only the IDs of signed-out
+ * sessions.
  */
 export class Sessions {
-  /** Cookies of one host are shared by all of its ports: each cluster calls its own otherwise. */
+  /** Unique per cluster, because all ports of a host share cookies. */
   readonly cookieName: string
-  /** Of browsers that are at the identity provider. */
-  readonly signIns: SignInMemories
-  /** Of pages that may have to go on at another central. */
+  /** State of SSO sign-ins in progress. */
+  readonly signIns: SignInStates
+  /** Failover tickets for continuing a session at another central. */
   readonly tickets: SessionTickets
   readonly #seal: CookieSeal
   readonly #csrfKey: Uint8Array
@@ -51,7 +51,7 @@ export class Sessions {
     this.#csrfKey = derive(secret, 'csrf', 32)
     this.cookieName = `konor_${Buffer.from(derive(secret, 'cookie', 4)).toString('hex')}`
     const signInSeal = new CookieSeal(derive(secret, 'sign-in', 32), random)
-    this.signIns = new SignInMemories(`${this.cookieName}_sign_in`, signInSeal, clock)
+    this.signIns = new SignInStates(`${this.cookieName}_sign_in`, signInSeal, clock)
     const ticketSeal = new CookieSeal(derive(secret, 'ticket', 32), random)
     this.tickets = new SessionTickets(ticketSeal, clock, random, ended)
     this.#clock = clock
@@ -59,12 +59,12 @@ export class Sessions {
     this.#ended = ended
   }
 
-  begin(holder: Holder): BrowserSession {
+  begin(holder: CredentialHolder): BrowserSession {
     const id = Buffer.from(this.#random.bytes(ID_BYTES)).toString('hex')
     return { id, holder, untilMs: this.#clock.wallMs() + SESSION_MS }
   }
 
-  /** The session in a `Cookie` header, unless it ran out or was ended. */
+  /** Returns the session in a `Cookie` header, unless it has expired or ended. */
   in(cookies: string | undefined): BrowserSession | undefined {
     const session = this.#open(cookieIn(cookies, this.cookieName) ?? '')
     return session !== undefined && this.#clock.wallMs() < session.untilMs && this.isOpen(session)
@@ -72,14 +72,14 @@ export class Sessions {
       : undefined
   }
 
-  /** Whether nobody has ended it. */
+  /** Whether the session has not been signed out. */
   isOpen({ id }: BrowserSession): boolean {
     return !this.#ended.has(id)
   }
 
   /**
-   * The same session for longer, when it is time to say so to the browser. A person from the identity provider is
-   * asked to come again: it may not let them in any more.
+   * Returns the extended session if an extension is due. SSO sessions are never extended, because the identity
+   * provider may have revoked the user's access.
    */
   prolonged(session: BrowserSession): BrowserSession | undefined {
     if ('person' in session.holder) return undefined
@@ -87,12 +87,15 @@ export class Sessions {
     return untilMs - session.untilMs < PROLONG_AFTER_MS ? undefined : { ...session, untilMs }
   }
 
-  /** Ends it for every copy of its cookie. */
+  /** Ends the session for every copy of its cookie. */
   end({ id }: BrowserSession): Promise<void> {
     return this.#ended.add(id, this.#clock.wallMs() + SESSION_MS)
   }
 
-  /** What a page must repeat in a header to write: another site can make a browser send a cookie, but not that. */
+  /**
+   * Returns the CSRF token that writes must send in a header. Another site can make a browser send the cookie, but not
+   * this token.
+   */
   csrfOf({ id }: BrowserSession): string {
     return createHmac('sha256', this.#csrfKey).update(id).digest('base64url')
   }
@@ -108,7 +111,7 @@ export class Sessions {
     time.writeUIntBE(untilMs, 0, TIME_BYTES)
     const digest = 'person' in holder ? Buffer.alloc(DIGEST_BYTES) : Buffer.from(holder.keyDigest, 'hex')
     const { locks = 0 } = holder
-    // No name has a space. Without a lock the text is what earlier releases read, too.
+    // Names contain no spaces. Without a lockout, the format is compatible with earlier releases.
     const text = `${'person' in holder ? holder.person : ''}${locks === 0 ? '' : ` ${locks}`}`
     return this.#seal.seal(Buffer.concat([Buffer.from(id, 'hex'), digest, time, Buffer.from(text, 'utf8')]))
   }
@@ -130,14 +133,14 @@ function derive(secret: Uint8Array, purpose: string, sizeBytes: number): Uint8Ar
   return new Uint8Array(hkdfSync('sha256', secret, new Uint8Array(), info, sizeBytes))
 }
 
-/** Somebody at a browser. It may do what the key that was shown may, or the person, as long as they may. */
+/** A browser session. It has the current permissions of its key or user. */
 export interface BrowserSession {
   readonly id: string
-  readonly holder: Holder
+  readonly holder: CredentialHolder
   readonly untilMs: number
 }
 
-/** Gives the browser its session: no script can read it, and no other site makes the browser send it. */
+/** Sets the session cookie, which is `HttpOnly` and `SameSite=Strict`. */
 export function setSessionCookie(
   sessions: Sessions,
   session: BrowserSession,
@@ -151,10 +154,10 @@ export function clearSessionCookie(sessions: Sessions, request: FastifyRequest, 
   sendCookie(sessions.cookieName, '', 0, request, reply)
 }
 
-/** What the browser shows when it comes back from the identity provider. */
+/** Sets the cookie that the browser presents when it returns from the identity provider. */
 export function setSignInCookie(
   { signIns }: Sessions,
-  memory: SignInMemory,
+  memory: SignInState,
   request: FastifyRequest,
   reply: FastifyReply,
 ): void {
@@ -173,21 +176,21 @@ function sendCookie(
   reply.removeHeader('Set-Cookie').header('Set-Cookie', cookie)
 }
 
-/** How long a ticket is good: a page that is open has a new one long before that. */
+/** Ticket lifetime. An open page renews its ticket well before then. */
 export const TICKET_MS = 3 * 60_000
 
-/** With which a page whose central is gone goes on at another one, as who it was there. */
+/** Lets a page continue its session at another central if its own fails. */
 export interface SessionTicket {
   readonly id: string
   readonly session: BrowserSession
-  /** How the browser called the central that gave it. */
+  /** The host name by which the browser reached the issuing central. */
   readonly from: string
   readonly untilMs: number
 }
 
 /**
- * A cookie belongs to one host, and a central that is gone can sign nobody in elsewhere: so a page has a ticket before
- * that happens. Any central of the cluster takes it, once, and for as long as the session itself is open.
+ * A cookie belongs to one host, and a failed central cannot sign a user in elsewhere, so a page obtains a ticket in
+ * advance. Any central of the cluster accepts it once, while the session is still open.
  */
 class SessionTickets {
   readonly #seal: CookieSeal
@@ -208,7 +211,7 @@ class SessionTickets {
     return this.#seal.seal(Buffer.from(JSON.stringify(ticket)))
   }
 
-  /** The ticket in a text; undefined when it is too old or was used, or when its session has ended. */
+  /** Decrypts a ticket. Returns undefined if it has expired or was used, or if its session has ended. */
   open(text: string): SessionTicket | undefined {
     const plain = this.#seal.open(text)
     if (plain === undefined) return undefined
@@ -218,7 +221,7 @@ class SessionTickets {
     return isOpen && !this.#ended.has(ticket.id) && !this.#ended.has(ticket.session.id) ? ticket : undefined
   }
 
-  /** It is good no more: here at once, and at the other centrals as soon as they hear of it. */
+  /** Invalidates the ticket here immediately, and on other centrals once they receive the broadcast. */
   spend({ id, untilMs }: SessionTicket): Promise<void> {
     return this.#ended.add(id, untilMs)
   }

@@ -1,21 +1,21 @@
-import type { Holder } from '../../../core/contract/caller.ts'
+import type { CredentialHolder } from '../../../core/contract/caller.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
-import type { SignInMemory } from '../../../core/identity/identity-provider.ts'
+import type { SignInState } from '../../../core/identity/identity-provider.ts'
 import { type CookieSeal, cookieIn } from './cookie-seal.ts'
 
 export const SIGN_IN_CODE_MS = 10 * 60 * 1000
-/** Codes that wait to be used; a further one takes the place of the oldest. */
+/** Maximum unused codes. The oldest is evicted. */
 const SIGN_IN_CODES_MAX = 1_000
 
 interface Waiting {
-  readonly holder: Holder
+  readonly holder: CredentialHolder
   readonly untilMs: number
 }
 
 /**
- * Codes that sign a browser in, once, with the key that had them made. They are in memory alone: a central that starts
- * again has forgotten them, so that none can be used twice.
+ * Single-use codes that sign a browser in as the caller who created them. They are only in memory, so a restart cannot
+ * make a used code valid again.
  */
 export class SignInCodes {
   readonly #clock: Clock
@@ -27,7 +27,7 @@ export class SignInCodes {
     this.#random = random
   }
 
-  create(holder: Holder): { readonly code: string; readonly expiresInMs: number } {
+  create(holder: CredentialHolder): { readonly code: string; readonly expiresInMs: number } {
     const code = Buffer.from(this.#random.bytes(18)).toString('base64url')
     this.#waiting.set(code, { holder, untilMs: this.#clock.monotonicMs() + SIGN_IN_CODE_MS })
     const [oldest] = this.#waiting.keys()
@@ -35,22 +35,19 @@ export class SignInCodes {
     return { code, expiresInMs: SIGN_IN_CODE_MS }
   }
 
-  /** The key or person that a code stands for. It works once. */
-  redeem(code: string): Holder | undefined {
+  /** Consumes a code and returns its key or user. */
+  redeem(code: string): CredentialHolder | undefined {
     const waiting = this.#waiting.get(code)
     this.#waiting.delete(code)
     return waiting !== undefined && this.#clock.monotonicMs() < waiting.untilMs ? waiting.holder : undefined
   }
 }
 
-/** How long somebody may take at the identity provider. */
+/** Time limit for signing in at the identity provider. */
 export const SIGN_IN_MS = 10 * 60 * 1_000
 
-/**
- * What a browser that went to the identity provider shows when it comes back. It is in its cookie alone, so it may come
- * back to another central than the one that sent it.
- */
-export class SignInMemories {
+/** Stores the state of an SSO sign-in in a cookie, so that any central can complete the sign-in. */
+export class SignInStates {
   readonly cookieName: string
   readonly #seal: CookieSeal
   readonly #clock: Clock
@@ -61,15 +58,15 @@ export class SignInMemories {
     this.#clock = clock
   }
 
-  seal(memory: SignInMemory): string {
+  seal(memory: SignInState): string {
     const untilMs = this.#clock.wallMs() + SIGN_IN_MS
     return this.#seal.seal(Buffer.from(JSON.stringify({ ...memory, untilMs })))
   }
 
-  in(cookies: string | undefined): SignInMemory | undefined {
+  in(cookies: string | undefined): SignInState | undefined {
     const plain = this.#seal.open(cookieIn(cookies, this.cookieName) ?? '')
     if (plain === undefined) return undefined
-    const { untilMs, ...memory } = JSON.parse(plain.toString('utf8')) as SignInMemory & { untilMs: number }
+    const { untilMs, ...memory } = JSON.parse(plain.toString('utf8')) as SignInState & { untilMs: number }
     return this.#clock.wallMs() < untilMs ? memory : undefined
   }
 }

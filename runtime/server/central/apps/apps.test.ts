@@ -6,16 +6,16 @@ import type { AppsHost } from '../../../../agent/central-link/central-link-optio
 import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { governed, manifests } from '../../../core/governance/central.test.kit.ts'
-import type { AppReport, SteerMessage } from '../../../network/links/protocol.ts'
+import type { AppReport, AppControlMessage } from '../../../network/links/protocol.ts'
 import { createTcpTransport } from '../../../network/links/tcp-link.ts'
 import { noFaults } from '../../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
 
-/** A server with one application: what central sees and asks of it. */
+/** A fake server with one application, which records central's requests. */
 class Server implements AppsHost {
-  readonly asked: Omit<SteerMessage, 't' | 'n'>[] = []
+  readonly requests: Omit<AppControlMessage, 't' | 'n'>[] = []
   #state: AppReport['state'] = 'healthy'
   #changed: () => void = () => undefined
 
@@ -29,8 +29,8 @@ class Server implements AppsHost {
     this.#changed = listener
   }
 
-  async steer(asked: Omit<SteerMessage, 't' | 'n'>): Promise<void> {
-    this.asked.push(asked)
+  async control(asked: Omit<AppControlMessage, 't' | 'n'>): Promise<void> {
+    this.requests.push(asked)
     if (asked.action === 'retry') throw new KonorError('KONOR_APPS_UNKNOWN', 'nothing failed')
     this.#state = 'pinned'
     this.#changed()
@@ -72,22 +72,22 @@ async function serverWithApp(t: ExecutionContext) {
   return { first, withNewKey, server, agent }
 }
 
-test('central sees the applications of a server and steers them, and the audit says who did it', async t => {
+test("central lists and controls a server's applications, and audits the caller", async t => {
   const { first, withNewKey, server, agent } = await serverWithApp(t)
   const { body } = await first('GET', 'apps/vps0/web')
   t.like(body, { node: 'vps0', liveness: 'alive', name: 'web', state: 'healthy', applied: 'a'.repeat(40) })
   t.regex(body.reason, /^r+…$/)
 
   t.is((await first('POST', 'apps/vps0/web/rollback', { to: 'aaaa' })).status, 202)
-  t.deepEqual(server.asked, [{ app: 'web', action: 'rollback', to: 'aaaa' }])
+  t.deepEqual(server.requests, [{ app: 'web', action: 'rollback', to: 'aaaa' }])
   for (const to of ['aaaa', 'aaaa'])
     await first('POST', 'apps/vps0/web/rollback', { to }, { 'idempotency-key': 'one' })
-  const [, one, again] = server.asked
+  const [, one, again] = server.requests
   t.truthy(one?.request)
   t.deepEqual(one, again, 'a server can tell that it is asked again')
   const reader = await withNewKey({ name: 'reader', readOnly: true })
   t.is((await reader('POST', 'apps/vps0/web/unpin')).status, 403)
-  t.is(server.asked.length, 3)
+  t.is(server.requests.length, 3)
   await pollUntil('it is pinned', async () => (await first('GET', 'apps/vps0/web')).body.state === 'pinned')
   const refused = await first('POST', 'apps/vps0/web/retry')
   t.like(refused, { status: 404, body: { code: 'KONOR_APPS_UNKNOWN' } })
@@ -99,7 +99,7 @@ test('central sees the applications of a server and steers them, and the audit s
     status: 503,
     body: { code: 'KONOR_APPS_SERVER_AWAY' },
   })
-  // What it told last stays, beside the word that nobody knows better.
+  // The last report remains, together with the node's liveness.
   const last = await pollUntil('the server is known to have left', async () => {
     const { body } = await first('GET', 'apps/vps0/web')
     return body.liveness === 'left' && body

@@ -12,29 +12,29 @@ import type {
 } from '../../../network/gossip/udp/gossip-sockets.ts'
 import { nodeSockets } from '../../../network/gossip/udp/node-sockets.ts'
 
-/** The member of gossip that uses the port now; all empty while this central follows. */
-interface User {
+/** Handlers of the gossip member that uses the port. All unset while this central is a follower. */
+interface PortUser {
   streams?: StreamHandlers | undefined
   onDatagram?: ((datagram: Uint8Array, from: GossipAddress) => void) | undefined
   onSendError?: (() => void) | undefined
 }
 
-/** The gossip port of one of several centrals. */
+/** The gossip port of a central in a high availability cluster. */
 export interface HeldGossipPort {
-  /** What was bound. */
+  /** The bound address. */
   readonly address: string
-  /** For the member of gossip that this central is while it leads. Closing them leaves the port bound. */
+  /** Sockets for this central's gossip member while it leads. Closing them leaves the port bound. */
   readonly sockets: GossipSockets
   close(): Promise<void>
 }
 
 /**
- * Binds UDP and TCP for as long as the central runs. Only a leader is a member of gossip, but a port that is free while
- * the central follows may be taken by another program, and then the central could never lead. What arrives while it
- * follows is dropped. Throws `KONOR_GOSSIP_BIND`; with `mayMove` it takes a free port instead.
+ * Binds UDP and TCP for central's lifetime. Only the leader gossips, but if a follower released the port, another
+ * program could bind it and prevent this central from leading. A follower drops incoming traffic. Throws
+ * `KONOR_GOSSIP_BIND`, or falls back to a free port if `mayMove` is set.
  */
 export async function holdGossipPort(bind: string, mayMove = false): Promise<HeldGossipPort> {
-  const user: User = {}
+  const user: PortUser = {}
   const place = parseGossipAddress(bind)
   const handlers: StreamHandlers = {
     onStream: stream => (user.streams === undefined ? stream.destroy() : user.streams.onStream(stream)),
@@ -66,7 +66,7 @@ export async function holdGossipPort(bind: string, mayMove = false): Promise<Hel
   }
 }
 
-function lendDatagrams(held: DatagramPort, user: User): DatagramPort {
+function lendDatagrams(held: DatagramPort, user: PortUser): DatagramPort {
   return {
     receiveBufferBytes: held.receiveBufferBytes,
     onDatagram: handle => void (user.onDatagram = handle),
@@ -79,7 +79,7 @@ function lendDatagrams(held: DatagramPort, user: User): DatagramPort {
   }
 }
 
-function lendStreams(port: number, handlers: StreamHandlers, user: User): StreamListener {
+function lendStreams(port: number, handlers: StreamHandlers, user: PortUser): StreamListener {
   user.streams = handlers
   return { port, close: async () => void (user.streams = undefined) }
 }

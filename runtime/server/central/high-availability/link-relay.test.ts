@@ -6,7 +6,7 @@ import { createMemoryTransport } from '../../../network/links/memory-link.ts'
 import { createKeyPair } from '../../../network/links/secret-stream.ts'
 import { LinkRelay } from './link-relay.ts'
 
-/** Answers what it is sent with its name before it. */
+/** Starts a server that echoes its input, prefixed with its name. */
 async function startLeader(t: ExecutionContext, name: string): Promise<string> {
   const server = createServer(socket => socket.on('data', bytes => socket.end(`${name} has ${bytes}`)))
   server.listen(0, '127.0.0.1')
@@ -27,7 +27,7 @@ async function ask(address: string, text: string): Promise<string> {
   return answer
 }
 
-test('agents at a central that follows reach whoever leads now; without a leader they are let go', async t => {
+test('a follower relays agents to the current leader, and disconnects them if there is none', async t => {
   let leader: string | undefined
   const relay = await LinkRelay.open('127.0.0.1:0', () => leader)
   t.is(await ask(relay.address, 'hello'), '')
@@ -40,7 +40,7 @@ test('agents at a central that follows reach whoever leads now; without a leader
   await relay.close()
 })
 
-test("the port is the own leader's while it listens, and the relay's again afterwards", async t => {
+test('the local leader owns the port while it listens, and the relay reclaims it afterwards', async t => {
   const leader = await startLeader(t, 'another')
   const relay = await LinkRelay.open('127.0.0.1:0', () => leader)
   const { address } = relay

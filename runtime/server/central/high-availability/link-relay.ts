@@ -9,14 +9,13 @@ import {
   parseLinkAddress,
 } from '../../../network/links/link.ts'
 
-/** As many as a leader takes. */
+/** Matches the leader's limit. */
 const CONNECTIONS_MAX = 20_000
 const CONNECT_TIMEOUT_MS = 3_000
 
 /**
- * The link port of a central that follows: what agents send there is passed on to the leader, byte for byte. All
- * centrals of a cluster prove the same key, so an agent sees its central, and the relay sees nothing. While this
- * central leads, the port is the leader's own.
+ * A follower's link port. Relays agent connections to the leader byte for byte. All centrals share one key, so the
+ * link is encrypted end to end and the relay sees no plaintext. While this central leads, its link host uses the port.
  */
 export class LinkRelay {
   readonly #leaderLink: () => string | undefined
@@ -29,19 +28,19 @@ export class LinkRelay {
     this.#leaderLink = leaderLink
   }
 
-  /** @param leaderLink Where the leader takes links now; undefined while nobody leads. */
+  /** @param leaderLink Returns the leader's link address, or undefined if there is no leader. */
   static async open(address: string, leaderLink: () => string | undefined): Promise<LinkRelay> {
     const relay = new LinkRelay(address, leaderLink)
     await relay.#listen()
     return relay
   }
 
-  /** What was bound; it stays the same when the role changes. */
+  /** The bound address. It does not change with the role. */
   get address(): string {
     return this.#address
   }
 
-  /** A transport whose listener takes the port for as long as it listens. */
+  /** Wraps a transport so that its listener borrows the port while it listens. */
   lending(transport: LinkTransport): LinkTransport {
     return { dial: options => transport.dial(options), listen: options => this.#lend(transport, options) }
   }
@@ -94,7 +93,7 @@ export class LinkRelay {
   #accept(agent: Socket): void {
     this.#keep(agent)
     const address = this.#leaderLink()
-    // The agent tries again, here or elsewhere.
+    // The agent retries, here or at another central.
     if (address === undefined || address === this.#address) return void agent.destroy()
     const leader = connect({ ...parseLinkAddress(address), allowHalfOpen: true })
     this.#keep(leader)

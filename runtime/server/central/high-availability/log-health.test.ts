@@ -7,7 +7,7 @@ import { silentLogger } from '../../../lib/ports/logger.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { StorageWatch } from './log-health.ts'
 
-test('storage that runs low is warned of once, and until there is clearly room again', async t => {
+test('low storage causes one warning, which lasts until usage drops well below the threshold', async t => {
   const [clock, metrics] = [new VirtualClock(), createMetrics('test')]
   const warnings: string[] = []
   const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) }
@@ -19,7 +19,7 @@ test('storage that runs low is warned of once, and until there is clearly room a
   for (usedBytes of [undefined, 50, 80, undefined, 72, 80, 60]) {
     clock.step()
     await nextTurn()
-    alerts.push(watch.condition.look({} as StateView)?.length)
+    alerts.push(watch.condition.evaluate({} as StateView)?.length)
   }
   t.deepEqual(alerts, [undefined, 0, 1, 1, 1, 1, 0])
   t.is(warnings.length, 1)
@@ -29,7 +29,7 @@ test('storage that runs low is warned of once, and until there is clearly room a
   t.is(clock.pending, 0)
 })
 
-test('a size means what it means to NATS', t => {
+test('sizes are parsed as NATS parses them', t => {
   t.deepEqual(['7', '2K', '2KB', '3G', '3GiB'].map(natsSizeBytes), [7, 2_000, 2_048, 3e9, 3 * 2 ** 30])
   for (const text of ['0', '-1', '1.5GB', '50 GB', 'much'])
     t.throws(() => natsSizeBytes(text), { code: 'KONOR_CLI_USAGE' })

@@ -3,31 +3,35 @@ import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { JetStreamLogService } from '../../../journal/jetstream/jetstream-log-service.ts'
 import { LogWatch } from '../../../journal/jetstream/log-watch.ts'
-import { lackOf, type Permission, permissionsMissing } from '../../../journal/jetstream/nats-permissions.ts'
+import {
+  describeMissing,
+  type Permission,
+  permissionsMissing,
+} from '../../../journal/jetstream/nats-permissions.ts'
 import type { PermissionWatch } from '../../../journal/jetstream/permission-watch.ts'
-import { full, MAKE_ROOM } from '../../../journal/stream/service-error.ts'
+import { full, FREE_SPACE_ADVICE } from '../../../journal/stream/service-error.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import { type Logger, silentLogger } from '../../../lib/ports/logger.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
-import type { Fill } from '../../../journal/jetstream/log-storage.ts'
+import type { StorageUsage } from '../../../journal/jetstream/log-storage.ts'
 
-/** A server whose disk is full tells its clients nothing: to them it looks like one that is away. */
+/** A server with a full disk reports no error. To clients it appears unreachable. */
 const MAYBE_FULL =
   'If the servers are running, check their disks. A server whose disk was full accepts no writes until you free space and restart NATS'
 
 export interface LogHealthOptions {
   readonly service: JetStreamLogService
-  /** What each server may store, if an admin said so. */
+  /** Storage limit per server, if an admin configured one. */
   readonly serverBytesMax: number | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
-  /** This central has lost a permission without which it cannot lead. */
+  /** Called when this central loses a permission that it needs to lead. */
   onDenied(): void
 }
 
-/** What one of several centrals knows of its servers of NATS: their quorum, its permissions, their storage. */
+/** Monitors the NATS servers for quorum, this central's permissions, and storage. */
 export class LogHealth {
   readonly #service: JetStreamLogService
   readonly #quorum: LogWatch
@@ -50,27 +54,30 @@ export class LogHealth {
         metrics.set('konor_log_servers', { state }, count)
     })
     this.#permissions = service.watchPermissions({ clock, logger, onLost: onDenied })
-    this.#storage = new StorageWatch({ read: () => service.fills(serverBytesMax), clock, logger, metrics })
+    this.#storage = new StorageWatch({ read: () => service.usage(serverBytesMax), clock, logger, metrics })
   }
 
-  /** What the leader raises alerts for. */
+  /** Conditions for which the leader raises alerts. */
   get conditions(): readonly Condition[] {
     return [this.#storage.condition]
   }
 
-  /** Why this central must not lead: it could not write, or would not hear the others and depose them for ever. */
+  /**
+   * Why this central must not lead. Without a vital permission it could not write, or would miss the other centrals'
+   * messages and depose them forever.
+   */
   get unable(): string | undefined {
     const missing = this.#vital()
-    return missing.length === 0 ? undefined : lackOf(missing)
+    return missing.length === 0 ? undefined : describeMissing(missing)
   }
 
-  /** Why this central can write nothing now, when that is known. */
+  /** Returns the reason why this central cannot write now, if one is known. */
   refusal(): KonorError | undefined {
     const missing = this.#vital()
     return missing.length === 0 ? this.#lost() : permissionsMissing(missing)
   }
 
-  /** @param isWriting False while the writes of this central fail. */
+  /** @param isWriting False while this central's writes fail. */
   checks(isWriting: boolean): readonly HealthCheck[] {
     const { missing } = this.#permissions
     const { detail } = this.#quorum.status
@@ -81,7 +88,7 @@ export class LogHealth {
       {
         name: 'permissions',
         ok: this.unable === undefined,
-        detail: missing.length === 0 ? 'NATS has denied no operations' : lackOf(missing),
+        detail: missing.length === 0 ? 'NATS has denied no operations' : describeMissing(missing),
       },
       this.#storageCheck(isWriting && !isLost),
     ]
@@ -93,23 +100,23 @@ export class LogHealth {
     this.#storage.stop()
   }
 
-  /** Storage that runs low leaves a central ready: a load balancer would else drop all of them while they work. */
+  /** Low storage does not fail readiness. Otherwise a load balancer would drop all centrals while they still work. */
   #storageCheck(isWriting: boolean): HealthCheck {
     const { detail } = this.#storage
-    const { untaken } = this.#service
+    const { writeFailure: untaken } = this.#service
     if (isWriting || untaken === undefined) return { name: 'storage', ok: true, detail }
-    const said =
+    const message =
       untaken === 'full'
-        ? `NATS storage is full: ${detail}. ${MAKE_ROOM}`
+        ? `NATS storage is full: ${detail}. ${FREE_SPACE_ADVICE}`
         : `NATS does not acknowledge writes: ${detail}. ${MAYBE_FULL}`
-    return { name: 'storage', ok: untaken !== 'full', detail: said }
+    return { name: 'storage', ok: untaken !== 'full', detail: message }
   }
 
   #lost(): KonorError | undefined {
     const { isLost, status } = this.#quorum
     if (!isLost) return undefined
-    // Servers that have reached `max_file_store` say so once, and then elect no leader.
-    if (this.#service.untaken === 'full') return full()
+    // Servers that reach `max_file_store` report it once, and then elect no leader.
+    if (this.#service.writeFailure === 'full') return full()
     return new KonorError(
       'KONOR_JOURNAL_UNREACHABLE',
       `cannot write to the journal: ${status.detail}. ${MAYBE_FULL}`,
@@ -121,49 +128,49 @@ export class LogHealth {
   }
 }
 
-/** Throws `KONOR_JOURNAL_DENIED` with every vital permission that the servers refuse. */
-export async function demandPermissions(service: JetStreamLogService, clock: Clock): Promise<void> {
-  // The error names them all; a line of the log for each would only repeat it.
+/** Throws `KONOR_JOURNAL_DENIED`, listing every vital permission that the servers deny. */
+export async function requirePermissions(service: JetStreamLogService, clock: Clock): Promise<void> {
+  // The error lists all missing permissions, so logging each one would be redundant.
   const watch = service.watchPermissions({ clock, logger: silentLogger, onLost() {} })
-  await watch.tryOut()
+  await watch.probe()
   watch.stop()
   if (watch.missing.length > 0) throw permissionsMissing(watch.missing)
 }
 
-const LOOK_EVERY_MS = 10_000
-/** Early, since a full log cannot even record its own alert. */
+const POLL_INTERVAL_MS = 10_000
+/** Warn early, because a full log cannot even record its own alert. */
 const WARN_AT_SHARE = 0.75
-/** A warning ends only well below where it began, so that it does not come and go with each checkpoint. */
-const CALM_AT_SHARE = 0.7
+/** Hysteresis, so that the warning does not flap with each checkpoint. */
+const CLEAR_AT_SHARE = 0.7
 const MIB = 1024 * 1024
 
 export interface StorageWatchOptions {
-  /** Undefined while the servers do not answer. Never throws. */
-  read(): Promise<readonly Fill[] | undefined>
+  /** Returns undefined while the servers do not respond. Never throws. */
+  read(): Promise<readonly StorageUsage[] | undefined>
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
 }
 
-/** Looks how full the storage of NATS is, and warns of it in the log, as an alert and in metrics. */
+/** Polls NATS storage use and reports it through logs, an alert and metrics. */
 export class StorageWatch {
   readonly condition: Condition = {
     kind: 'log-storage',
     whyOver: 'NATS has enough free storage again',
-    look: () => this.#fills && (this.#isLow ? [{ subject: CLUSTER, summary: this.detail }] : []),
+    evaluate: () => this.#fills && (this.#isLow ? [{ subject: CLUSTER, summary: this.detail }] : []),
   }
   readonly #options: StorageWatchOptions
-  #fills: readonly Fill[] | undefined
+  #fills: readonly StorageUsage[] | undefined
   #isLow = false
   #cancel: CancelTimer = () => {}
   #isStopped = false
 
   constructor(options: StorageWatchOptions) {
     this.#options = options
-    void this.#look()
+    void this.#poll()
   }
 
-  /** What the servers said last. */
+  /** Describes the last reported storage use. */
   get detail(): string {
     const fills = this.#fills
     if (fills === undefined) return 'the NATS servers have not reported their storage use yet'
@@ -181,19 +188,19 @@ export class StorageWatch {
     this.#cancel()
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { read, clock } = this.#options
     const fills = await read()
     if (this.#isStopped) return
-    if (fills !== undefined) this.#take(fills)
-    this.#cancel = clock.startTimer(LOOK_EVERY_MS, () => void this.#look())
+    if (fills !== undefined) this.#update(fills)
+    this.#cancel = clock.startTimer(POLL_INTERVAL_MS, () => void this.#poll())
   }
 
-  #take(fills: readonly Fill[]): void {
+  #update(fills: readonly StorageUsage[]): void {
     const { logger, metrics } = this.#options
     const wasLow = this.#isLow
     this.#fills = fills
-    this.#isLow = fills.some(fill => shareOf(fill) >= (wasLow ? CALM_AT_SHARE : WARN_AT_SHARE))
+    this.#isLow = fills.some(fill => shareOf(fill) >= (wasLow ? CLEAR_AT_SHARE : WARN_AT_SHARE))
     if (this.#isLow && !wasLow) logger.warn({}, this.detail)
     if (wasLow && !this.#isLow) logger.info({}, `${this.condition.whyOver}: ${this.detail}`)
     metrics.resetGauge('konor_log_storage_bytes')
@@ -205,11 +212,11 @@ export class StorageWatch {
   }
 }
 
-function shareOf({ usedBytes, maxBytes = Infinity }: Fill): number {
+function shareOf({ usedBytes, maxBytes = Infinity }: StorageUsage): number {
   return usedBytes / maxBytes
 }
 
-function describe(fill: Fill): string {
+function describe(fill: StorageUsage): string {
   const { of, usedBytes, maxBytes } = fill
   const mib = (bytes: number): string => `${(bytes / MIB).toFixed(1)} MiB`
   const bound = maxBytes === undefined ? '' : ` of ${mib(maxBytes)} (${Math.floor(100 * shareOf(fill))} %)`

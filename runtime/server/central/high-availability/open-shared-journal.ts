@@ -6,8 +6,8 @@ import type { Closers } from '../compose-options.ts'
 import type { CentralOptions } from '../start-central.ts'
 
 /**
- * The journal on a log service, if a central may start on it. Throws `KONOR_JOURNAL_UNFINISHED_COPY`, and
- * `KONOR_CLI_USAGE` when history is to be dropped from a log that forbids it.
+ * Opens the journal on a log service. Throws `KONOR_JOURNAL_UNFINISHED_COPY`, or `KONOR_CLI_USAGE` if retention is set
+ * on a log that forbids deletion.
  */
 export async function openSharedJournal(
   service: JetStreamLogService,

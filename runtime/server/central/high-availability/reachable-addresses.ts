@@ -4,8 +4,8 @@ import { isWildcard } from '../../../network/gossip/udp/gossip-address.ts'
 const WILDCARDS = new Set(['0.0.0.0', '::'])
 
 /**
- * Where other centrals find REST: what was bound, or where `http` asked for a wildcard, the host that agents are
- * told. (The server says 127.0.0.1 of itself then, which each central would be to itself.)
+ * Returns the REST URL for other centrals: the bound address, or the advertised host if `http` is a wildcard. For a
+ * wildcard the server reports 127.0.0.1, which other centrals cannot use.
  */
 export function reachableUrl(httpUrl: string, http: string, advertise: string | undefined): string {
   const url = new URL(httpUrl)
@@ -15,8 +15,8 @@ export function reachableUrl(httpUrl: string, http: string, advertise: string | 
 }
 
 /**
- * Where other centrals reach the link port of this one when agents are told a name that it shares with them: what was
- * bound, or for a wildcard the host of its REST.
+ * Returns this central's direct link address, for when several centrals advertise one name. It is the bound address,
+ * or the REST host for a wildcard.
  */
 export function reachableLink(url: string, bound: string): string {
   const { host, port } = parseLinkAddress(bound)

@@ -10,12 +10,12 @@ export interface SharedAdminKeyOptions {
   readonly keys: ClusterKeys
   readonly random: Random
   readonly logger: Logger
-  /** Asked while the replica has folded nothing yet. */
+  /** Fallback while the replica has folded nothing. */
   readonly control: Control
   replica(): Replica | undefined
 }
 
-/** Keeps `admin.key` of one of several centrals up to date, through all of its roles. */
+/** Updates `admin.key` of a central in a high availability cluster, across role changes. */
 export class SharedAdminKey {
   readonly #options: SharedAdminKeyOptions
   #keeping: Promise<void> = Promise.resolve()
@@ -26,28 +26,28 @@ export class SharedAdminKey {
     this.#options = options
   }
 
-  /** The same whenever it is asked for: it follows from the cluster's, where there is no file. */
+  /** Returns the root key. Without a file, it is derived deterministically from the cluster's keys. */
   read(): Promise<string> {
     const { dataDir, random, keys } = this.#options
     return adminKey(dataDir, { random, shared: keys, isFirst: false })
   }
 
-  /** One at a time: a role may begin while the start still writes the file. */
-  keep(): Promise<void> {
+  /** Serializes writes, because a role may start while startup is still writing the file. */
+  update(): Promise<void> {
     const kept = this.#keeping.then(() => this.#write())
     this.#keeping = kept.catch(() => {})
     return kept
   }
 
-  /** Watches the records of a new role for a rotation of the key; undefined between two roles. */
+  /** Watches a new role's records for a key rotation. `folds` is undefined between roles. */
   watch(folds: Replica['folds']): void {
     const { logger } = this.#options
     void this.#stopWatching()
     if (folds === undefined) return
-    this.#stopWatching = whenKeyRotated(folds, () => this.keep(), logger)
-    // It may have been rotated between the two roles. At its first one a central looks by itself.
+    this.#stopWatching = whenKeyRotated(folds, () => this.update(), logger)
+    // The key may have rotated between roles. For the first role, startup performs this check.
     if (this.#hadRole)
-      void this.keep().catch((err: unknown) =>
+      void this.update().catch((err: unknown) =>
         logger.warn({ err }, 'could not update admin.key; it may be outdated'),
       )
     this.#hadRole = true

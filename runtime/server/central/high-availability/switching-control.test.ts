@@ -11,7 +11,7 @@ function never(): Promise<never> {
   return new Promise(() => {})
 }
 
-test('a caller that waits goes on in the next role, and an event stream ends with its role', async t => {
+test('a pending wait continues in the next role, and an event stream ends with its role', async t => {
   const job = { id: 'j' } as JobView
   const follower: Partial<Control> = {
     waitForJob: never,
@@ -50,7 +50,7 @@ test('a caller that waits goes on in the next role, and an event stream ends wit
   t.is(guarded.groups({ limit: 1 }), page, 'what is put over it still asks the role of the moment')
 })
 
-test('a reader of events who has seen more than this central is not told to begin anew', async t => {
+test('an event reader that is ahead of this central is not reset', async t => {
   const steps: string[] = []
   const lagging: Partial<Control> = {
     async waitForIndex(index) {

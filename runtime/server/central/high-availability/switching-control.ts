@@ -5,13 +5,13 @@ import type { EventView } from '../../../core/contract/views.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 
-/** Between two roles of a central it is looked so often whether it has the next one. */
+/** Interval for polling for the next role during a role change. */
 const ROLE_POLL_MS = 100
-/** A central that stood still has folded what it missed long before. */
+/** Ample time for a stalled central to catch up. */
 const CATCH_UP_MS = 10_000
 
 export interface SwitchingOptions {
-  /** What this central answers in the role that it has now; undefined between two roles. */
+  /** Returns the `Control` of the current role, or undefined between roles. */
   current(): Control | undefined
   readonly clock: Clock
   readonly version: string
@@ -19,14 +19,14 @@ export interface SwitchingOptions {
 }
 
 /**
- * One `Control` for the doors of a central whose role changes. Each call goes to what the central is at that moment.
- * What waits is asked again of the next role; an event stream ends with the role, and its reader goes on, there or at
- * another central, after the last event that it has seen.
+ * A stable `Control` for the listeners of a central whose role changes. Each call goes to the current role, and a
+ * pending wait is retried in the next role. An event stream ends with its role, and the reader resumes after its last
+ * event, here or at another central.
  */
 export class SwitchingControl {
   readonly control: Control
   readonly #options: SwitchingOptions
-  /** What ends with the role that this central has now. */
+  /** Callbacks that run when the current role ends. */
   readonly #atSwitch = new Set<() => void>()
 
   constructor(options: SwitchingOptions) {
@@ -34,19 +34,19 @@ export class SwitchingControl {
     const own: Partial<Control> = {
       events: (since, signal) => this.#events(since, signal),
       waitForJob: (id, timeoutMs) =>
-        this.#again(timeoutMs, (control, leftMs) => control.waitForJob(id, leftMs)),
+        this.#waitAcrossRoles(timeoutMs, (control, leftMs) => control.waitForJob(id, leftMs)),
       waitForIndex: (index, timeoutMs) =>
-        this.#again(timeoutMs, (control, leftMs) => control.waitForIndex(index, leftMs)),
+        this.#waitAcrossRoles(timeoutMs, (control, leftMs) => control.waitForIndex(index, leftMs)),
       health: () => options.current()?.health() ?? this.#noRole(),
       index: () => options.current()?.index() ?? '0-0',
     }
     this.control = new Proxy({} as Control, {
-      // An `await` of this object must not take it for a promise.
+      // `await` must not treat this proxy as a thenable.
       get: (_, name) => (name === 'then' ? undefined : (Reflect.get(own, name) ?? this.#forwarding(name))),
     })
   }
 
-  /** The role of this central is another one now. */
+  /** Call after the role changes. */
   switched(): void {
     for (const end of this.#atSwitch) end()
   }
@@ -79,15 +79,18 @@ export class SwitchingControl {
     }
   }
 
-  /** A reader who comes from another central may have seen more than this one has folded, and is not to begin anew. */
+  /** A reader from another central may be ahead of this one. Waiting avoids an unnecessary reset. */
   async #caughtUp(since: string): Promise<void> {
     const [index = ''] = since.split('.')
-    // What never comes, or is of another timeline, is told by the stream itself.
+    // The stream itself handles an index that never arrives or is from another timeline.
     await this.control.waitForIndex(index, CATCH_UP_MS).catch(() => {})
   }
 
-  /** Waits in one role after the other. */
-  async #again<T>(timeoutMs: number, wait: (control: Control, leftMs: number) => Promise<T>): Promise<T> {
+  /** Retries a wait across role changes. */
+  async #waitAcrossRoles<T>(
+    timeoutMs: number,
+    wait: (control: Control, leftMs: number) => Promise<T>,
+  ): Promise<T> {
     const { clock, current } = this.#options
     const untilMs = clock.monotonicMs() + timeoutMs
     for (;;) {
@@ -102,7 +105,9 @@ export class SwitchingControl {
     }
   }
 
-  /** What a call comes to; undefined when the role ended first. The call goes on then, and its end is ignored. */
+  /**
+   * Returns a call's result, or undefined if the role ends first. The call then continues and its result is ignored.
+   */
   async #untilSwitched<T>(waiting: Promise<T>): Promise<{ readonly value: T } | undefined> {
     let end: () => void = () => {}
     const switched = new Promise<undefined>(resolve => (end = () => resolve(undefined)))

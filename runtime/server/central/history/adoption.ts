@@ -4,14 +4,19 @@ import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.t
 import { inputOf } from '../../../core/leader/input-of.ts'
 import type { Leader, Prepared } from '../../../core/leader/leader.ts'
 import { plainJob } from '../../../core/leader/prepare-apply.ts'
-import { type AdoptBody, isBeyond, isNews, type Signed } from '../../../core/leader/commands/adopt.ts'
+import {
+  type AdoptBody,
+  isFromLostHistory,
+  isUnseenGeneration,
+  type Signed,
+} from '../../../core/leader/commands/adopt.ts'
 import { isDone } from '../../../core/kernel/actor-record.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
 import type { GroupRun } from '../../../network/links/protocol.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
-import type { Surveyed } from '../link-host/survey.ts'
+import type { SurveyResult } from '../link-host/survey.ts'
 import { newId } from '../writes/writes-context.ts'
 
 const SYSTEM = {
@@ -20,7 +25,7 @@ const SYSTEM = {
   message: 'takeover: roll out the committed revision from the restored data',
 }
 
-/** What signatures of this cluster's centrals are checked against. */
+/** The identity that verifies signatures from this cluster's centrals. */
 export interface Signer {
   readonly clusterId: string
   readonly publicKey: Uint8Array
@@ -33,7 +38,10 @@ export interface AdoptionOptions extends Signer {
   readonly logger: Logger
 }
 
-/** What a node says was committed, where a central has signed that: one node's word must not reach all the others. */
+/**
+ * Returns the revision that a node reports as committed, only if a central signed it. An unverified claim from one
+ * node must not reach the others.
+ */
 export function signedOf({ clusterId, publicKey }: Signer, { group, proof }: GroupRun): Signed | undefined {
   if (proof === undefined) return undefined
   const { signature, timeline, epoch, revision, digest, sizeBytes } = proof
@@ -43,41 +51,39 @@ export function signedOf({ clusterId, publicKey }: Signer, { group, proof }: Gro
     : undefined
 }
 
-/**
- * Takes what nodes run into the journal before they are welcomed, so that nothing changes on them without a rollout.
- */
+/** Journals what nodes run before central welcomes them, so that nothing changes on them without a rollout. */
 export class Adoption {
   readonly #options: AdoptionOptions
-  /** One node of a group at a time: the others then find its bundle adopted, and need not send theirs. */
-  readonly #turns = new Map<string, Promise<unknown>>()
+  /** Serializes adoption per group. Later nodes then find the bundle adopted and need not send theirs. */
+  readonly #queues = new Map<string, Promise<unknown>>()
 
   constructor(options: AdoptionOptions) {
     this.#options = options
   }
 
-  /** Resolves to the groups of the node that this journal knows nothing of. */
-  async adopt(node: string, surveyed: Surveyed): Promise<readonly string[]> {
+  /** Resolves to the node's groups that this journal does not know. */
+  async adopt(node: string, surveyed: SurveyResult): Promise<readonly string[]> {
     const { view } = this.#options.leader
     const unknown: string[] = []
     for (const run of surveyed.runs) {
       const group = view.get(groupAddress(run.group))
       if (view.get(subscriptionAddress(run.group, node)) !== undefined)
-        await this.#inTurn(run.group, () => this.#adoptRun(node, run, surveyed))
+        await this.#serialized(run.group, () => this.#adoptRun(node, run, surveyed))
       else if (group === undefined || !isDone(group)) unknown.push(run.group)
     }
     return unknown
   }
 
-  async #inTurn(group: string, work: () => Promise<void>): Promise<void> {
-    const mine = (this.#turns.get(group) ?? Promise.resolve()).then(work, work)
-    this.#turns.set(group, mine)
-    await mine.finally(() => this.#turns.get(group) === mine && this.#turns.delete(group))
+  async #serialized(group: string, work: () => Promise<void>): Promise<void> {
+    const mine = (this.#queues.get(group) ?? Promise.resolve()).then(work, work)
+    this.#queues.set(group, mine)
+    await mine.finally(() => this.#queues.get(group) === mine && this.#queues.delete(group))
   }
 
-  async #adoptRun(node: string, run: GroupRun, { fetch }: Surveyed): Promise<void> {
+  async #adoptRun(node: string, run: GroupRun, { fetch }: SurveyResult): Promise<void> {
     const { leader, clock, random, logger } = this.#options
     const { group, highest } = run
-    if (run.proof === undefined || !isNews(leader.view, group, run.proof)) return
+    if (run.proof === undefined || !isUnseenGeneration(leader.view, group, run.proof)) return
     const signed = signedOf(this.#options, run)
     if (signed === undefined)
       return logger.warn({ node, group }, 'a node reported a revision without a valid signature from central')
@@ -85,7 +91,7 @@ export class Adoption {
       const body = { group, node, signed, highest, ...(job && { job }) } satisfies AdoptBody
       return leader.submit(() => ({ input: inputOf(SYSTEM, 'adopt', body), blobs }))
     }
-    if (!isBeyond(leader.view, group, signed)) return void (await record())
+    if (!isFromLostHistory(leader.view, group, signed)) return void (await record())
     const bytes = await fetch(signed).catch((cause: unknown) => {
       if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
       logger.warn(
@@ -94,12 +100,12 @@ export class Adoption {
       )
     })
     if (bytes === undefined) return
-    const asked = { id: newId(clock, random), caller: SYSTEM, action: 'group.adopt', options: {} }
-    const job = plainJob(asked, 'apply', [group], [`group/${group}`])
+    const request = { id: newId(clock, random), caller: SYSTEM, action: 'group.adopt', options: {} }
+    const job = plainJob(request, 'apply', [group], [`group/${group}`])
     const { body: isAdopted } = await record(job, [{ digest: signed.digest, bytes }])
     if (isAdopted === true)
       logger.warn(
-        { group, node, revision: signed.revision, job: asked.id },
+        { group, node, revision: signed.revision, job: request.id },
         "nodes run a revision that the restored data lacks; rolling out the restored content with the group's policy",
       )
   }

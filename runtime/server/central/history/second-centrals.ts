@@ -1,4 +1,4 @@
-import type { AlertWords } from '../../../../actors/alert/chart.ts'
+import type { AlertContent } from '../../../../actors/alert/statechart.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import { isSameClaim } from '../../../../actors/vocabulary/history.ts'
 import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
@@ -9,9 +9,12 @@ import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { claimsOf } from '../../../core/leader/own-history.ts'
 
-/** Agents meet a second central only while they look for their own: a meeting stays an alert for so long. */
+/**
+ * Agents meet a second central only while they search for their own, so one sighting keeps the alert raised for this
+ * long.
+ */
 export const MET_ALERT_MS = 60 * 60_000
-/** An agent that is turned away comes again within seconds. One that stays away for so long has found its central. */
+/** A rejected agent retries within seconds. One that has not retried for this long has found its central. */
 export const STRAY_ALERT_MS = 5 * 60_000
 const MET_KEPT_MAX = 16
 const NODES_NAMED_MAX = 5
@@ -20,17 +23,19 @@ export interface SecondCentralsOptions {
   readonly leader: Pick<Leader, 'view'>
   readonly clock: Clock
   readonly logger: Logger
-  /** More than half of the nodes follow another central: the history that goes on is not this one. Called once. */
-  onOutrun(alert: AlertWords): void
+  /** Called once when more than half of the nodes follow another central, whose history then prevails. */
+  onOutrun(alert: AlertContent): void
 }
 
-/** What a central learns from agents of other centrals with its key: the alert `second-central`. */
+/**
+ * Detects split brain. Raises the `second-central` alert when agents report another central with this cluster's key.
+ */
 export class SecondCentrals implements Condition {
   readonly kind = 'second-central'
   readonly whyOver = 'no node has reported the second central recently, but it may still be running'
   readonly #options: SecondCentralsOptions
   readonly #startedMs: number
-  /** Nodes that follow another central, with when each came last. */
+  /** Nodes that follow another central, with the time of their last connection. */
   readonly #strays = new Map<string, number>()
   readonly #met = new Map<string, { readonly finding: Finding; readonly atMs: number }>()
   #isOutrun = false
@@ -54,28 +59,31 @@ export class SecondCentrals implements Condition {
   followsThis(node: string, met: MetCentral | undefined): void {
     const { leader, clock, logger } = this.#options
     this.#strays.delete(node)
-    // One of this journal's own leaderships: this central before it took over, or a deposed one of several.
+    // Ignore this journal's own terms, such as this central before a takeover or a deposed replica.
     if (met === undefined || claimsOf(leader.view).some(claim => isSameClaim(claim, met.claim))) return
-    const { address, isLooking } = met
+    const { address, isLooking: isRecoveryMode } = met
     if (!this.#met.has(address)) {
       if (this.#met.size >= MET_KEPT_MAX) return
-      logger.error({ node, address, isLooking }, 'a node reported a second central of this cluster')
+      logger.error(
+        { node, address, isLooking: isRecoveryMode },
+        'a node reported a second central of this cluster',
+      )
     }
-    const what = isLooking ? 'which is in recovery mode' : 'which has a different history'
+    const what = isRecoveryMode ? 'which is in recovery mode' : 'which has a different history'
     const finding = {
       subject: `central/${address}`,
       summary: `node ${node} found a second central of this cluster at ${address}, ${what}. The node stayed with this central. Stop the other central, or move it to an address that agents do not use`,
-      evidence: { node, address, looking: isLooking, at: isoTime(clock.wallMs()) },
+      evidence: { node, address, looking: isRecoveryMode, at: isoTime(clock.wallMs()) },
     }
     this.#met.set(address, { finding, atMs: clock.monotonicMs() })
   }
 
-  look(): readonly Finding[] | undefined {
+  evaluate(): readonly Finding[] | undefined {
     const nowMs = this.#options.clock.monotonicMs()
     for (const [node, atMs] of this.#strays) if (nowMs - atMs > STRAY_ALERT_MS) this.#strays.delete(node)
     for (const [address, { atMs }] of this.#met) if (nowMs - atMs > MET_ALERT_MS) this.#met.delete(address)
     const findings = [...this.#ofStrays(), ...[...this.#met.values()].map(({ finding }) => finding)]
-    // What an earlier leader heard is not known here.
+    // Reports to an earlier leader are unknown here.
     return findings.length === 0 && nowMs - this.#startedMs < STRAY_ALERT_MS ? undefined : findings
   }
 

@@ -5,7 +5,7 @@ import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { governed, startTestCentral } from '../../../core/governance/central.test.kit.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 
-test('a cluster that is there gets no new admin key: who starts it without the file is told', async t => {
+test('an existing cluster gets no new root key, and a start without the file logs a warning', async t => {
   const dataDir = join(tempDir(t), 'data')
   const [file, aside] = [join(dataDir, 'admin.key'), join(dataDir, 'moved.key')]
   const warningsAtStart = async (): Promise<readonly string[]> => {
@@ -25,7 +25,7 @@ test('a cluster that is there gets no new admin key: who starts it without the f
   t.deepEqual(await warningsAtStart(), [])
 })
 
-test('a journal without the key of its cluster is not led: a new key would shut out all its agents', async t => {
+test('central refuses to start on a journal without its cluster key', async t => {
   const dataDir = join(tempDir(t), 'data')
   const [file, aside] = [join(dataDir, 'cluster.key'), join(dataDir, 'moved.key')]
   await (await startTestCentral(t, { dataDir })).close()
@@ -37,7 +37,7 @@ test('a journal without the key of its cluster is not led: a new key would shut 
   await t.notThrowsAsync(startTestCentral(t, { dataDir }))
 })
 
-test('the first key is rotated with itself: the old one opens nothing, also after a start with its file', async t => {
+test('the root key rotates itself, and the old key stays invalid even if its file is restored', async t => {
   const dataDir = join(tempDir(t), 'data')
   const file = join(dataDir, 'admin.key')
   const { first, person, withKey, close } = await governed(t, { dataDir })

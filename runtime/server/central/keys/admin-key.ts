@@ -1,7 +1,7 @@
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { createHmac } from 'node:crypto'
 import { join } from 'node:path'
-import { FIRST_KEY_ROTATED } from '../../../../actors/cluster/chart.ts'
+import { ROOT_KEY_ROTATED } from '../../../../actors/cluster/statechart.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
@@ -13,13 +13,13 @@ import { readIfThere, writeSecret } from './secret-file.ts'
 import { apiKeyOf } from '../writes/token-mint.ts'
 
 const FILE = 'admin.key'
-/** The name of the first API key in the state of the cluster. */
-export const FIRST_KEY = 'admin'
+/** The name of the root key in the cluster state. */
+export const ROOT_KEY_NAME = 'admin'
 
 /**
- * The admin's API key as `DIR/admin.key` (0600) has it, or a new one, with which a cluster may be born: only its
- * digest enters the journal. Centrals that share a cluster key come to the same one by it. With `isFirst` it is written
- * down at once: a central that dies right after its first record must not take the only key with it.
+ * Returns the root key from `DIR/admin.key` (0600), or a new one for bootstrapping a cluster. Only its digest enters
+ * the journal. Centrals with a shared cluster key derive the same root key. With `isFirst`, writes the file
+ * immediately, so that a crash right after the first record cannot lose the only key.
  */
 export async function adminKey(
   dataDir: string,
@@ -40,22 +40,22 @@ export async function adminKey(
   return key
 }
 
-interface Keeping {
+interface KeepAdminKeyOptions {
   readonly control: Pick<Control, 'authenticate'>
-  /** The state, which says what the first key is since it was rotated; undefined between two roles. */
+  /** The state, which identifies the root key after a rotation. Undefined between roles. */
   readonly view: StateView | undefined
   readonly secret: Uint8Array
   readonly logger: Logger
 }
 
 /**
- * Writes down what `adminKey` answered if it opens this cluster, or else what the first key was rotated to; otherwise
- * says what is wrong with the file.
+ * Stores the key from `adminKey` if it authenticates, or else the rotated root key. Otherwise logs what is wrong with
+ * the file.
  */
 export async function keepAdminKey(
   dataDir: string,
   key: string,
-  { control, view, secret, logger }: Keeping,
+  { control, view, secret, logger }: KeepAdminKeyOptions,
 ): Promise<void> {
   const file = join(dataDir, FILE)
   const isThere = readIfThere(file) !== undefined
@@ -64,18 +64,18 @@ export async function keepAdminKey(
     return
   }
   const cluster = view && contextAt(view, CLUSTER)
-  const serial = cluster?.keys.find(({ id }) => id === FIRST_KEY)?.serial
+  const serial = cluster?.keys.find(({ id }) => id === ROOT_KEY_NAME)?.serial
   if (serial !== undefined) {
     await writeKey(dataDir, apiKeyOf(secret, serial))
     logger.info({ file }, 'updated admin.key after root key rotation')
     return
   }
   const what = isThere ? `${file} is not a valid key for this cluster` : `${file} is missing`
-  const mend = 'restore it from the old data directory or a backup, or save another admin key in that file'
-  logger.warn({ file }, `${what}: ${mend}`)
+  const advice = 'restore it from the old data directory or a backup, or save another admin key in that file'
+  logger.warn({ file }, `${what}: ${advice}`)
 }
 
-/** Calls `keep` whenever the first key was rotated, once at a time. Answers how to stop. */
+/** Calls `keep` serially after each root key rotation. Returns a function that unsubscribes. */
 export function whenKeyRotated(
   folds: Pick<Leader, 'onFolded'>,
   keep: () => Promise<void>,
@@ -83,7 +83,7 @@ export function whenKeyRotated(
 ): () => Promise<void> {
   let kept = Promise.resolve()
   const unsubscribe = folds.onFolded(({ outputs }) => {
-    if (!outputs.some(({ type }) => type === FIRST_KEY_ROTATED)) return
+    if (!outputs.some(({ type }) => type === ROOT_KEY_ROTATED)) return
     kept = kept
       .then(keep)
       .catch((cause: unknown) =>

@@ -11,18 +11,15 @@ import { readIfThere, writeSecret } from './secret-file.ts'
 
 const TEXT_PREFIX = 'konor-cluster-1.'
 
-/**
- * What a central must never lose and never show: its link identity and the secret that tokens are derived
- * from.
- */
+/** The secrets that a central must never lose or reveal: its link identity and the secret that tokens derive from. */
 export interface ClusterKeys {
   readonly keyPair: KeyPair
   readonly tokenSecret: Uint8Array
 }
 
 /**
- * Reads `DIR/cluster.key` (0600), or makes it for a cluster that is about to be born, before anything else uses it. One
- * that is there has agents that know the key it had: `KONOR_JOURNAL_KEY_MISSING` without it.
+ * Reads `DIR/cluster.key` (0600), or creates it for a new cluster before its first use. The agents of an existing
+ * cluster pin the key, so a missing file throws `KONOR_JOURNAL_KEY_MISSING`.
  */
 export async function clusterKeys(
   dataDir: string,
@@ -41,7 +38,9 @@ export async function clusterKeys(
   return keys
 }
 
-/** The same key at each central of a cluster: what `newClusterKey` made, or the `cluster.key` of a data directory. */
+/**
+ * Reads the key that all centrals of a cluster share, from `newClusterKey` or from a data directory's `cluster.key`.
+ */
 export function givenClusterKeys(file: string): ClusterKeys {
   const given = readIfThere(file)
   if (given === undefined)
@@ -51,15 +50,15 @@ export function givenClusterKeys(file: string): ClusterKeys {
   return decodeKeys(file, given)
 }
 
-/** A key for a cluster of several centrals, as one line of text. */
+/** Creates a key for a cluster of several centrals, as one line of text. */
 export function newClusterKey(random: Random): string {
   const keys: ClusterKeys = { keyPair: createKeyPair(random.bytes(32)), tokenSecret: random.bytes(32) }
   return `${TEXT_PREFIX}${Buffer.from(encodeKeys(keys)).toString('base64url')}\n`
 }
 
 /**
- * What webhooks are signed with where the operator names no secret; receivers get it from `DIR/webhook.secret` (0600).
- * Centrals that share a cluster key come to the same one.
+ * Returns the default webhook signing secret and writes it to `DIR/webhook.secret` (0600) for receivers. Centrals with
+ * a shared cluster key derive the same secret.
  */
 export async function webhookSecret(dataDir: string, { tokenSecret }: ClusterKeys): Promise<string> {
   const key = createHmac('sha256', tokenSecret).update('konorkestra/webhook-secret/v1').digest('base64')
@@ -84,7 +83,7 @@ function encodeKeys({ keyPair, tokenSecret }: ClusterKeys): Uint8Array {
   })
 }
 
-/** Of either form: a central's own, or the line of text that several share. */
+/** Accepts both a central's own binary form and the shared text form. */
 function decodeKeys(file: string, stored: Uint8Array): ClusterKeys {
   const text = Buffer.from(stored).toString('latin1').trim()
   const isText = text.startsWith(TEXT_PREFIX)
@@ -102,7 +101,7 @@ function decodeKeys(file: string, stored: Uint8Array): ClusterKeys {
     ) {
       throw new TypeError('a key is missing')
     }
-    // The link's library wants buffers.
+    // The link library requires Buffers.
     return {
       keyPair: { publicKey: Buffer.from(publicKey), secretKey: Buffer.from(secretKey) },
       tokenSecret,

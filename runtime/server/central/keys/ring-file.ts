@@ -14,7 +14,7 @@ import {
 } from '../../../lib/sealing/key-ring.ts'
 import { readIfThere, writeFirstSecret, writeSecret } from './secret-file.ts'
 
-/** Its name in a data directory. */
+/** The key ring's file name in a data directory. */
 export const RING_FILE = 'values.keys'
 
 const LINE = /^(\S+) ([\w-]{43})$/
@@ -28,11 +28,11 @@ export interface RingFileOptions {
   readonly clock: Clock
   readonly random: Random
   readonly reloads?: Reloads | undefined
-  /** The keys of a new file, the newest last; `fresh` is one that nobody else has. */
+  /** Returns the keys for a new file, newest last. `fresh` is a new random key. */
   first(fresh: RingSecret): readonly RingSecret[] | Promise<readonly RingSecret[]>
 }
 
-/** The key ring in a file of its own (0600), made at the first start. Throws `KONOR_SEAL_RING_DAMAGED`. */
+/** Opens the key ring file (0600), and creates it at first start. Throws `KONOR_SEAL_RING_DAMAGED`. */
 export async function openRingFile(options: RingFileOptions): Promise<KeyRing> {
   const ring = new RingFile(options)
   if (readIfThere(options.file) === undefined)
@@ -45,21 +45,23 @@ export async function openRingFile(options: RingFileOptions): Promise<KeyRing> {
 }
 
 /**
- * The key ring of one of several centrals. Without a file it has the one key that follows from the cluster's, as all
- * others have. A file that is named later begins with that one, so that what was sealed before still opens; the file
- * of a new cluster begins with a key that nobody can make again.
+ * Opens the key ring of one of several centrals. Without a file, every central uses the one key derived from the
+ * cluster key. A file that is added later starts with that key, so that existing values still decrypt. The file of a
+ * new cluster starts with a random key.
  */
 export async function openSharedRing(
   dataDir: string,
   given: string | undefined,
   tokenSecret: Uint8Array,
-  ports: Pick<RingFileOptions, 'clock' | 'random' | 'reloads'> & { isBorn(): Promise<boolean> },
+  ports: Pick<RingFileOptions, 'clock' | 'random' | 'reloads'> & { isBootstrapped(): Promise<boolean> },
 ): Promise<KeyRing> {
   const own = join(dataDir, RING_FILE)
-  // A central that had its journal to itself brings its keys along.
+  // A formerly standalone central continues to use its own key file.
   const file = given ?? (readIfThere(own) === undefined ? undefined : own)
   if (file === undefined) return derivedRing(tokenSecret)
-  const first = async (fresh: RingSecret) => [(await ports.isBorn()) ? derivedSecret(tokenSecret) : fresh]
+  const first = async (fresh: RingSecret) => [
+    (await ports.isBootstrapped()) ? derivedSecret(tokenSecret) : fresh,
+  ]
   return openRingFile({ file, first, ...ports })
 }
 
@@ -82,12 +84,12 @@ class RingFile implements KeyRing {
     try {
       return this.reread()
     } catch {
-      // Somebody is writing it, or took it away: what was read goes on to serve.
+      // The file is being written or was removed. Continue with the loaded keys.
       return false
     }
   }
 
-  /** Answers whether the file has changed. Throws for a bad one, and keeps the keys that it had. */
+  /** Reloads the file and returns whether it changed. Throws for an invalid file and retains the loaded keys. */
   reread(): boolean {
     if (stampOf(this.file) === this.#stamp) return false
     this.read()
@@ -110,7 +112,7 @@ class RingFile implements KeyRing {
 
   fresh(): RingSecret {
     const { clock, random } = this.#options
-    // It must be the newest, also where the clock of the central that made the last one was ahead.
+    // The key must sort last, even if the central that created the previous key had a fast clock.
     const timeMs = Math.max(
       clock.wallMs(),
       ...this.#secrets.map(({ createdAt }) => Date.parse(createdAt) + 1),
@@ -133,7 +135,7 @@ class RingFile implements KeyRing {
         line === '' || line.startsWith('#') ? [] : [secretIn(file, line, index + 1)],
       )
     if (secrets.length === 0) throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file} contains no keys`)
-    // An operator who puts lost keys back appends them, and perhaps some that are there.
+    // An operator who restores lost keys appends them, possibly with duplicates.
     this.#secrets = [...new Map(secrets.map(one => [one.id, one])).values()].toSorted(
       (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),
     )
@@ -149,7 +151,7 @@ class RingFile implements KeyRing {
   }
 }
 
-/** A mistyped `--value-keys` mostly leads to a folder that central may not write to. */
+/** A mistyped `--value-keys` usually points to a folder that central may not write to. */
 function notMade(file: string, cause: unknown): unknown {
   const { code = '' } = cause as NodeJS.ErrnoException
   if (!['EACCES', 'EPERM', 'EROFS'].includes(code)) return cause
@@ -160,7 +162,7 @@ function notMade(file: string, cause: unknown): unknown {
   })
 }
 
-/** The line is not shown: it holds a key. */
+/** The error omits the line, because it contains a key. */
 function secretIn(file: string, line: string, number: number): RingSecret {
   const [, createdAt, encoded] = LINE.exec(line) ?? []
   if (createdAt !== undefined && encoded !== undefined && !Number.isNaN(Date.parse(createdAt)))

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
 import { syncDirectory } from '../../../journal/sync-directory.ts'
 
-/** Undefined for a file that is not there. Throws `KONOR_CLI_FILE_UNREADABLE` with the file and the cause. */
+/** Returns undefined for a missing file. Throws `KONOR_CLI_FILE_UNREADABLE` with the file and the cause. */
 export function readIfThere(file: string): Uint8Array | undefined {
   try {
     return readFileSync(file)
@@ -14,7 +14,7 @@ export function readIfThere(file: string): Uint8Array | undefined {
   }
 }
 
-/** Temp file, sync, rename, sync of the directory: after a crash the file is whole or absent. */
+/** Writes atomically (temp file, fsync, rename, directory fsync). After a crash the file is complete or absent. */
 export async function writeSecret(directory: string, name: string, content: Uint8Array): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const temporary = join(directory, `.${name}.new`)
@@ -29,7 +29,7 @@ export async function writeSecret(directory: string, name: string, content: Uint
   await syncDirectory(directory)
 }
 
-/** As `writeSecret`, but what somebody else wrote there meanwhile stays. */
+/** Like `writeSecret`, but does not overwrite a file that was created concurrently. */
 export async function writeFirstSecret(directory: string, name: string, content: Uint8Array): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const own = await mkdtemp(join(directory, `.${name}.`))
@@ -37,7 +37,7 @@ export async function writeFirstSecret(directory: string, name: string, content:
   try {
     await writeSecret(own, name, content)
     await link(from, to).catch((cause: NodeJS.ErrnoException) => {
-      // Some storage that is shared has no links.
+      // Some shared storage does not support hard links.
       if (cause.code !== 'EEXIST') return rename(from, to)
     })
     await syncDirectory(directory)

@@ -1,22 +1,30 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../../actors/group/context.ts'
-import type { LivenessState } from '../../../../actors/node/chart.ts'
+import type { LivenessState } from '../../../../actors/node/statechart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { durationMs } from '../../../../actors/vocabulary/duration.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { type Absence, hasLeft, mayBeAbsent, wasOffered } from '../../../core/leader/commands/absence.ts'
+import {
+  type Absence,
+  hasLeft,
+  mayBeAbsent,
+  hasStartedRollout,
+} from '../../../core/leader/commands/absence.ts'
 import { mayBeForgotten } from '../../../core/leader/commands/ephemeral.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { absenceInput, forgetInput } from './inputs.ts'
-import { ABSENCE_LOOK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-options.ts'
+import { ABSENCE_CHECK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-options.ts'
 
-/** An agent that is updated says farewell, and goes on with its part of a rollout when it is back. */
+/** An agent that is being updated leaves gracefully, and resumes its part of a rollout after the restart. */
 export const RESTARTED_WITHIN_MS = 60_000
 
-/** An ephemeral node that is offline for so long was killed. It can be short: one that was only cut off joins again. */
+/**
+ * An ephemeral node that is offline for this long is presumed killed. The limit can be short, because a partitioned
+ * node rejoins.
+ */
 export const FORGOTTEN_AFTER_MS = 60_000
 
 export interface AbsenceWatchOptions {
@@ -26,15 +34,14 @@ export interface AbsenceWatchOptions {
 }
 
 /**
- * Tells the journal which nodes their groups are to do without: those that said farewell, and those that have been
- * offline for longer than their group waits. Since when is in the journal, so a change of leader begins no new wait.
- * Ephemeral nodes are forgotten altogether.
+ * Journals absent nodes: those that left gracefully, and those offline for longer than their group's limit. The
+ * journal has the offline time, so a failover does not restart the wait. Removes ephemeral nodes entirely.
  */
 export class AbsenceWatch {
   readonly #options: AbsenceWatchOptions
-  /** Nodes that the journal calls gone and that some group may still count → when to look at them again. */
+  /** Maps each offline or left node that a group may still count to the time of its next check. */
   readonly #gone = new Map<string, number>()
-  /** Those that were gone before this leader began: they may be on their way back to it. */
+  /** Nodes that were already down when this leader started. They may still be reconnecting. */
   readonly #inherited = new Set<string>()
   #isRecording = false
 
@@ -42,8 +49,8 @@ export class AbsenceWatch {
     this.#options = options
   }
 
-  /** The node's actor changed; undefined: it is not there any more. */
-  noted(node: string, liveness: LivenessState | undefined): void {
+  /** Called when a node's actor changes. `liveness` is undefined if the node was removed. */
+  onLiveness(node: string, liveness: LivenessState | undefined): void {
     if (liveness === 'offline' || liveness === 'left') this.#gone.set(node, 0)
     else {
       this.#gone.delete(node)
@@ -51,31 +58,31 @@ export class AbsenceWatch {
     }
   }
 
-  /** Notes that the nodes that are gone now were gone before this leader began. */
+  /** Marks the nodes that are down now as inherited from an earlier leader. */
   inherit(): void {
     for (const node of this.#gone.keys()) this.#inherited.add(node)
   }
 
   /**
-   * Looks at those that are due.
-   *
-   * @param mayAccuse whether everybody had the time to be heard: a farewell to this leader needs none.
+   * Checks the nodes that are due.
+   * @param mayAccuse whether all nodes have had time to connect. A graceful leave under this leader does not need
+   * that.
    */
-  look(mayAccuse: boolean): void {
+  check(mayAccuse: boolean): void {
     if (this.#isRecording) return
     const nowMs = this.#options.clock.monotonicMs()
     const absent: Absence[] = []
     const ended: string[] = []
-    /** A node that is forgotten costs the fold as much as one absence for each of its groups. */
+    /** Removing a node costs the fold as much as one absence for each of its groups. */
     let endedCount = 0
     for (const [node, dueMs] of this.#gone) {
       if (dueMs > nowMs || (!mayAccuse && this.#inherited.has(node))) continue
       if (absent.length + endedCount >= ABSENCES_PER_INPUT_MAX) break
       const counting = this.#groupsCounting(node)
       const isEphemeral = contextAt(this.#options.leader.view, nodeAddress(node))?.ephemeral === true
-      // A node that no group counts needs no further look: its actor changes when it returns.
+      // A node that no group counts needs no further check. Its actor changes when it reconnects.
       if (counting.length === 0 && !isEphemeral) this.#gone.delete(node)
-      else this.#gone.set(node, nowMs + ABSENCE_LOOK_INTERVAL_MS)
+      else this.#gone.set(node, nowMs + ABSENCE_CHECK_INTERVAL_MS)
       if (isEphemeral && this.#hasEnded(node)) {
         ended.push(node)
         endedCount += 1 + counting.length
@@ -110,15 +117,15 @@ export class AbsenceWatch {
     const record = leader.view.get(nodeAddress(node))
     if (record === undefined) return []
     const { sinceMs } = contextOf(record)
-    const awayMs = clock.wallMs() - sinceMs
-    const patienceOf = (group: string): number => {
-      if (!hasLeft(record)) return patienceMs(groupNamed(leader.view, group))
+    const downMs = clock.wallMs() - sinceMs
+    const absentAfterOf = (group: string): number => {
+      if (!hasLeft(record)) return absentAfterMs(groupNamed(leader.view, group))
       const subscription = contextAt(leader.view, subscriptionAddress(group, node))
-      const isAwaited = subscription !== undefined && wasOffered(leader.view, subscription)
+      const isAwaited = subscription !== undefined && hasStartedRollout(leader.view, subscription)
       return isAwaited ? RESTARTED_WITHIN_MS : 0
     }
     return groups
-      .filter(group => awayMs >= patienceOf(group))
+      .filter(group => downMs >= absentAfterOf(group))
       .map(group => ({ group, node }))
       .filter(one => mayBeAbsent(leader.view, one))
   }
@@ -132,6 +139,6 @@ export class AbsenceWatch {
   }
 }
 
-function patienceMs(group: GroupContext | undefined): number {
+function absentAfterMs(group: GroupContext | undefined): number {
   return durationMs(group?.absentAfter ?? ABSENT_AFTER_DEFAULT)
 }

@@ -15,8 +15,8 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
-import { ChunkGate } from './chunk-gate.ts'
-import { createCommittedProofs, DesireFeed } from './desire-feed.ts'
+import { ChunkLimiter } from './chunk-limiter.ts'
+import { createCommittedProofs, DesiredStateFeed } from './desired-state-feed.ts'
 import {
   type AppsListener,
   CONNECTIONS_MAX,
@@ -30,19 +30,22 @@ import {
 } from './link-host-options.ts'
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from './observed-time.ts'
-import { RedeemGate } from './redeem-gate.ts'
-import { type SessionHost, tellGroups } from './session-host.ts'
+import { RedeemLimiter } from './redeem-limiter.ts'
+import { type SessionHost, sendGroups } from './session-host.ts'
 import { AgentSession } from './session.ts'
-import type { HistoryGate } from './survey.ts'
+import type { HistoryGuard } from './survey.ts'
 
-/** Agents that were welcomed together shall not all speak together: each gets a heartbeat up to so much shorter. */
+/**
+ * Shortens each agent's heartbeat interval by up to this fraction, so that agents that connected together do not
+ * synchronize.
+ */
 const HEARTBEAT_JITTER_FRACTION = 0.1
 
-/** All links of one host: which are open, which speak for a node, and the one timer that looks at them. */
+/** Tracks all links of one host and which node each represents, and sweeps them with one timer. */
 class AgentLinks implements SessionHost<AgentSession> {
   readonly leader: Leader
   readonly clusterId: string
-  readonly gate: HistoryGate
+  readonly gate: HistoryGuard
   readonly logger: Logger
   readonly faults: Faults
   readonly membership: LinkMembership | undefined
@@ -53,20 +56,20 @@ class AgentLinks implements SessionHost<AgentSession> {
   readonly seals: Seals | undefined
   readonly clock: Clock
   readonly time: ObservedTime
-  readonly feed: DesireFeed
-  readonly redeems: RedeemGate
-  readonly chunks: ChunkGate
+  readonly feed: DesiredStateFeed
+  readonly redeems: RedeemLimiter
+  readonly chunks: ChunkLimiter
   readonly counters = { refused: 0, reports: 0 }
   readonly #options: LinkHostOptions
-  /** Every open link, the oldest first, with its place in the order of opening. */
+  /** Every open link with its sequence number, oldest first. */
   readonly #sessions = new Map<AgentSession, number>()
-  /** Links whose agent has not said `hello` yet. */
+  /** Links whose agent has not sent `hello` yet. */
   readonly #greeting = new Set<AgentSession>()
   readonly #welcomed = new Map<string, AgentSession>()
-  /** What each agent said of its start. */
+  /** The run ID that each agent reported, which identifies one start. */
   readonly #runs = new WeakMap<AgentSession, string>()
-  /** Which centrals each agent was told of. */
-  readonly #toldCentrals = new WeakMap<AgentSession, string>()
+  /** The central addresses last sent to each agent. */
+  readonly #sentCentrals = new WeakMap<AgentSession, string>()
   readonly #heartbeatMs: number
   #opened = 0
   #liveness: LivenessMonitor | undefined
@@ -92,13 +95,19 @@ class AgentLinks implements SessionHost<AgentSession> {
     this.#heartbeatMs = options.options.heartbeatMs ?? HEARTBEAT_MS
     this.time = observedTimeFor(clock, this.#heartbeatMs)
     const proofs = createCommittedProofs(options.clusterId, options.keyPair.secretKey)
-    this.feed = new DesireFeed({ leader, proofs, faults, logger, tellGroups: one => tellGroups(this, one) })
-    this.redeems = new RedeemGate(clock)
+    this.feed = new DesiredStateFeed({
+      leader,
+      proofs,
+      faults,
+      logger,
+      sendGroups: one => sendGroups(this, one),
+    })
+    this.redeems = new RedeemLimiter(clock)
     const blobs = createBlobServer({
       getBlob: digest => leader.getBlob(digest),
       onError: (error, digest) => logger.error({ err: error, digest }, 'a blob could not be read'),
     })
-    this.chunks = new ChunkGate(blobs, clock)
+    this.chunks = new ChunkLimiter(blobs, clock)
   }
 
   get stats(): LinkHostStats {
@@ -111,7 +120,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     }
   }
 
-  /** Begins to look: the doors are open now, and what is not heard from here on counts. */
+  /** Starts liveness monitoring. The listener is open now, so silence counts from here on. */
   start(): void {
     const { leader, clock, logger, membership, options } = this.#options
     if (this.gate.closed !== undefined) return this.#sweepLater()
@@ -137,8 +146,8 @@ class AgentLinks implements SessionHost<AgentSession> {
     this.#liveness = liveness
     this.#unsubscribe = [
       leader.onFolded(folded => this.#folded(folded)),
-      membership?.watch((node, sighting) => liveness.sighted(node, sighting)),
-      membership?.onMoved(() => this.#tellGossip()),
+      membership?.watch((node, sighting) => liveness.gossipUpdated(node, sighting)),
+      membership?.onKeysChanged(() => this.#sendGossip()),
     ]
     this.#sweepLater()
   }
@@ -154,14 +163,14 @@ class AgentLinks implements SessionHost<AgentSession> {
     return this.#welcomed.has(node)
   }
 
-  /** False when the node has no link now. */
-  tell(node: string, message: CentralMessage): boolean {
+  /** Returns false if the node is not connected. */
+  send(node: string, message: CentralMessage): boolean {
     const session = this.#welcomed.get(node)
     session?.tell(message)
     return session !== undefined
   }
 
-  /** Which keys of gossip each linked node has said to hold; 0 for one that said nothing of it. */
+  /** Returns the gossip key stage that each connected node reported, or 0 if it reported none. */
   keyStages(): ReadonlyMap<string, number> {
     return new Map([...this.#welcomed].map(([node, session]) => [node, session.keyStage]))
   }
@@ -174,7 +183,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     return session
   }
 
-  heartbeatMsOfOne(): number {
+  nextHeartbeatMs(): number {
     const jitter = HEARTBEAT_JITTER_FRACTION * this.#options.random.fraction()
     return Math.ceil(this.#heartbeatMs * (1 - jitter))
   }
@@ -182,7 +191,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   async isTaken(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {
     if (run !== undefined) this.#runs.set(session, run)
     const older = this.#welcomed.get(node)
-    // An agent that comes back after a lost link need not wait.
+    // An agent that reconnects after a lost link need not wait.
     if (older === undefined || this.#isSameAgent(older, session)) return false
     const askedAtMs = this.time.nowMs()
     older.probe()
@@ -193,15 +202,15 @@ class AgentLinks implements SessionHost<AgentSession> {
         resolve()
       })
     })
-    // Of an agent that has moved a link is left that ends or is silent.
+    // If the agent has moved, its old link closes or stays silent.
     return this.#welcomed.get(node) === older && older.heardAtMs > askedAtMs
   }
 
-  /** Of an older agent only the host is known, and behind a relay or a swarm many have the same one. */
+  /** For an older agent only the host is known, and many agents share one behind a relay or a swarm. */
   #isSameAgent(one: AgentSession, other: AgentSession): boolean {
     const [run, otherRun] = [this.#runs.get(one), this.#runs.get(other)]
     const isOther = run !== undefined && otherRun !== undefined && run !== otherRun
-    // A machine that was cloned with its memory says the same from another host.
+    // A machine that was cloned with its memory reports the same run ID from another host.
     return !isOther && one.remoteHost === other.remoteHost
   }
 
@@ -233,7 +242,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     if (this.#forget(session)) this.#liveness?.down(session.node, session.heardAtMs)
   }
 
-  /** False when the session did not speak for its node any more. */
+  /** Returns false if the session no longer represented its node. */
   #forget(session: AgentSession): boolean {
     this.feed.remove(session)
     if (this.#stopped || this.#welcomed.get(session.node) !== session) return false
@@ -250,10 +259,10 @@ class AgentLinks implements SessionHost<AgentSession> {
     let identityGone = false
     for (const address of changed) {
       const kind = kindOf(address)
-      if (kind === 'node') this.#liveness?.noted(restOf(address))
+      if (kind === 'node') this.#liveness?.nodeChanged(restOf(address))
       else if (kind === 'identity') identityGone ||= this.leader.view.get(address) === undefined
     }
-    // After the desires of this moment: a removed node first hears that its groups are not its own any more.
+    // Runs after the pending desired states are sent, so a removed node first learns that it lost its groups.
     if (identityGone) queueMicrotask(() => this.#refuseRevoked())
   }
 
@@ -263,25 +272,25 @@ class AgentLinks implements SessionHost<AgentSession> {
         session.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'this node was removed')
   }
 
-  #tellGossip(): void {
+  #sendGossip(): void {
     const { membership } = this
     if (membership === undefined) return
-    membership.packParcels(node => this.#welcomed.has(node))
+    membership.packEnvelopes(node => this.#welcomed.has(node))
     const invitation = membership.invitation()
     for (const [node, session] of this.#welcomed) {
       const gossip = { ...invitation, ...membership.postFor(node) }
-      session.tellGossip(encodeCentralMessage({ t: 'gossip', gossip }), membership.keyStage)
+      session.sendGossipKeys(encodeCentralMessage({ t: 'gossip', gossip }), membership.keyStage)
     }
   }
 
-  #tellCentrals(): void {
+  #sendCentrals(): void {
     const announced = contextAt(this.leader.view, CLUSTER)?.announced ?? []
     const addresses = new Set([...announced, ...(this.#options.centrals?.()?.split(',') ?? [])])
     if (addresses.size === 0) return
     const centrals = [...addresses].slice(0, LINK_CENTRALS_MAX).join()
     for (const session of this.#welcomed.values()) {
-      if (this.#toldCentrals.get(session) === centrals) continue
-      this.#toldCentrals.set(session, centrals)
+      if (this.#sentCentrals.get(session) === centrals) continue
+      this.#sentCentrals.set(session, centrals)
       session.tell({ t: 'centrals', addresses: centrals.split(',').toSorted() })
     }
   }
@@ -303,28 +312,28 @@ class AgentLinks implements SessionHost<AgentSession> {
         session.refuse('KONOR_LINK_NO_HELLO', 'timed out waiting for hello')
     for (const session of this.#sessions.keys()) session.swept()
     this.feed.retry()
-    this.#tellCentrals()
+    this.#sendCentrals()
     this.#liveness?.sweep()
   }
 }
 
 export interface LinkHost {
-  /** Where it really listens. */
+  /** The bound address. */
   readonly address: string
   readonly stats: LinkHostStats
   /** Whether the node has a welcomed link now. */
   connected(node: string): boolean
-  /** False when the node has no link now. */
-  tell(node: string, message: CentralMessage): boolean
-  /** Number of the gossip keys that each linked node has said to hold. */
+  /** Returns false if the node is not connected. */
+  send(node: string, message: CentralMessage): boolean
+  /** Returns the gossip key stage that each connected node reported. */
   keyStages(): ReadonlyMap<string, number>
-  /** Closes every link, accusing nobody. */
+  /** Closes every link without marking any node as failed. */
   stop(): Promise<void>
 }
 
 /**
- * Opens central to agents: listens, joins and welcomes them, keeps them told what is desired, records what they report,
- * serves their blobs, and journals the liveness of nodes. Throws `KONOR_LINK_LISTEN` when the address cannot be bound.
+ * Serves agents: accepts links, joins and welcomes nodes, sends desired state, records reports, serves blobs and
+ * journals liveness. Throws `KONOR_LINK_LISTEN` if the address cannot be bound.
  */
 export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost> {
   const links = new AgentLinks(options)
@@ -343,7 +352,7 @@ export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost
       return links.stats
     },
     connected: node => links.isLinked(node),
-    tell: (node, message) => links.tell(node, message),
+    send: (node, message) => links.send(node, message),
     keyStages: () => links.keyStages(),
     async stop() {
       links.stop()

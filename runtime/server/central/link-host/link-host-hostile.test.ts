@@ -1,6 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { declare } from '../../../core/leader/engine.test.kit.ts'
+import { declare } from '../../../core/leader/core.test.kit.ts'
 import { createPinoLogger } from '../../../lib/ports/node/pino-logger.ts'
 import {
   MESSAGES_PER_SWEEP_MAX,
@@ -9,45 +9,45 @@ import {
   REPORT_GROUPS_MAX,
   REPORTS_WAITING_MAX,
 } from './link-host-options.ts'
-import { reportOf, rest, TestHost, type TestHostOptions } from './link-host.test.kit.ts'
+import { reportOf, settle, TestHost, type TestHostOptions } from './link-host.test.kit.ts'
 
 async function start(options: TestHostOptions = {}): Promise<TestHost> {
   const world = await TestHost.start(options)
-  await world.engine.apply(declare('one'))
+  await world.core.apply(declare('one'))
   return world
 }
 
-test('an unknown key gets nothing, whatever it asks for', async t => {
+test('every request from an unknown key is rejected', async t => {
   const world = await start()
   const honest = await world.join('n1', 'web')
   const { committed } = (await honest.next('desire')).desire
   const digest = committed?.digest ?? digestOfBytes(new Uint8Array())
-  const seq = world.engine.leader.position.seq
-  for (const say of [
+  const seq = world.core.leader.position.seq
+  for (const send of [
     (agent: typeof honest) => agent.hello(),
-    (agent: typeof honest) => agent.say({ t: 'fetch', digest, offset: 0 }),
-    (agent: typeof honest) => agent.sayReport([reportOf('web', null)]),
-    (agent: typeof honest) => agent.say({ t: 'leave' }),
+    (agent: typeof honest) => agent.send({ t: 'fetch', digest, offset: 0 }),
+    (agent: typeof honest) => agent.sendReport([reportOf('web', null)]),
+    (agent: typeof honest) => agent.send({ t: 'leave' }),
   ]) {
     const stranger = await world.dial('n1', 'a stranger')
-    stranger.say({ t: 'ping', n: 7 })
-    say(stranger)
+    stranger.send({ t: 'ping', n: 7 })
+    send(stranger)
     await stranger.closed
     t.deepEqual(
       stranger.received.map(message => [message.t, message.t === 'refused' && message.code]),
       [['refused', 'KONOR_ENGINE_UNKNOWN_IDENTITY']],
     )
   }
-  t.is(world.engine.leader.position.seq, seq, 'nothing of it is in the journal')
+  t.is(world.core.leader.position.seq, seq, 'nothing of it is in the journal')
   t.true(world.host.connected('n1'))
   await world.stop()
 })
 
-test('guessing tokens is bounded by link and by address, and honest agents go on', async t => {
+test('token guessing is limited per link and per address, and honest agents are unaffected', async t => {
   const world = await start()
   const honest = await world.join('n1', 'web')
   const token = await world.token('web')
-  const seq = world.engine.leader.position.seq
+  const seq = world.core.leader.position.seq
   const codes: string[] = []
   for (let link = 0; link < 6; link++) {
     const guesser = await world.dial('n9', `guesser ${link}`)
@@ -60,7 +60,7 @@ test('guessing tokens is bounded by link and by address, and honest agents go on
   }
   t.is(codes.at(0), 'KONOR_ENGINE_TOKEN_REFUSED')
   t.is(codes.at(-1), 'KONOR_LINK_ATTEMPTS')
-  t.is(world.engine.leader.position.seq - seq, REDEEM_FAILURES_PER_ADDRESS_MAX)
+  t.is(world.core.leader.position.seq - seq, REDEEM_FAILURES_PER_ADDRESS_MAX)
   await honest.report('web', { revision: 1, phase: 'applied' }, 1)
   await world.pass(60_000)
   const late = await world.dial('n2')
@@ -69,7 +69,7 @@ test('guessing tokens is bounded by link and by address, and honest agents go on
   await world.stop()
 })
 
-test('the log says which token was redeemed or refused, and no secret', async t => {
+test('the log names each accepted or rejected token and contains no secret', async t => {
   const lines: string[] = []
   const destination = { write: (line: string) => void lines.push(line) }
   const logger = createPinoLogger({ level: 'info', pretty: false, name: 'test', destination })
@@ -80,16 +80,16 @@ test('the log says which token was redeemed or refused, and no secret', async t 
   await agent.next('refused')
   agent.redeem(token)
   await agent.next('redeemed')
-  const told = lines.map(line => JSON.parse(line)).filter(({ msg }) => /token|redemption/.test(msg))
+  const logged = lines.map(line => JSON.parse(line)).filter(({ msg }) => /token|redemption/.test(msg))
   t.deepEqual(
-    told.map(({ tokenId }) => tokenId),
+    logged.map(({ tokenId }) => tokenId),
     [token, token],
   )
   t.notRegex(lines.join(), /a guess|-secret/)
   await world.stop()
 })
 
-test('a name that is taken is refused to another key, and the same key may repeat its redemption', async t => {
+test('a taken name is denied to another key, and the same key may repeat its redemption', async t => {
   const world = await start()
   const token = await world.token('web', 1)
   const first = await world.dial('n1')
@@ -105,7 +105,7 @@ test('a name that is taken is refused to another key, and the same key may repea
   await world.stop()
 })
 
-test('what is no message ends its link with a code, and what is not known yet is ignored', async t => {
+test('a malformed message closes the link with a code, and an unknown message type is ignored', async t => {
   const world = await start()
   for (const wrong of [
     { t: 'report', seq: -1, groups: [] },
@@ -116,13 +116,13 @@ test('what is no message ends its link with a code, and what is not known yet is
     [],
   ]) {
     const agent = await world.join(`n${digestOfBytes(Buffer.from(JSON.stringify(wrong))).slice(0, 8)}`, 'web')
-    agent.sayAnything({ t: 'from-the-future', with: 1 })
-    agent.sayAnything(wrong)
+    agent.sendRaw({ t: 'from-the-future', with: 1 })
+    agent.sendRaw(wrong)
     await agent.closed
     t.is(agent.all('refused').at(-1)?.code, 'KONOR_LINK_MALFORMED')
   }
   const noise = await world.dial('n8')
-  noise.sayBytes(new Uint8Array([0xff, 0x00, 0x13]))
+  noise.sendBytes(new Uint8Array([0xff, 0x00, 0x13]))
   t.is((await noise.next('refused')).code, 'KONOR_LINK_MALFORMED')
   const twice = await world.join('n7', 'web')
   twice.hello()
@@ -140,45 +140,45 @@ test('what is no message ends its link with a code, and what is not known yet is
   await world.stop()
 })
 
-test('a node may fetch what its own desires name and nothing else', async t => {
+test('a node can fetch only the blobs that its desired state references', async t => {
   const world = await start()
-  await world.engine.apply(declare('secret of db', 'eventual', '/b', 'db'))
+  await world.core.apply(declare('secret of db', 'eventual', '/b', 'db'))
   const [web, db] = [await world.join('n1', 'web'), await world.join('n2', 'db')]
   const mine = (await web.next('desire')).desire.committed
   const foreign = (await db.next('desire')).desire.committed
   if (mine === null || foreign === null) throw new Error('nothing is committed')
-  web.say({ t: 'fetch', digest: foreign.digest, offset: 0 })
+  web.send({ t: 'fetch', digest: foreign.digest, offset: 0 })
   t.like(await web.next('refused'), { code: 'KONOR_LINK_BLOB_REFUSED', final: false, about: foreign.digest })
-  web.say({ t: 'fetch', digest: mine.digest, offset: 0 })
+  web.send({ t: 'fetch', digest: mine.digest, offset: 0 })
   t.is((await web.next('chunk')).bytes.length, mine.sizeBytes)
-  web.say({ t: 'fetch', digest: mine.digest, offset: mine.sizeBytes + 1 })
+  web.send({ t: 'fetch', digest: mine.digest, offset: mine.sizeBytes + 1 })
   t.like(await web.next('refused'), { code: 'KONOR_LINK_BLOB_REFUSED', about: mine.digest })
   await world.stop()
 })
 
-test('a stale report is recorded and changes nothing, one of a foreign group too', async t => {
+test('a stale report, or a report for another group, is recorded and has no effect', async t => {
   const world = await start()
-  await world.engine.apply(declare('one', 'eventual', '/b', 'db'))
+  await world.core.apply(declare('one', 'eventual', '/b', 'db'))
   const [agent] = [await world.join('n1', 'web'), await world.join('n2', 'db')]
-  agent.sayReport([reportOf('web', { revision: 1, phase: 'applied' }, 1)], 10)
+  agent.sendReport([reportOf('web', { revision: 1, phase: 'applied' }, 1)], 10)
   await agent.next('recorded')
-  agent.sayReport([reportOf('web', { revision: 1, phase: 'rejected', reason: 'old' }, null)], 9)
+  agent.sendReport([reportOf('web', { revision: 1, phase: 'rejected', reason: 'old' }, null)], 9)
   t.is((await agent.next('recorded')).seq, 9)
-  t.deepEqual(world.engine.stateOf('sub/web/n1' as never), { following: 'applied' })
-  agent.sayReport([reportOf('db', { revision: 1, phase: 'rejected', reason: 'foreign' }, 1)], 11)
+  t.deepEqual(world.core.stateOf('sub/web/n1' as never), { following: 'applied' })
+  agent.sendReport([reportOf('db', { revision: 1, phase: 'rejected', reason: 'foreign' }, 1)], 11)
   await agent.next('recorded')
-  t.deepEqual(world.engine.stateOf('sub/db/n2' as never), { following: 'waiting' })
-  t.is(world.engine.leader.view.get('sub/db/n1' as never), undefined)
+  t.deepEqual(world.core.stateOf('sub/db/n2' as never), { following: 'waiting' })
+  t.is(world.core.leader.view.get('sub/db/n1' as never), undefined)
   const groups = Array.from({ length: REPORT_GROUPS_MAX + 1 }, (_, index) => reportOf(`g${index}`, null))
-  agent.sayReport(groups, 12)
+  agent.sendReport(groups, 12)
   t.is((await agent.next('refused')).code, 'KONOR_LINK_MALFORMED')
   await world.stop()
 })
 
-test('a flood costs its own link only', async t => {
+test('a flood closes only the flooding link', async t => {
   const world = await start()
   const [honest, flooding] = [await world.join('n1', 'web'), await world.join('n2', 'web')]
-  for (let n = 0; n <= MESSAGES_PER_SWEEP_MAX; n++) flooding.say({ t: 'ping', n })
+  for (let n = 0; n <= MESSAGES_PER_SWEEP_MAX; n++) flooding.send({ t: 'ping', n })
   await flooding.closed
   t.like(flooding.all('refused').at(-1), { code: 'KONOR_LINK_FLOOD', final: true })
   await honest.report('web', { revision: 1, phase: 'applied' }, 1)
@@ -186,32 +186,32 @@ test('a flood costs its own link only', async t => {
   await world.stop()
 })
 
-test('reports that wait for their record hold up their own link, and none is lost', async t => {
+test('unrecorded reports apply backpressure to their own link, and none is lost', async t => {
   let release = (): void => {}
   let held = Promise.resolve()
   let waiting = 0
   const world: TestHost = await TestHost.start({
     submitFact(input) {
       waiting++
-      return held.then(() => world.engine.leader.submitFact(input))
+      return held.then(() => world.core.leader.submitFact(input))
     },
   })
-  await world.engine.apply(declare('one'))
+  await world.core.apply(declare('one'))
   const agent = await world.join('n1', 'web')
   const count = REPORTS_WAITING_MAX * 3
-  // Those of the first time are done, and hold up nothing the second time.
+  // Reports from the first round are complete and must not block the second round.
   for (const time of [0, 1]) {
     held = new Promise(resolve => (release = resolve))
     waiting = 0
     for (let seq = 1; seq <= count; seq++)
-      agent.sayReport([reportOf('web', { revision: 1, phase: 'staging' })], time * count + seq)
-    agent.say({ t: 'ping', n: time })
-    await rest()
+      agent.sendReport([reportOf('web', { revision: 1, phase: 'staging' })], time * count + seq)
+    agent.send({ t: 'ping', n: time })
+    await settle()
     t.is(waiting, REPORTS_WAITING_MAX)
     t.is(agent.all('pong').length, time, 'nothing more is read')
     release()
     await agent.next('pong')
-    await rest()
+    await settle()
   }
   t.deepEqual(
     agent.all('recorded').map(({ seq }) => seq),
@@ -220,11 +220,11 @@ test('reports that wait for their record hold up their own link, and none is los
   await world.stop()
 })
 
-test('a link without a hello in time is closed, also when it pings', async t => {
+test('a link without a timely hello is closed, even if it sends pings', async t => {
   const world = await start()
   const [silent, chatty] = [await world.dial('n1'), await world.dial('n2')]
   for (let second = 0; second < 4; second++) {
-    chatty.say({ t: 'ping', n: second })
+    chatty.send({ t: 'ping', n: second })
     await world.pass(1_000)
   }
   t.true(silent.isOpen && chatty.isOpen)

@@ -3,64 +3,67 @@ import type { OnMeasured } from '../../../monitoring/checks/measured-store.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { KeyPair, LinkTransport } from '../../../network/links/link.ts'
 import { LongMessages } from '../../../network/links/long-messages.ts'
-import type { AppsMessage, SteeredMessage } from '../../../network/links/protocol.ts'
+import type { AppsMessage, AppControlResult } from '../../../network/links/protocol.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
-import type { HistoryGate } from './survey.ts'
+import type { HistoryGuard } from './survey.ts'
 
 export interface AppsListener {
-  heard(node: string, message: AppsMessage): void
-  answered(node: string, message: SteeredMessage): void
+  onMessage(node: string, message: AppsMessage): void
+  onControlResult(node: string, message: AppControlResult): void
 }
 
-/** Hears agents that have engines. */
+/** Receives messages from runners. */
 export interface RunnersListener {
-  heard(node: string, link: LongMessages, message: Uint8Array): void
-  unlinked(node: string, link: LongMessages): void
+  onMessage(node: string, link: LongMessages, message: Uint8Array): void
+  onDisconnect(node: string, link: LongMessages): void
 }
 
 export interface LinkHostOptions {
   readonly leader: Leader
   readonly transport: LinkTransport
-  /** Central's own keys: agents pin the public one. */
+  /** Central's key pair. Agents pin the public key. */
   readonly keyPair: KeyPair
   readonly clusterId: string
-  readonly gate: HistoryGate
+  readonly gate: HistoryGuard
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
   readonly faults: Faults
-  /** Gossip, where central takes part in it; without it links alone say which nodes are alive. */
+  /** Set if central takes part in gossip. Otherwise only links determine liveness. */
   readonly membership?: LinkMembership
   readonly sink?: HeartbeatSink
-  /** Where agents find the centrals of this cluster, with commas between; undefined: where they found this one. */
+  /** Comma-separated addresses of the cluster's centrals. If undefined, agents use this central's address. */
   centrals?(): string | undefined
-  /** Told what the processes of a node measured. */
+  /** Receives the metrics that a node's processes report. */
   readonly onMeasured?: OnMeasured
-  /** Told of the applications that agents keep. */
+  /** Receives messages about the applications that agents manage. */
   readonly apps?: AppsListener
   readonly runners?: RunnersListener | undefined
-  /** Gives agents the keys of sealed values; left out: nothing is sealed here. */
+  /** Provides agents with the keys of sealed values. Omitted if nothing is sealed. */
   readonly seals?: Seals
   readonly options: {
-    /** `host:port` to listen at; port 0 takes a free one. */
+    /** `host:port` to listen on. Port 0 picks a free port. */
     readonly listen: string
     readonly connectionsMax?: number
     readonly heartbeatMs?: number
-    /** Silence of a link after which its node is suspect; several heartbeats. */
+    /** Link silence after which a node becomes suspect. Spans several heartbeats. */
     readonly suspectAfterMs?: number
-    /** How long a suspect node has to come back before it is offline. */
+    /** How long a node stays suspect before it becomes offline. */
     readonly offlineAfterMs?: number
-    /** Nobody is accused before so much has passed, nor before the bound that follows from the times above. */
+    /**
+     * Startup grace period in which no node is marked as failed. It lasts at least the detection bound that the
+     * timeouts above imply.
+     */
     readonly accusesAfterMs?: number
   }
 }
 
-/** Counters since the start, and levels (`links`, `connected`) as they are now. */
+/** Counters since startup, and the gauges `links` and `connected`. */
 export interface LinkHostStats {
   /** Open links, welcomed or not. */
   readonly links: number
@@ -69,51 +72,54 @@ export interface LinkHostStats {
   readonly desires: number
   readonly reports: number
   readonly refused: number
-  /** Nodes that gossip calls dead and that speak on their links. */
+  /** Nodes that gossip reports as dead but whose links are active. */
   readonly disputed: number
 }
 
-/** Links open at once, unless the host is told otherwise. */
+/** Default maximum number of open links. */
 export const CONNECTIONS_MAX = 20_000
-/** How long a link may take from its opening, or its last redemption, to `hello`. */
+/** Deadline for `hello`, measured from the link's opening or its last redemption. */
 export const HELLO_TIMEOUT_MS = 5_000
-/** How long a handshake below may take. */
+/** Timeout of the transport handshake. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000
-/** Redemptions on one link: as many tokens as an agent may hold. */
+/** Maximum redemptions per link. Equals the number of tokens that an agent may hold. */
 export const REDEEMS_PER_LINK_MAX = 1_024
-/** Refused redemptions on one link; then it is closed. */
+/** Failed redemptions after which a link is closed. */
 export const REDEEM_FAILURES_PER_LINK_MAX = 8
-/** Refused redemptions of one address at once, before it has to wait for `REDEEM_FAILURE_REFILL_MS` each. */
+/** Burst of failed redemptions per address. After that, one attempt is allowed per `REDEEM_FAILURE_REFILL_MS`. */
 export const REDEEM_FAILURES_PER_ADDRESS_MAX = 20
 export const REDEEM_FAILURE_REFILL_MS = 6_000
-/** Redemptions of one address that are under way at once; others wait their turn, their links held. */
+/** Maximum concurrent redemptions per address. Further ones queue, with their links paused. */
 export const REDEEMS_AT_ONCE_PER_ADDRESS_MAX = 32
-/** Addresses whose attempts are remembered; past it the one that tried longest ago is forgotten. */
+/** Maximum number of tracked addresses. The least recently used one is evicted. */
 export const ADDRESSES_REMEMBERED_MAX = 10_000
-/** Reports of one link that wait for their record; until one has it nothing more is read from that link. */
+/** Maximum unrecorded reports per link. At the limit, central stops reading from the link (backpressure). */
 export const REPORTS_WAITING_MAX = 32
-/** Groups in one report: what follows from all of them must fit in the fold of one input. */
+/** Maximum groups per report. All resulting messages must fit in the fold of one input. */
 export const REPORT_GROUPS_MAX = 64
-/** Messages of one link between two looks at it; fetches and redemptions have bounds of their own. */
+/** Maximum messages per link between two sweeps. Fetches and redemptions have separate limits. */
 export const MESSAGES_PER_SWEEP_MAX = 500
-/** Chunks on their way to all links together: what transfers may hold in memory. */
+/** Maximum chunks in flight across all links. Bounds the memory that transfers use. */
 export const CHUNKS_AT_ONCE_MAX = 128
-/** A reader that takes no chunk for so long stops counting, so that it holds up nobody but itself. */
+/** A reader that accepts no chunk for this long loses its slot, so that it cannot block other readers. */
 export const CHUNK_SLOT_MS = 2_000
 /**
- * Furthest that an agent may push the order of commands: a restored backup missed less than that. Timelines are called
- * after when they began (`runtime/journal/new-timeline.ts`), by a clock that may have been a year ahead.
+ * Limits how far an agent may advance the timeline and epoch. A restored backup is never further behind. A timeline's
+ * ID is its start time (`runtime/journal/new-timeline.ts`), from a clock that may have been a year ahead.
  */
 export const TIMELINE_AHEAD_MS_MAX = 366 * 86_400_000
 export const EPOCH_JUMP_MAX = 1_000_000_000
-/** Internal messages that one input of liveness may cause: far fewer than the fold allows. */
+/** Maximum internal messages per liveness input. Well below the fold's limit. */
 export const LIVENESS_MESSAGES_MAX = 800
-/** Absent nodes in one input, each of which costs about six internal messages. */
+/** Maximum absent nodes per input. Each costs about six internal messages. */
 export const ABSENCES_PER_INPUT_MAX = 250
-/** How often a node that is gone is looked at again: its time may be up, or the rollout decided that it held up. */
-export const ABSENCE_LOOK_INTERVAL_MS = 5_000
-/** How often the host looks at its links, and at most so often liveness becomes a record. */
+/**
+ * Interval for rechecking an absent node. Its time limit may have expired, or the rollout that it blocked may have
+ * finished.
+ */
+export const ABSENCE_CHECK_INTERVAL_MS = 5_000
+/** Interval between link sweeps, and the minimum interval between liveness records. */
 export const SWEEP_INTERVAL_MS = 500
 export const LIVENESS_RECORD_INTERVAL_MS = 1_000
-/** How long the link of a node that gossip doubts has to answer a ping before the doubt shows. */
+/** When gossip suspects a node, its link has this long to answer a ping before the suspicion is recorded. */
 export const LINK_ANSWER_MS = 1_000

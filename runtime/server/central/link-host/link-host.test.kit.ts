@@ -3,7 +3,7 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { GroupReport, Progress } from '../../../../actors/vocabulary/report.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { ADMIN, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { ADMIN, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../../network/links/link-codec.ts'
 import type { KeyPair, Link, LinkTransport } from '../../../network/links/link.ts'
 import { createMemoryTransport } from '../../../network/links/memory-link.ts'
@@ -14,26 +14,26 @@ import { type Logger, silentLogger } from '../../../lib/ports/logger.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
-import { leadingGate } from '../history/leading-gate.ts'
+import { leaderLinkGuard } from '../history/leader-link-guard.ts'
 import { createLinkHost, type LinkHost } from './agent-links.ts'
 import { REGISTRY } from '../../../modules.ts'
 
-/** Enough turns of the event loop for everything that waits for no timer to come to rest. */
-const TURNS_TO_REST = 30
+/** Number of event loop turns in which all work that needs no timer completes. */
+const TURNS_TO_SETTLE = 30
 
-/** Lets what is under way come to rest, without any time passing. */
-export async function rest(): Promise<void> {
-  for (let turn = 0; turn < TURNS_TO_REST; turn++) await new Promise<void>(resolve => setImmediate(resolve))
+/** Lets pending work complete without advancing the clock. */
+export async function settle(): Promise<void> {
+  for (let turn = 0; turn < TURNS_TO_SETTLE; turn++) await new Promise<void>(resolve => setImmediate(resolve))
 }
 
-/** The same key pair for the same name, always. */
+/** Derives a deterministic key pair from a name. */
 export function keyPairOf(name: string): KeyPair {
   return createKeyPair(Buffer.from(digestOfBytes(Buffer.from(name)), 'hex'))
 }
 
 export interface TestHostOptions {
   readonly hasTakenOver?: boolean
-  readonly engine?: TestEngine
+  readonly core?: TestCore
   readonly transport?: LinkTransport
   readonly listen?: string
   readonly faults?: Faults
@@ -44,24 +44,24 @@ export interface TestHostOptions {
   readonly submitFact?: Leader['submitFact']
 }
 
-/** A real engine with a link host before it, and agents that say exactly what a test wants them to. */
+/** A real leader behind a link host, with agents that the test scripts. */
 export class TestHost {
-  readonly engine: TestEngine
+  readonly core: TestCore
   readonly transport: LinkTransport
   readonly host: LinkHost
   readonly agents: TestAgent[] = []
   #tokens = 0
 
-  private constructor(engine: TestEngine, transport: LinkTransport, host: LinkHost) {
-    this.engine = engine
+  private constructor(core: TestCore, transport: LinkTransport, host: LinkHost) {
+    this.core = core
     this.transport = transport
     this.host = host
   }
 
   static async start(options: TestHostOptions = {}): Promise<TestHost> {
-    const engine = options.engine ?? (await TestEngine.start())
+    const core = options.core ?? (await TestCore.start())
     const transport = options.transport ?? createMemoryTransport()
-    const { leader } = engine
+    const { leader } = core
     const host = await createLinkHost({
       leader: {
         registry: REGISTRY,
@@ -72,16 +72,16 @@ export class TestHost {
           return leader.position
         },
         submit: prepare => leader.submit(prepare),
-        submitFact: (input, anew) =>
-          (options.submitFact ?? (() => leader.submitFact(input, anew)))(input, anew),
+        submitFact: (input, rebuild) =>
+          (options.submitFact ?? (() => leader.submitFact(input, rebuild)))(input, rebuild),
         onFolded: listener => leader.onFolded(listener),
         getBlob: digest => leader.getBlob(digest),
-        blobAtHand: digest => leader.blobAtHand?.(digest),
+        cachedBlob: digest => leader.cachedBlob?.(digest),
       },
       transport,
       keyPair: keyPairOf('central'),
       clusterId: 'c1',
-      clock: engine.clock,
+      clock: core.clock,
       random: new SeededRandom('link-host'),
       logger: options.logger ?? silentLogger,
       faults: options.faults ?? noFaults,
@@ -90,37 +90,37 @@ export class TestHost {
       ...(options.sink === undefined ? {} : { sink: options.sink }),
       ...(options.centrals === undefined ? {} : { centrals: options.centrals }),
       options: { listen: options.listen ?? 'central:0' },
-      gate: leadingGate({
+      gate: leaderLinkGuard({
         leader,
-        clock: engine.clock,
+        clock: core.clock,
         hasTakenOver: options.hasTakenOver ?? false,
         adoption: { adopt: async () => [] },
         seconds: { followsAnother() {}, followsThis() {} },
       }),
     })
-    return new TestHost(engine, transport, host)
+    return new TestHost(core, transport, host)
   }
 
   async stop(): Promise<void> {
     for (const { link } of this.agents) link?.close()
     await this.host.stop()
-    await this.engine.stop()
+    await this.core.stop()
   }
 
-  /** Lets time pass in small steps, as it would: agents that are told to may answer between them. */
+  /** Advances the clock in small steps, so that agents can respond between them. */
   async pass(ms: number): Promise<void> {
     for (let passedMs = 0; passedMs < ms; passedMs += 250) {
-      this.engine.clock.advanceBy(Math.min(250, ms - passedMs))
-      await rest()
+      this.core.clock.advanceBy(Math.min(250, ms - passedMs))
+      await settle()
     }
   }
 
-  /** A token of a group: its id, and its secret is the id with `-secret`. */
+  /** Creates a join token for a group and returns its ID. The secret is the ID followed by `-secret`. */
   async token(group: string, uses = 100, more: { readonly ephemeral?: true } = {}): Promise<string> {
     const id = `token-${++this.#tokens}`
     const secretDigest = digestOfBytes(Buffer.from(`${id}-secret`))
-    const expiresAtMs = this.engine.clock.wallMs() + 86_400_000
-    await this.engine.submit(ADMIN, 'create-token', {
+    const expiresAtMs = this.core.clock.wallMs() + 86_400_000
+    await this.core.submit(ADMIN, 'create-token', {
       id,
       group,
       uses,
@@ -132,7 +132,7 @@ export class TestHost {
     return id
   }
 
-  /** An agent with an open link that has said nothing yet. */
+  /** Returns an agent with an open link that has sent nothing yet. */
   async dial(name: string, key = name): Promise<TestAgent> {
     const agent = new TestAgent(name, keyPairOf(key))
     await agent.dial(this.transport, this.host.address)
@@ -140,7 +140,7 @@ export class TestHost {
     return agent
   }
 
-  /** An agent that joined the groups and was welcomed. */
+  /** Returns an agent that has joined the groups and received the welcome. */
   async join(name: string, ...groups: readonly string[]): Promise<TestAgent> {
     const agent = await this.dial(name)
     for (const group of groups) {
@@ -152,14 +152,14 @@ export class TestHost {
   }
 
   liveness(node: string): unknown {
-    return (this.engine.stateOf(`node/${node}` as never) as { liveness: string }).liveness
+    return (this.core.stateOf(`node/${node}` as never) as { liveness: string }).liveness
   }
 }
 
 type Kind = CentralMessage['t']
 type Of<T extends Kind> = Extract<CentralMessage, { readonly t: T }>
 
-/** The agent's end of a link. It answers nothing by itself. */
+/** The agent's end of a link. It never responds automatically. */
 export class TestAgent {
   readonly name: string
   readonly keyPair: KeyPair
@@ -195,46 +195,46 @@ export class TestAgent {
     })
   }
 
-  say(message: AgentMessage): void {
-    this.sayBytes(encodeAgentMessage(message))
+  send(message: AgentMessage): void {
+    this.sendBytes(encodeAgentMessage(message))
   }
 
-  sayAnything(value: CborValue): void {
-    this.sayBytes(encodeCanonical(value))
+  sendRaw(value: CborValue): void {
+    this.sendBytes(encodeCanonical(value))
   }
 
-  sayBytes(bytes: Uint8Array): void {
+  sendBytes(bytes: Uint8Array): void {
     this.link?.send(bytes)
   }
 
   redeem(token: string, secret = `${token}-secret`): void {
-    this.say({ t: 'redeem', token, secret, name: this.name })
+    this.send({ t: 'redeem', token, secret, name: this.name })
   }
 
   hello(order = { timeline: 0, epoch: 0 }, more: object = {}): void {
     const hello = { t: 'hello', protocol: [1, 1], cluster: 'c1', name: this.name, version: '1.0.0' } as const
-    this.say({ ...hello, ...order, labels: { tier: 'a' }, platform: { os: 'linux' }, ...more })
+    this.send({ ...hello, ...order, labels: { tier: 'a' }, platform: { os: 'linux' }, ...more })
   }
 
-  /** Says hello and waits for the welcome. */
+  /** Sends `hello` and waits for the welcome. */
   async welcomed(): Promise<Of<'welcome'>> {
     this.hello()
     return this.next('welcome')
   }
 
-  /** Reports one group and waits until that is recorded. */
+  /** Reports one group and waits until the report is recorded. */
   async report(group: string, progress: Progress | null, active: number | null = null): Promise<number> {
-    const seq = this.sayReport([reportOf(group, progress, active)])
+    const seq = this.sendReport([reportOf(group, progress, active)])
     const { seq: recorded } = await this.next('recorded')
     return recorded === seq ? seq : Promise.reject(new Error(`recorded ${recorded}, not ${seq}`))
   }
 
-  sayReport(groups: readonly GroupReport[], seq = ++this.#seq): number {
-    this.say({ t: 'report', seq, groups })
+  sendReport(groups: readonly GroupReport[], seq = ++this.#seq): number {
+    this.send({ t: 'report', seq, groups })
     return seq
   }
 
-  /** The next message of a kind that no one asked for before; earlier ones of other kinds are passed over. */
+  /** Returns the next unread message of a kind, skipping messages of other kinds. */
   async next<T extends Kind>(kind: T): Promise<Of<T>> {
     for (;;) {
       while (this.#read < this.received.length) {
@@ -250,7 +250,7 @@ export class TestAgent {
     return this.received.filter((message): message is Of<T> => message.t === kind)
   }
 
-  /** The desire of a group that was heard last. */
+  /** Returns the last desired state received for a group. */
   desire(group: string): Of<'desire'>['desire'] | undefined {
     return this.all('desire').findLast(({ desire }) => desire.group === group)?.desire
   }

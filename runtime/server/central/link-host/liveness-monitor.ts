@@ -1,4 +1,4 @@
-import type { LivenessState } from '../../../../actors/node/chart.ts'
+import type { LivenessState } from '../../../../actors/node/statechart.ts'
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
@@ -12,37 +12,39 @@ import { LINK_ANSWER_MS, LIVENESS_MESSAGES_MAX, LIVENESS_RECORD_INTERVAL_MS } fr
 import { NodeEvidence } from './node-evidence.ts'
 import type { ObservedTime } from './observed-time.ts'
 
-/** A welcomed link, as its silence is watched. */
-export interface Watched {
+/** A welcomed link that is monitored for silence. */
+export interface MonitoredLink {
   readonly node: string
   /** Observed time of the last message. */
   readonly heardAtMs: number
-  /** True while we do not read from it ourselves: its silence then is ours. */
+  /** True while central has paused reading. Silence then does not count against the node. */
   readonly isHeld: boolean
-  /** Asks for a sign of life. */
+  /** Sends a ping. */
   probe(): void
-  /** Nothing will come of this link. */
+  /** Closes the link because it stayed silent. */
   giveUp(silentMs: number): void
 }
 
 /**
- * Records the liveness of nodes, from what gossip and links tell: `judgeLiveness` decides. Level-triggered: the
- * latest state of each node, at most one record a second, and nothing for a node that the journal knows as it is.
+ * Records node liveness, which `judgeLiveness` derives from gossip and links. Level-triggered: it writes only the
+ * latest state of each node, at most one record per second, and skips nodes whose journaled state is current.
  */
 export interface LivenessMonitor {
   /** The node was welcomed on a link. */
   up(node: string): void
-  /** The node's link ended, on which it was heard last at this observed time. */
+  /** The node's link closed. `heardAtMs` is the observed time of its last message. */
   down(node: string, heardAtMs: number): void
-  /** The node said that it leaves. */
+  /** The node announced a graceful leave. */
   left(node: string): void
-  /** What gossip holds of the node from now on; undefined: nothing any more. */
-  sighted(node: string, sighting: MemberOfNode | undefined): void
-  /** To be called when records changed the actor of a node: one that counts as alive and has no link is waited for. */
-  noted(node: string): void
-  /** Looks at all links. Called from a timer whose lateness `ObservedTime` was told. */
+  /** Updates gossip's view of the node. Undefined means that gossip no longer knows it. */
+  gossipUpdated(node: string, sighting: MemberOfNode | undefined): void
+  /**
+   * Call when a record changes a node's actor. Starts to monitor a node that is alive in the journal but has no link.
+   */
+  nodeChanged(node: string): void
+  /** Checks all links. Call from a timer that has reported its lag to `ObservedTime`. */
   sweep(): void
-  /** Nodes that gossip has buried and that speak on their links. */
+  /** Nodes that gossip reports as dead but whose links are active. */
   readonly disputed: number
   stop(): void
 }
@@ -53,30 +55,33 @@ export interface LivenessOptions {
   readonly time: ObservedTime
   readonly logger: Logger
   /** The welcomed links. */
-  readonly links: () => Iterable<Watched>
-  readonly linkOf: (node: string) => Watched | undefined
-  /** Whether gossip hears a node again that it has called dead, and has not told so yet. */
+  readonly links: () => Iterable<MonitoredLink>
+  readonly linkOf: (node: string) => MonitoredLink | undefined
+  /** Whether gossip is receiving messages from a dead node but has not yet reported it as alive. */
   readonly isReturning: (node: string) => boolean
-  /** How often agents say something. */
+  /** Interval between agent heartbeats. */
   readonly heartbeatMs: number
-  /** Silence of a link that counts. */
+  /** Link silence after which a node becomes suspect. */
   readonly suspectAfterMs: number
   /** How long a node that gossip does not know stays suspect before it is offline. */
   readonly offlineAfterMs: number
-  /** A new host accuses nobody before so much has passed. */
+  /** Startup grace period in which no node is marked as failed. */
   readonly accusesAfterMs: number
-  /** But for this: a node is suspect until it is heard. What the journal knows of it is as old as a backup. */
+  /**
+   * Marks a node as suspect until its first message, even in the grace period. Used when the journaled liveness is as
+   * old as a backup.
+   */
   readonly suspectsAtOnce?: boolean | undefined
 }
 
-/** Silence of so many heartbeats is answered with a ping of ours. */
+/** Number of missed heartbeats after which central pings the link. */
 const PROBE_AFTER_HEARTBEATS = 2
-/** Turns of the event loop in which what already arrived may still be read, before a link is called silent. */
+/** Event loop turns in which buffered messages can still be read before a link counts as silent. */
 const GRACE_TURNS = 2
-/** Messages within the fold that a change costs for each group of its node: subscription, group, rollouts, policies. */
+/** Internal messages that a change causes per group of the node: subscription, group, rollouts, policies. */
 const MESSAGES_PER_GROUP = 6
 
-/** How long a crash of a node that gossip does not know may take until it is journaled as offline. */
+/** Returns the maximum time from a crash to the `offline` record, for a node that gossip does not know. */
 export function linkDetectionBoundMs(
   options: Pick<LivenessOptions, 'heartbeatMs' | 'suspectAfterMs' | 'offlineAfterMs'>,
 ) {
@@ -90,7 +95,7 @@ export function createLivenessMonitor(options: LivenessOptions): LivenessMonitor
 class Liveness implements LivenessMonitor {
   readonly #options: LivenessOptions
   readonly #evidence = new Map<string, NodeEvidence>()
-  /** Nodes of which the journal may not know what the evidence says, or of which that changes with time. */
+  /** Nodes whose journaled liveness may differ from the evidence, or whose verdict changes with time. */
   readonly #open = new Set<string>()
   readonly #disputed = new Set<string>()
   readonly #absences: AbsenceWatch
@@ -105,7 +110,7 @@ class Liveness implements LivenessMonitor {
     this.#options = options
     this.#absences = new AbsenceWatch(options)
     this.#accusesFromMs = options.time.nowMs() + options.accusesAfterMs
-    for (const record of options.leader.view.list('node')) this.noted(contextOf(record).name)
+    for (const record of options.leader.view.list('node')) this.nodeChanged(contextOf(record).name)
     this.#absences.inherit()
   }
 
@@ -115,7 +120,7 @@ class Liveness implements LivenessMonitor {
 
   up(node: string): void {
     this.#of(node).welcomed(this.#options.time.nowMs())
-    // `hello` made it alive; a change that was on its way may have been folded after it.
+    // `hello` marked the node alive, but an in-flight change may have been folded after it.
     this.#open.add(node)
   }
 
@@ -126,22 +131,22 @@ class Liveness implements LivenessMonitor {
   }
 
   left(node: string): void {
-    this.#of(node).saidFarewell(this.#options.time.nowMs())
+    this.#of(node).leftGracefully(this.#options.time.nowMs())
     this.#open.add(node)
     this.#publishSoon()
   }
 
-  sighted(node: string, sighting: MemberOfNode | undefined): void {
+  gossipUpdated(node: string, sighting: MemberOfNode | undefined): void {
     const { time, linkOf } = this.#options
-    const isDoubted = this.#of(node).sighted(sighting, time.nowMs())
+    const isDoubted = this.#of(node).gossipUpdated(sighting, time.nowMs())
     this.#open.add(node)
     if (isDoubted) linkOf(node)?.probe()
     this.#publishSoon()
   }
 
-  noted(node: string): void {
+  nodeChanged(node: string): void {
     const journaled = this.#journaled(node)
-    this.#absences.noted(node, journaled)
+    this.#absences.onLiveness(node, journaled)
     if (journaled === undefined) {
       this.#forget(node)
       return
@@ -157,12 +162,12 @@ class Liveness implements LivenessMonitor {
       const silentMs = this.#silentMs(link)
       if (silentMs >= heartbeatMs * PROBE_AFTER_HEARTBEATS) link.probe()
       if (silentMs >= suspectAfterMs) suspicious = true
-      else if (this.#evidence.get(link.node)?.heardAgain() === true) this.#open.add(link.node)
+      else if (this.#evidence.get(link.node)?.markActive() === true) this.#open.add(link.node)
     }
     this.#cancelJudge()
     if (suspicious) this.#judgeAfter(GRACE_TURNS)
     else this.#publish()
-    if (!this.#stopped) this.#absences.look(this.#mayAccuse())
+    if (!this.#stopped) this.#absences.check(this.#mayAccuse())
   }
 
   stop(): void {
@@ -205,7 +210,7 @@ class Liveness implements LivenessMonitor {
     this.#publish()
   }
 
-  #silentMs({ heardAtMs, isHeld }: Watched): number {
+  #silentMs({ heardAtMs, isHeld }: MonitoredLink): number {
     return isHeld ? 0 : this.#options.time.nowMs() - heardAtMs
   }
 
@@ -226,7 +231,7 @@ class Liveness implements LivenessMonitor {
     if (changes.length === 0) return
     this.#publishedAtMs = nowMs
     this.#publishing = true
-    // Handed over in one turn, they share one record. A node that came back while they waited is not accused.
+    // Inputs submitted in one turn share one record. Nodes that recover while the input is queued are filtered out.
     const recorded = this.#inputsOf(changes).map(part =>
       leader.submitFact(livenessInput(part), () => livenessInput(part.filter(one => this.#isStillSo(one)))),
     )
@@ -272,7 +277,7 @@ class Liveness implements LivenessMonitor {
 
   #judge(node: string, nowMs: number): LivenessVerdict {
     const { linkOf, isReturning, suspectAfterMs: silenceMs, offlineAfterMs, logger } = this.#options
-    const evidence = this.#of(node).seen(linkOf(node), isReturning(node))
+    const evidence = this.#of(node).snapshot(linkOf(node), isReturning(node))
     const verdict = judgeLiveness(evidence, { offlineAfterMs, answerMs: LINK_ANSWER_MS, silenceMs }, nowMs)
     if (!verdict.isDisputed) this.#disputed.delete(node)
     else if (!this.#disputed.has(node)) {
@@ -282,7 +287,7 @@ class Liveness implements LivenessMonitor {
     return verdict
   }
 
-  /** What the journal knows; undefined for a node that is not there any more. */
+  /** Returns the journaled liveness, or undefined for a removed node. */
   #journaled(node: string): LivenessState | undefined {
     const record = this.#options.leader.view.get(nodeAddress(node))
     if (record === undefined || isDone(record)) return undefined
@@ -293,7 +298,7 @@ class Liveness implements LivenessMonitor {
     return lifecycle === 'left' ? undefined : (liveness as LivenessState)
   }
 
-  /** In parts of which each is folded within the bound of one input. */
+  /** Splits the changes so that each part stays within the message limit of one input. */
   #inputsOf(changes: readonly LivenessChange[]): LivenessChange[][] {
     const parts: LivenessChange[][] = []
     let room = 0
@@ -314,7 +319,10 @@ class Liveness implements LivenessMonitor {
   }
 }
 
-/** True when the journal counts a node as gone and a doubt is all that is new: that does not bring it back. */
+/**
+ * True if the journal already has the node as offline or left, and the verdict is not a recovery. Suspicion must not
+ * revive a node.
+ */
 function isWorse(journaled: LivenessState, to: LivenessState): boolean {
   return (journaled === 'offline' || journaled === 'left') && (to === 'suspect' || to === 'offline')
 }

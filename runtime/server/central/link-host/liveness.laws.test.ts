@@ -9,7 +9,7 @@ import { silentLogger } from '../../../lib/ports/logger.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import type { MemberOfNode } from '../membership/link-membership.ts'
 import type { LivenessChange } from './inputs.ts'
-import { createLivenessMonitor, type Watched } from './liveness-monitor.ts'
+import { createLivenessMonitor, type MonitoredLink } from './liveness-monitor.ts'
 import { ObservedTime } from './observed-time.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 300
@@ -22,17 +22,17 @@ const TIMES = {
   offlineAfterMs: 10_000,
   accusesAfterMs: 5_000,
 }
-/** Until everybody is called what he is: the bound of detection, and a record a second. */
-const CALM_MS = 30_000
+/** Time for all verdicts to converge, given the detection bound and one record per second. */
+const CONVERGE_MS = 30_000
 
-/** An agent as it truly is. */
+/** The ground truth about an agent. */
 interface Agent {
   readonly name: string
   /** Gossip does not reach every agent. */
   readonly isMember: boolean
   state: 'alive' | 'offline' | 'left'
   epoch: number
-  link: (Watched & { heardAtMs: number }) | undefined
+  link: (MonitoredLink & { heardAtMs: number }) | undefined
 }
 
 const step = fc.record({
@@ -41,8 +41,8 @@ const step = fc.record({
   ticks: fc.nat(24),
 })
 
-/** One central that judges liveness from links and gossip that say whatever they like. */
-class Judging {
+/** A central that derives liveness from arbitrary link and gossip events. */
+class LivenessModel {
   readonly #clock = new VirtualClock()
   readonly #state = new KernelState()
   readonly #waiting: (() => void)[] = []
@@ -107,24 +107,24 @@ class Judging {
       if (to !== 'alive' && agent?.state === 'alive' && agent.link !== undefined)
         this.wrong.push(`${node} answers on its link, and is called ${to}`)
       this.#call(node, to)
-      this.#monitor.noted(node)
+      this.#monitor.nodeChanged(node)
     }
   }
 
-  /** It says hello, which the journal knows before it is welcomed. */
+  /** The agent sends `hello`, which is journaled before the welcome. */
   boot(agent: Agent): void {
     if (agent.state !== 'alive') agent.epoch++
     agent.state = 'alive'
     if (agent.link !== undefined) return
     const { name: node } = agent
-    const hear = (): void => {
+    const receive = (): void => {
       if (agent.link === link && agent.state === 'alive') link.heardAtMs = this.#time.nowMs()
     }
     const link = {
       node,
       heardAtMs: this.#time.nowMs(),
       isHeld: false,
-      probe: () => void this.#clock.startTimer(1, hear),
+      probe: () => void this.#clock.startTimer(1, receive),
       giveUp: () => this.cut(agent),
     }
     agent.link = link
@@ -147,10 +147,10 @@ class Judging {
   }
 
   sight({ name, epoch, isMember }: Agent, status: MemberOfNode['status']): void {
-    if (isMember) this.#monitor.sighted(name, { status, epoch })
+    if (isMember) this.#monitor.gossipUpdated(name, { status, epoch })
   }
 
-  /** @param ticks what is due in them happens at their end: central stands still. */
+  /** @param ticks Ticks for which central stalls. All timers due in that time fire at the end. */
   async tick(ticks = 1): Promise<void> {
     const dueMs = this.#clock.monotonicMs() + TICK_MS
     this.#clock.advanceBy(ticks * TICK_MS)
@@ -178,19 +178,19 @@ class Judging {
   }
 }
 
-test('a node that answers on its link is never called gone, and in the calm each node is called what it is', async t => {
+test('a node that answers on its link is never marked as failed, and all verdicts converge', async t => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async steps => {
-      const judging = new Judging()
-      for (const one of steps) await judging.take(one)
-      Object.assign(judging, { isSlow: false, isFull: false })
-      for (const agent of judging.agents) {
-        if (agent.state === 'alive') judging.boot(agent)
-        judging.sight(agent, agent.state === 'offline' ? 'dead' : agent.state)
+      const model = new LivenessModel()
+      for (const one of steps) await model.take(one)
+      Object.assign(model, { isSlow: false, isFull: false })
+      for (const agent of model.agents) {
+        if (agent.state === 'alive') model.boot(agent)
+        model.sight(agent, agent.state === 'offline' ? 'dead' : agent.state)
       }
-      for (let passedMs = 0; passedMs < CALM_MS; passedMs += TICK_MS) await judging.tick()
-      t.deepEqual(judging.wrong, [])
-      for (const { name, state } of judging.agents) t.is(judging.called(name), state, name)
+      for (let passedMs = 0; passedMs < CONVERGE_MS; passedMs += TICK_MS) await model.tick()
+      t.deepEqual(model.wrong, [])
+      for (const { name, state } of model.agents) t.is(model.called(name), state, name)
     }),
     { numRuns: RUNS, seed: 1, endOnFailure: false },
   )

@@ -1,66 +1,66 @@
 import type { LivenessEvidence, GossipEvidence } from '../membership/judge-liveness.ts'
 import type { MemberOfNode } from '../membership/link-membership.ts'
 
-/** What has been seen of one node, for the judge. Times are observed time. */
+/** Collects the evidence about one node for `judgeLiveness`. All times are observed time. */
 export class NodeEvidence {
   #welcomedAtMs: number | undefined
   #missingSinceMs: number | undefined
-  /** Of the link that was lost last. */
+  /** Time of the last message on the most recently lost link. */
   #heardAtMs = -Infinity
-  #farewell: { readonly epoch: number | undefined } | undefined
+  #gracefulLeave: { readonly epoch: number | undefined } | undefined
   #gossip: GossipEvidence | undefined
 
   welcomed(nowMs: number): void {
     this.#welcomedAtMs = nowMs
     this.#missingSinceMs = undefined
-    this.#farewell = undefined
+    this.#gracefulLeave = undefined
   }
 
-  /** @param heardAtMs when something was heard last on the link that ended. */
+  /** @param heardAtMs Time of the last message on the closed link. */
   lost(nowMs: number, heardAtMs: number): void {
     this.#welcomedAtMs = undefined
     this.#heardAtMs = heardAtMs
     this.missed(nowMs)
   }
 
-  saidFarewell(nowMs: number): void {
+  leftGracefully(nowMs: number): void {
     this.lost(nowMs, nowMs)
-    this.#farewell = { epoch: this.#gossip?.epoch }
+    this.#gracefulLeave = { epoch: this.#gossip?.epoch }
   }
 
-  /** It should be heard and is not; answers since when. */
+  /** Marks the node as missing and returns the time since which it has been missing. */
   missed(nowMs: number): number {
     this.#missingSinceMs ??= nowMs
     return this.#missingSinceMs
   }
 
-  /** Its link is not silent; true when that is news. */
-  heardAgain(): boolean {
+  /** Marks the link as active. Returns true if the node was missing. */
+  markActive(): boolean {
     const isNews = this.#missingSinceMs !== undefined
     this.#missingSinceMs = undefined
     return isNews
   }
 
-  /** What gossip holds of it now. True when gossip begins to doubt it. */
-  sighted(sighting: MemberOfNode | undefined, nowMs: number): boolean {
+  /** Stores gossip's view of the node. Returns true if gossip has just started to suspect it. */
+  gossipUpdated(sighting: MemberOfNode | undefined, nowMs: number): boolean {
     const before = this.#gossip
     const isDoubt = sighting !== undefined && sighting.status !== 'alive'
     const wasDoubt = before !== undefined && before.status !== 'alive' && before.epoch === sighting?.epoch
-    const doubtedAtMs = wasDoubt ? before.doubtedAtMs : nowMs
-    this.#gossip = sighting === undefined ? undefined : { ...sighting, doubtedAtMs }
+    const doubtedAtMs = wasDoubt ? before.suspectedAtMs : nowMs
+    this.#gossip = sighting === undefined ? undefined : { ...sighting, suspectedAtMs: doubtedAtMs }
     return isDoubt && !wasDoubt
   }
 
   /**
-   * All of it, with what the link that is up heard last.
-   *
-   * @param isReturning gossip hears it again, and tells so only when it has been well for a while: no word of death.
+   * Returns all evidence, including the last message time of the open link.
+   * @param isReturning Gossip receives messages from the node again, but reports that only after a stable period. The
+   * node does not count as dead.
    */
-  seen(
+  snapshot(
     link: { readonly heardAtMs: number; readonly isHeld: boolean } | undefined,
     isReturning: boolean,
   ): LivenessEvidence {
-    // What is said on a link that we do not read from is not heard by our own doing.
+    // Central paused this link, so its silence is not the node's fault.
     const heardAtMs = link?.isHeld === true ? Infinity : (link?.heardAtMs ?? this.#heardAtMs)
     const gossip = this.#gossip
     return {
@@ -68,7 +68,7 @@ export class NodeEvidence {
         welcomedAtMs: this.#welcomedAtMs,
         heardAtMs,
         missingSinceMs: this.#missingSinceMs,
-        farewell: this.#farewell,
+        gracefulLeave: this.#gracefulLeave,
       },
       gossip: gossip?.status === 'dead' && isReturning ? { ...gossip, status: 'suspect' } : gossip,
     }

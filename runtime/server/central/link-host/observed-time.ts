@@ -1,9 +1,9 @@
 import type { Clock } from '../../../lib/ports/clock.ts'
 
 /**
- * Time in which this process was able to observe. A timer of ours that fires late says that we stood still (a long
- * computation, a stopped or suspended machine), not that anybody else did: that time does not pass here, and nobody is
- * accused until one `graceMs` of undisturbed time has gone by (after Lifeguard's local health, arXiv 1707.00788).
+ * A clock that excludes the time in which this process was stalled. A late timer indicates a local stall (a long
+ * computation, a stopped or suspended machine), not a peer failure. After a stall, no peer is marked as failed until
+ * `graceMs` has passed undisturbed. Based on Lifeguard's local health (arXiv 1707.00788).
  */
 export class ObservedTime {
   readonly #clock: Clock
@@ -22,7 +22,7 @@ export class ObservedTime {
     return this.#clock.monotonicMs() - this.#stalledMs
   }
 
-  /** Call from a timer that was due at `dueMs` of the clock: measures how late it is. */
+  /** Measures lag. Call from a timer that was due at `dueMs` on the monotonic clock. */
   fired(dueMs: number): void {
     const lagMs = this.#clock.monotonicMs() - dueMs
     if (lagMs <= this.#toleratedLagMs) return
@@ -30,16 +30,16 @@ export class ObservedTime {
     this.#fairAtMs = this.nowMs() + this.#graceMs
   }
 
-  /** Whether somebody may be accused of silence now. */
+  /** Whether silence may currently count against a peer. */
   get isFair(): boolean {
     return this.nowMs() >= this.#fairAtMs
   }
 }
 
-/** How far a timer of ours may be late, of a heartbeat, before what we did not hear meanwhile counts for nothing. */
+/** Tolerated timer lag, as a fraction of the heartbeat interval. A longer lag counts as a local stall. */
 const TOLERATED_LAG_FRACTION = 0.5
 
-/** The time by which links with that heartbeat are judged, at a central and in a rehearsal. */
+/** Creates the observed time for links with this heartbeat interval. Central and rehearsals both use it. */
 export function observedTimeFor(clock: Clock, heartbeatMs: number): ObservedTime {
   return new ObservedTime(clock, {
     toleratedLagMs: heartbeatMs * TOLERATED_LAG_FRACTION,

@@ -22,33 +22,33 @@ const SEALED = manifests(
 async function joined(t: { teardown(end: () => Promise<void>): void }) {
   const world = await TestHost.start()
   t.teardown(() => world.stop())
-  await world.engine.apply(DECLARED)
+  await world.core.apply(DECLARED)
   const agent = await world.dial('n1')
   agent.redeem(await world.token('shop'))
   await agent.next('redeemed')
-  // Once there are namespaces, the engine of tests has nobody who may give tokens.
-  await world.engine.apply(SEALED)
-  await world.engine.quiet()
+  // Once namespaces exist, the test leader has no caller that may create tokens.
+  await world.core.apply(SEALED)
+  await world.core.quiet()
   return { world, agent }
 }
 
 async function fetchShop(agent: TestAgent): Promise<void> {
   const { desire } = await agent.next('desire')
-  agent.say({
+  agent.send({
     t: 'fetch',
     digest: (desire.candidate ?? desire.committed)?.digest ?? ('' as never),
     offset: 0,
   })
 }
 
-test('an agent that does not open sealed values is refused a bundle that holds some', async t => {
+test('an agent that cannot decrypt sealed values is denied a bundle that contains them', async t => {
   const { agent } = await joined(t)
   await agent.welcomed()
   await fetchShop(agent)
   t.like(await agent.next('refused'), { code: 'KONOR_SEAL_AGENT_OLD', final: false })
 })
 
-test('an agent gets the keys of its own groups, and of no others', async t => {
+test('an agent receives value keys only for its own groups', async t => {
   const { world, agent } = await joined(t)
   agent.hello(undefined, { opens: true })
   await agent.next('welcome')
@@ -56,9 +56,9 @@ test('an agent gets the keys of its own groups, and of no others', async t => {
   const { password = null } = mapInBlob((await agent.next('chunk')).bytes)
   if (!isSealed(password)) return t.fail('it came in plain')
   const { keyId } = partsOf(password)
-  const others = world.engine.leader.seals.keysOf('/bank').map(({ id }) => id)
+  const others = world.core.leader.seals.keysOf('/bank').map(({ id }) => id)
   const ask = async (group: string) => {
-    agent.say({ t: 'ask-value-keys', group, ids: [keyId, ...others] })
+    agent.send({ t: 'ask-value-keys', group, ids: [keyId, ...others] })
     return (await agent.next('value-keys')).keys
   }
   const [key, more] = await ask('shop')

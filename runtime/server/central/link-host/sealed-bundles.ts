@@ -1,14 +1,16 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import type { ValueKey } from '../../../lib/sealing/value-key.ts'
 import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import type { Withhold } from '../../../network/links/blob-transfer.ts'
 import { holdsSealed, maySeal } from '../../../lib/sealing/sealed-value.ts'
-import { groupsOf } from './desire-of.ts'
+import { groupsOf } from './desired-state.ts'
 
-/** The value keys with these ids that a node may have: of ConfigSets which one of its groups layers, or did. */
+/**
+ * Returns the requested value keys that the node may have: those of ConfigSets that its group layers or used to layer.
+ */
 export function valueKeysFor(
   view: StateView,
   seals: Seals,
@@ -24,7 +26,7 @@ export function valueKeysFor(
     .map(({ id, key }) => ({ id, key }))
 }
 
-/** A node may run any revision that is kept: it goes back to one by itself. */
+/** Includes all retained revisions, because an agent can fall back to any of them. */
 function layeredBy({ sets, committed, previous, candidate, revisions }: GroupContext): ReadonlySet<string> {
   const contents = [committed, previous, candidate, ...revisions].filter(one => one !== null)
   return new Set([...sets, ...contents.flatMap(one => one.sets)])
@@ -36,11 +38,11 @@ const REFUSAL = {
     "the revision contains sealed values, which this agent cannot decrypt: upgrade the agent to central's version",
 }
 
-/** By the bytes: a bundle is asked for in many pieces. */
+/** Cached per blob, because agents request a bundle in many chunks. */
 const known = new WeakMap<Uint8Array, boolean>()
 
-/** An agent that does not open sealed values would hand their text to processes, as if it were the value. */
-export const whySealed: Withhold = blob => {
+/** Withholds bundles with sealed values. An agent that cannot decrypt them would serve the ciphertext as the value. */
+export const withholdSealed: Withhold = blob => {
   const holds = known.get(blob) ?? (maySeal(blob) && holdsSealed(mapInBlob(blob)))
   known.set(blob, holds)
   return holds ? REFUSAL : undefined

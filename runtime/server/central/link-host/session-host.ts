@@ -19,9 +19,9 @@ import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
-import type { ChunkGate } from './chunk-gate.ts'
-import type { DesireFeed, DesireReceiver } from './desire-feed.ts'
-import { groupsOf } from './desire-of.ts'
+import type { ChunkLimiter } from './chunk-limiter.ts'
+import type { DesiredStateFeed, DesiredStateReceiver } from './desired-state-feed.ts'
+import { groupsOf } from './desired-state.ts'
 import {
   type AppsListener,
   EPOCH_JUMP_MAX,
@@ -29,21 +29,21 @@ import {
   TIMELINE_AHEAD_MS_MAX,
 } from './link-host-options.ts'
 import type { ObservedTime } from './observed-time.ts'
-import type { RedeemGate } from './redeem-gate.ts'
-import type { HistoryGate } from './survey.ts'
+import type { RedeemLimiter } from './redeem-limiter.ts'
+import type { HistoryGuard } from './survey.ts'
 
-/** What the sessions of one link host share. */
+/** State shared by all sessions of a link host. */
 export interface SessionHost<Session> {
   readonly leader: Leader
   readonly clusterId: string
-  readonly gate: HistoryGate
+  readonly gate: HistoryGuard
   readonly logger: Logger
   readonly faults: Faults
   readonly clock: Clock
   readonly time: ObservedTime
-  readonly feed: DesireFeed
-  readonly redeems: RedeemGate
-  readonly chunks: ChunkGate
+  readonly feed: DesiredStateFeed
+  readonly redeems: RedeemLimiter
+  readonly chunks: ChunkLimiter
   readonly membership: LinkMembership | undefined
   readonly sink: HeartbeatSink | undefined
   readonly onMeasured: OnMeasured | undefined
@@ -51,22 +51,23 @@ export interface SessionHost<Session> {
   readonly runners: RunnersListener | undefined
   readonly seals: Seals | undefined
   readonly counters: { refused: number; reports: number }
-  /** How often this agent is to say something. */
-  heartbeatMsOfOne(): number
-  /** Whether another agent speaks for `node` and still lives: it is asked, which takes a moment. */
+  /** Returns the heartbeat interval for one agent. */
+  nextHeartbeatMs(): number
+  /** Whether another live agent is connected as `node`. Probes that agent, which takes a moment. */
   isTaken(node: string, session: Session, run: string | undefined): Promise<boolean>
   /**
-   * The session speaks for `node` from now on and an older link of it ends. False: a newer link has done so already,
-   * and this one was refused.
+   * Makes this the session of `node` and closes any older link. Returns false if a newer link already won and this one
+   * was rejected.
    */
   admit(session: Session, node: string): boolean
-  /** The agent said that it leaves. */
+  /** The agent announced a graceful leave. */
   left(session: Session): void
 }
 
 /**
- * Whether a `hello` may go on to the state. Throws `KONOR_LINK_OTHER_CLUSTER`, `KONOR_LINK_PROTOCOL`, and
- * `KONOR_LINK_MALFORMED` for an order of commands that no restore explains: one bad agent must not use up the numbers.
+ * Validates a `hello` before it reaches the state machine. Throws `KONOR_LINK_OTHER_CLUSTER` or `KONOR_LINK_PROTOCOL`.
+ * Throws `KONOR_LINK_MALFORMED` for a timeline or epoch that no restore explains, so that one bad agent cannot exhaust
+ * the number range.
  */
 export function checkHello(hello: AgentHello, clusterId: string, position: Position, wallMs: number): void {
   if (hello.cluster !== clusterId)
@@ -87,9 +88,9 @@ export function checkHello(hello: AgentHello, clusterId: string, position: Posit
     )
 }
 
-/** The answer to a `hello` that was admitted. `keeps` as in `Welcome`. */
+/** Builds the response to an accepted `hello`. See `Welcome` for `keeps`. */
 export function welcomeOf(
-  host: Pick<SessionHost<unknown>, 'leader' | 'membership' | 'heartbeatMsOfOne'>,
+  host: Pick<SessionHost<unknown>, 'leader' | 'membership' | 'nextHeartbeatMs'>,
   node: string,
   keeps: readonly string[],
 ): Welcome {
@@ -103,11 +104,11 @@ export function welcomeOf(
     timeline,
     epoch,
     groups,
-    heartbeatMs: host.heartbeatMsOfOne(),
+    heartbeatMs: host.nextHeartbeatMs(),
     reportSeq: contextAt(leader.view, nodeAddress(node))?.reportSeq ?? 0,
     ...historyField(leader),
     ...(keeps.length === 0 ? {} : { keeps }),
-    // All that the node needs to take part in gossip, and to read what its groups pass on to one another.
+    // The node needs these to join gossip and to decrypt the bundles that its groups share.
     ...(membership && {
       gossip: { ...membership.invitation(), ...membership.postFor(node) },
       bundleKeys: groups.map(group => ({
@@ -119,13 +120,12 @@ export function welcomeOf(
 }
 
 /**
- * Tells a linked agent that a selector has given its node another group, or one of its groups another key.
- * Where it cannot be told, its link is ended:
- * it comes again at once, and the welcome names the group. False then.
+ * Notifies a connected agent that a selector added its node to a group, or that a group has a new key. If that fails,
+ * closes the link and returns false. The agent then reconnects and learns its groups from the welcome.
  */
-export function tellGroups(
+export function sendGroups(
   { leader, membership }: Pick<SessionHost<unknown>, 'leader' | 'membership'>,
-  { link, node, regroups }: DesireReceiver,
+  { link, node, regroups }: DesiredStateReceiver,
 ): boolean {
   const { timeline, epoch } = leader.position
   const groups = groupsOf(leader.view, node)
@@ -141,8 +141,8 @@ export function tellGroups(
   return false
 }
 
-/** A node speaks for its own groups alone. */
-export function takeMeasured(
+/** Accepts metrics only for the node's own groups. */
+export function acceptMeasured(
   { onMeasured, leader }: Pick<SessionHost<never>, 'onMeasured' | 'leader'>,
   node: string,
   { overMs, means }: MeasuredMessage,

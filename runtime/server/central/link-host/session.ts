@@ -20,7 +20,7 @@ import type {
   Redeem,
   ReportMessage,
 } from '../../../network/links/protocol.ts'
-import type { DesireReceiver } from './desire-feed.ts'
+import type { DesiredStateReceiver } from './desired-state-feed.ts'
 import { helloInput, redeemInput, reportInput } from './inputs.ts'
 import {
   MESSAGES_PER_SWEEP_MAX,
@@ -29,35 +29,35 @@ import {
   REPORT_GROUPS_MAX,
   REPORTS_WAITING_MAX,
 } from './link-host-options.ts'
-import type { Watched } from './liveness-monitor.ts'
-import { valueKeysFor, whySealed } from './sealed-bundles.ts'
-import { checkHello, type SessionHost, takeMeasured, welcomeOf } from './session-host.ts'
+import type { MonitoredLink } from './liveness-monitor.ts'
+import { valueKeysFor, withholdSealed } from './sealed-bundles.ts'
+import { checkHello, type SessionHost, acceptMeasured, welcomeOf } from './session-host.ts'
 import { Survey } from './survey.ts'
 
 /**
- * One link of one agent, from its opening to its end: redemptions, `hello`, and from `welcome` on reports in and
- * desires out. Everything that it waits for holds up this link only. It is made for thousands: no timers of its own.
+ * Handles one agent link: redemptions, `hello`, and after `welcome`, incoming reports and outgoing desired state. Any
+ * wait blocks only this link. A session has no timers, so that thousands are cheap.
  */
-export class AgentSession implements LinkHandler, DesireReceiver, Watched {
+export class AgentSession implements LinkHandler, DesiredStateReceiver, MonitoredLink {
   readonly link: Link
-  readonly groups: DesireReceiver['groups'] = new Map()
+  readonly groups: DesiredStateReceiver['groups'] = new Map()
   readonly #host: SessionHost<AgentSession>
-  /** Empty until `hello` was admitted. */
+  /** Empty until `hello` is accepted. */
   node = ''
   heardAtMs: number
-  /** While we make the peer wait, its silence is ours. */
+  /** True while central makes the peer wait. Silence then does not count against it. */
   isHeld = false
-  /** Observed time since which only the peer can move this link on. */
+  /** Observed time since which central has been waiting for the peer. */
   waitsSinceMs: number
-  /** Number of the newest keys of gossip that the agent has said to have heard. */
+  /** Newest gossip key stage that the agent has acknowledged. */
   keyStage = 0
-  /** As in `hello`. */
+  /** Copied from `hello`. */
   regroups = false
   #isEnded = false
-  /** The agent opens sealed values. */
+  /** Whether the agent can decrypt sealed values. */
   #opens = false
   #survey: Survey | undefined
-  /** Of an agent that has engines. */
+  /** Set only for runners. */
   #long: LongMessages | undefined
   #redeems = 0
   #failures = 0
@@ -78,7 +78,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     return Buffer.from(this.link.remotePublicKey).toString('hex')
   }
 
-  /** From where the peer speaks, whatever its port. */
+  /** The peer's address without the port. */
   get remoteHost(): string {
     return hostOf(this.link.remoteAddress)
   }
@@ -91,50 +91,50 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     try {
       const message = decodeAgentMessage(bytes)
       if (message !== undefined)
-        return this.node === '' ? this.#greet(message) : this.#take(message, this.node)
+        return this.node === '' ? this.#handleBeforeWelcome(message) : this.#handleMessage(message, this.node)
     } catch (thrown) {
       this.#fail(thrown)
     }
   }
 
-  /** Tells why and ends the link. */
+  /** Sends the reason and closes the link. */
   refuse(code: ErrorCode, message: string, about?: string): void {
     if (this.#isEnded) return
     this.end()
     this.#host.counters.refused++
     const isOfHistory = code === 'KONOR_LINK_LOOKING' || code === 'KONOR_LINK_OTHER_HISTORY'
     const claim = isOfHistory ? claimsOf(this.#host.leader.view).at(-1) : undefined
-    // The gate tells of these once: their agents come again every few seconds.
+    // The history guard logs these once, because the agents reconnect every few seconds.
     if (!isOfHistory)
       this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'closed a link')
-    this.#say({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
+    this.#send({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
     this.link.close(new KonorError(code, message))
   }
 
-  /** The link is over: nothing is read from it or awaited for it any more. */
+  /** Stops reading from the link and releases anything that waits on it. */
   end(): void {
     this.#isEnded = true
-    if (this.#long !== undefined) this.#host.runners?.unlinked(this.node, this.#long)
+    if (this.#long !== undefined) this.#host.runners?.onDisconnect(this.node, this.#long)
     this.#reportDone?.()
   }
 
-  /** Gossip's keys moved on. The agent takes one message after the other, so its answer to the ping is for both. */
-  tellGossip(notice: Uint8Array, keyStage: number): void {
+  /** Sends new gossip keys. The agent handles messages in order, so its pong also acknowledges the keys. */
+  sendGossipKeys(notice: Uint8Array, keyStage: number): void {
     this.link.send(notice)
-    this.#say({ t: 'ping', n: keyStage })
+    this.#send({ t: 'ping', n: keyStage })
   }
 
-  /** A look at the link has been taken: its rate is counted anew. */
+  /** Resets the rate limit counter after a sweep. */
   swept(): void {
     this.#messages = 0
   }
 
   tell(message: CentralMessage): void {
-    this.#say(message)
+    this.#send(message)
   }
 
   probe(): void {
-    this.#say({ t: 'ping', n: 0 })
+    this.#send({ t: 'ping', n: 0 })
   }
 
   giveUp(silentMs: number): void {
@@ -143,9 +143,9 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     )
   }
 
-  #greet(message: AgentMessage): void | Promise<void> {
+  #handleBeforeWelcome(message: AgentMessage): void | Promise<void> {
     if (this.#survey?.take(message) === true) {
-      // Chunks are bounded by what was asked for, and each is progress.
+      // Chunks are exempt from the rate limit. Requests bound their number, and each one is progress.
       if (message.t === 'chunk') this.#messages--
       this.waitsSinceMs = this.heardAtMs
       return
@@ -166,25 +166,25 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     }
   }
 
-  #take(message: AgentMessage, node: string): void | Promise<void> {
+  #handleMessage(message: AgentMessage, node: string): void | Promise<void> {
     switch (message.t) {
       case 'report':
         return this.#report(message, node)
       case 'fetch':
         return this.#fetch(message)
       case 'ask-value-keys':
-        return this.#giveValueKeys(message, node)
+        return this.#sendValueKeys(message, node)
       case 'ping':
         return this.#ping(message, node)
       case 'pong':
         this.keyStage = Math.max(this.keyStage, message.n)
         return
       case 'measured':
-        return takeMeasured(this.#host, node, message)
+        return acceptMeasured(this.#host, node, message)
       case 'apps':
-        return this.#host.apps?.heard(node, message)
+        return this.#host.apps?.onMessage(node, message)
       case 'steered':
-        return this.#host.apps?.answered(node, message)
+        return this.#host.apps?.onControlResult(node, message)
       case 'piece':
       case 'piece-taken':
         return this.#piece(message, node)
@@ -203,21 +203,21 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
   }
 
   #ping({ n, heartbeat }: PingMessage, node: string): void {
-    this.#say({ t: 'pong', n, ...historyField(this.#host.leader) })
-    this.#host.sink?.heard({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
+    this.#send({ t: 'pong', n, ...historyField(this.#host.leader) })
+    this.#host.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
   }
 
   #piece(message: PieceMessage | PieceTaken, node: string): void {
-    const long = (this.#long ??= new LongMessages(piece => this.#greetWith(piece)))
+    const long = (this.#long ??= new LongMessages(piece => this.#sendOrClose(piece)))
     if (long.isPaced(message)) this.#messages--
     const whole = long.take(message)
-    if (whole !== undefined) this.#host.runners?.heard(node, long, whole)
+    if (whole !== undefined) this.#host.runners?.onMessage(node, long, whole)
   }
 
   async #redeem(message: Redeem): Promise<void> {
     const { redeems, leader, logger } = this.#host
     const { token } = message
-    // An agent says all its tokens in one go.
+    // Exempt from the rate limit, because an agent sends all its tokens at once.
     this.#messages--
     if (++this.#redeems > REDEEMS_PER_LINK_MAX)
       return this.refuse('KONOR_LINK_FLOOD', 'too many join tokens on one link', token)
@@ -230,7 +230,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
         thrown => isKonorError(thrown) && !thrown.spec.retryable && thrown.code !== 'KONOR_ENGINE_NAME_TAKEN',
       )
       const { node, ...added } = body as { readonly node: string; readonly group?: string }
-      this.#greetWith({ t: 'redeemed', token, ...added, name: node })
+      this.#sendOrClose({ t: 'redeemed', token, ...added, name: node })
       logger.info({ tokenId: token, node, ...added, from: this.link.remoteAddress }, 'accepted a join token')
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
@@ -242,7 +242,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       if (code === 'KONOR_LINK_ATTEMPTS' || ++this.#failures >= REDEEM_FAILURES_PER_LINK_MAX)
         return this.refuse(code, why, token)
       this.#host.counters.refused++
-      this.#say({ t: 'refused', code, message: why, final: false, about: token })
+      this.#send({ t: 'refused', code, message: why, final: false, about: token })
     }
   }
 
@@ -250,12 +250,12 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     const { leader, clusterId, gate, clock } = this.#host
     const known = this.#identity()
     checkHello(hello, clusterId, leader.position, clock.wallMs())
-    // Before the key: a copy does not know nodes that joined after it, and must not tell them that they were removed.
+    // Check history before the key. A copy does not know nodes that joined later, and must not report them as removed.
     const afterSurvey = await gate.admit(hello, known)
     if (known === undefined) return this.#refuseUnknown()
     if (afterSurvey === undefined) return this.#welcome(hello, known, [])
     this.#survey = new Survey(this.link)
-    // Not awaited: nothing is read from a link while it is held, and the answers come by it.
+    // Not awaited, because a paused link is not read and the responses arrive on it.
     this.#survey
       .ask()
       .then(afterSurvey)
@@ -282,8 +282,8 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     this.#opens = hello.opens === true
     this.regroups = hello.regroups === true
     const welcome = welcomeOf(this.#host, node, keeps)
-    this.#greetWith(welcome)
-    if (this.#host.membership !== undefined) this.#say({ t: 'ping', n: this.#host.membership.keyStage })
+    this.#sendOrClose(welcome)
+    if (this.#host.membership !== undefined) this.#send({ t: 'ping', n: this.#host.membership.keyStage })
     logger.info({ node, groups: welcome.groups.length, version: hello.version }, 'agent connected')
     this.#host.feed.add(this)
   }
@@ -308,14 +308,14 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       await leader.submitFact(reportInput(message, node))
       faults.hit('central.after-report')
     } catch (thrown) {
-      // Not recorded, not answered: the agent says it again.
+      // The agent resends a report that is not acknowledged.
       logger.warn({ err: thrown, node, seq: message.seq }, 'could not record a report')
       if (isKonorError(thrown, 'KONOR_ENGINE_NO_LEADER')) this.refuse(thrown.code, thrown.message)
       return
     }
     counters.reports++
     if (this.#isEnded) return
-    this.#say({ t: 'recorded', seq: message.seq })
+    this.#send({ t: 'recorded', seq: message.seq })
     feed.reported(
       this,
       message.groups.map(({ group }) => group),
@@ -324,7 +324,7 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
 
   #fetch(message: FetchMessage): void {
     const { feed, chunks } = this.#host
-    // Fetches are bounded by their answers; a rate would only slow an honest transfer.
+    // Responses already bound fetches. A rate limit would only slow a legitimate transfer.
     this.#messages--
     if (!feed.names(this, message.digest)) {
       this.#messages++
@@ -334,27 +334,27 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
       return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many concurrent downloads')
     this.#fetches++
     chunks
-      .serve(this.link, message, this.#opens ? undefined : whySealed)
+      .serve(this.link, message, this.#opens ? undefined : withholdSealed)
       .catch((thrown: unknown) => this.#fail(thrown))
       .finally(() => this.#fetches--)
   }
 
-  #giveValueKeys(message: AskValueKeys, node: string): void {
+  #sendValueKeys(message: AskValueKeys, node: string): void {
     const { leader, seals } = this.#host
     const keys = seals === undefined ? [] : valueKeysFor(leader.view, seals, node, message)
-    this.#say({ t: 'value-keys', keys })
+    this.#send({ t: 'value-keys', keys })
   }
 
   #refuseFetch({ digest }: FetchMessage, code: ErrorCode, message: string): void {
     this.#host.counters.refused++
-    this.#say({ t: 'refused', code, message, final: false, about: digest })
+    this.#send({ t: 'refused', code, message, final: false, about: digest })
   }
 
   #refuseUnknown(): void {
     this.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this key: join with a token first')
   }
 
-  /** The node that this key speaks for. */
+  /** Returns the node that owns this link's key. */
   #identity(): string | undefined {
     const record = this.#host.leader.view.get(identityAddress(this.key))
     return record === undefined ? undefined : contextOf(record).node
@@ -379,19 +379,25 @@ export class AgentSession implements LinkHandler, DesireReceiver, Watched {
     this.refuse('KONOR_LINK_HANDLER', 'the message could not be handled')
   }
 
-  /** What an agent waits for and never asks for again: where there is no room for it, the agent must begin anew. */
-  #greetWith(message: CentralMessage): void {
+  /**
+   * Sends a message that the agent waits for and never requests again. Closes the link if the buffer is full, so that
+   * the agent reconnects.
+   */
+  #sendOrClose(message: CentralMessage): void {
     if (this.link.send(encodeCentralMessage(message))) return
     this.link.close(new KonorError('KONOR_LINK_BUSY', `cannot send ${message.t}: send buffer full`))
   }
 
-  /** Small answers. A queue that is too full for one belongs to a peer that does not read: it repeats what it needs. */
-  #say(message: CentralMessage): void {
+  /**
+   * Sends a small message, best effort. A full queue means that the peer is not reading, and it will repeat its
+   * request.
+   */
+  #send(message: CentralMessage): void {
     this.link.send(encodeCentralMessage(message))
   }
 }
 
-/** The host of `host:port`: attempts count for it, whatever port they come from. */
+/** Returns the host of `host:port`. Attempts are counted per host. */
 function hostOf(address: string): string {
   const colon = address.lastIndexOf(':')
   return colon < 0 ? address : address.slice(0, colon)

@@ -6,30 +6,33 @@ import type { Link } from '../../../network/links/link.ts'
 import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
 import type { AgentHello, AgentMessage, GroupRun } from '../../../network/links/protocol.ts'
 
-/** What a node runs, and a way to its bundles. */
-export interface Surveyed {
+/** The revisions that a node runs, with access to their bundles. */
+export interface SurveyResult {
   readonly runs: readonly GroupRun[]
-  /** The bytes, their digest verified. `KONOR_LINK_BLOB_REFUSED` when the node does not have them. */
+  /** Downloads a bundle and verifies its digest. Throws `KONOR_LINK_BLOB_REFUSED` if the node does not have it. */
   fetch(generation: Generation): Promise<Uint8Array>
 }
 
-/** Runs once the agent has told what it runs. Resolves to the groups that it keeps though central lacks them. */
-export type AfterSurvey = (surveyed: Surveyed) => Promise<readonly string[]>
+/**
+ * Runs after the agent reports its revisions. Resolves to the groups that the agent retains although central lacks
+ * them.
+ */
+export type AfterSurvey = (surveyed: SurveyResult) => Promise<readonly string[]>
 
-/** Decides of each agent whether this central may command it. */
-export interface HistoryGate {
-  /** Set on a central that only looks: no token is redeemed, and nobody is accused of being away. */
+/** Decides whether this central may control an agent. */
+export interface HistoryGuard {
+  /** Set in recovery mode. Central then redeems no tokens and marks no node as failed. */
   readonly closed?: KonorError
-  /** This leadership began with a take-over. */
+  /** Whether this leadership started with a takeover. */
   readonly hasTakenOver?: boolean
   /**
-   * Resolves to nothing where the agent is welcomed at once, and rejects with why it is turned away. `node` is
+   * Resolves to undefined if the agent is welcomed at once, and rejects with the reason if it is denied. `node` is
    * undefined for a key that this journal does not know.
    */
   admit(hello: AgentHello, node: string | undefined): Promise<AfterSurvey | undefined>
 }
 
-/** Asks an agent what it runs, between its `hello` and the answer to that. All that waits ends with the link. */
+/** Queries an agent's revisions between its `hello` and the response. All waits end when the link closes. */
 export class Survey {
   readonly #link: Link
   readonly #fetcher = createBlobFetcher()
@@ -41,7 +44,7 @@ export class Survey {
     this.#fetcher.linkUp(link)
   }
 
-  async ask(): Promise<Surveyed> {
+  async ask(): Promise<SurveyResult> {
     const answer = new Promise<void>(resolve => (this.#answered = resolve))
     this.#link.send(encodeCentralMessage({ t: 'survey' }))
     await this.#whileLinked(answer)
@@ -51,7 +54,7 @@ export class Survey {
     }
   }
 
-  /** False for a message that is no part of a survey. */
+  /** Returns false if the message is not part of a survey. */
   take(message: AgentMessage): boolean {
     if (message.t === 'chunk') this.#fetcher.onChunk(message)
     else if (message.t === 'refused') this.#fetcher.onRefused(message)

@@ -10,11 +10,11 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { GossipAddresses } from './gossip-addresses.ts'
 
-/** How long a farewell may take before the door is closed anyway. */
-export const FAREWELL_MS = 2_000
+/** Timeout of the graceful leave. The socket is then closed regardless. */
+export const LEAVE_TIMEOUT_MS = 2_000
 /**
- * A timeline outranks the epochs of the one before it, as it does for commands. The first ones were counted; later
- * ones are called after the millisecond in which they began, and there is room for them below 2^53 until 2109.
+ * A timeline outranks all epochs of earlier timelines, as in fencing. Early timelines were numbered sequentially.
+ * Later ones use their start time in milliseconds, which fits below 2^53 until 2109.
  */
 const COUNTED_TIMELINES_END = 2 ** 19
 const EPOCHS_PER_COUNTED = 2 ** 32
@@ -27,19 +27,19 @@ export interface CentralMemberOptions {
   /** Central's link identity: the Ed25519 secret key, whose first half is the seed. */
   readonly secretKey: Uint8Array
   readonly keys: readonly [Uint8Array, ...Uint8Array[]]
-  /** Order of commands under which this central leads. */
+  /** Timeline and epoch under which this central leads. */
   readonly timeline: number
   readonly epoch: number
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** The network below; default: that of this machine. */
+  /** Defaults to the machine's network. */
   readonly sockets?: GossipSockets
-  /** Makes the identity of that key; default: `createMemberIdentity`. */
+  /** Derives the member identity from the key. Defaults to `createMemberIdentity`. */
   readonly identityOf?: (secretKey: Uint8Array) => MemberIdentity
 }
 
-/** Central as a member of gossip like any other. It is bound before central leads, and begins no talk by itself. */
+/** Central as an ordinary gossip member. It binds its socket before central leads, and initiates no contact. */
 export class CentralMember {
   readonly preset: PresetName
   readonly config: GossipConfig
@@ -93,15 +93,15 @@ export class CentralMember {
   }
 
   /**
-   * Says farewell and closes. Central that is stopped in good order is nobody's suspect; when it comes again its epoch
-   * is a later life. One that is killed is found dead by the others, which costs them nothing else.
+   * Leaves gracefully and closes the socket, so that no member suspects central. After a restart, central rejoins with
+   * a higher epoch. If central is killed instead, members mark it dead, with no other effect.
    */
   async stop(): Promise<void> {
-    await this.#farewell()
+    await this.#leave()
     await this.host.close()
   }
 
-  #farewell(): Promise<void> {
+  #leave(): Promise<void> {
     return new Promise(resolve => {
       let cancel: CancelTimer = () => {}
       const done = (): void => {
@@ -112,13 +112,13 @@ export class CentralMember {
       const unsubscribe = this.onEvent(({ type }) => {
         if (type === 'SELF_LEFT') done()
       })
-      cancel = this.#clock.startTimer(FAREWELL_MS, done)
+      cancel = this.#clock.startTimer(LEAVE_TIMEOUT_MS, done)
       this.host.leave()
     })
   }
 }
 
-/** A boot number that rises with each leadership, and above all of a timeline that a restore has ended. */
+/** Returns a boot number that increases with each leadership and exceeds all numbers of earlier timelines. */
 export function gossipEpoch(timeline: number, epoch: number): number {
   return timeline * (timeline < COUNTED_TIMELINES_END ? EPOCHS_PER_COUNTED : EPOCHS_PER_MS) + epoch
 }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import {
   createMemberIdentity,
   createRecordSeal,
@@ -13,9 +13,9 @@ import { ClusterGossip } from './cluster-gossip.ts'
 
 const SECRET = new Uint8Array(32).fill(5)
 
-test('a farewell from before a node was made says nothing of it: it has its key from a node that was removed', async t => {
-  const engine = await TestEngine.start()
-  const { clock, leader } = engine
+test('a new node ignores the earlier graceful leave of a removed node with the same key', async t => {
+  const core = await TestCore.start()
+  const { clock, leader } = core
   const random = new SeededRandom('cluster-gossip')
   const member = await CentralMember.start({
     addresses: { bind: '127.0.0.1:0' },
@@ -40,8 +40,8 @@ test('a farewell from before a node was made says nothing of it: it has its key 
     message: { kind: 'gossip', updates: [{ ...farewell, signature: seal.sign(farewell) }] },
   })
   const gossip = new ClusterGossip({ leader, member, secret: SECRET, random, logger: silentLogger })
-  const world = await TestHost.start({ engine, membership: gossip })
-  await engine.apply(declare('one'))
+  const world = await TestHost.start({ core, membership: gossip })
+  await core.apply(declare('one'))
   const agent = await world.dial('a')
   agent.redeem(await world.token('web'))
   await agent.next('redeemed')

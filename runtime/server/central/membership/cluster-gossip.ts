@@ -16,26 +16,26 @@ import {
   deriveBundleKey,
   generationsOf,
   groupKeys,
-  KeyParcels,
+  KeyEnvelopes,
   keyStageOf,
   stageNumber,
 } from './gossip-keys.ts'
 import type { LinkMembership, MemberOfNode } from './link-membership.ts'
 
-/** Living members that an invitation names beside central: enough that one of them is still there. */
+/** Live members that an invitation lists in addition to central. Enough that one is likely to be reachable. */
 const INVITATION_SEEDS_MAX = 4
 
 export interface ClusterGossipOptions {
   readonly leader: Leader
   readonly member: CentralMember
-  /** Of `cluster.key`. */
+  /** The contents of `cluster.key`. */
   readonly secret: Uint8Array
   readonly random: Random
   readonly logger: Logger
   readonly sink?: HeartbeatSink | undefined
 }
 
-/** Counted since the start. */
+/** Counters since startup. */
 export interface GossipCounts {
   probesReached: number
   probesFailed: number
@@ -44,7 +44,7 @@ export interface GossipCounts {
 
 type Listener = (node: string, sighting: MemberOfNode | undefined) => void
 
-/** Gossip in terms of the cluster: members become nodes, the journaled stage becomes keys, events become sightings. */
+/** Adapts gossip to the cluster. Maps members to nodes, the journaled key stage to keys, and events to sightings. */
 export class ClusterGossip implements LinkMembership {
   readonly member: CentralMember
   readonly roster: MemberRoster
@@ -53,10 +53,10 @@ export class ClusterGossip implements LinkMembership {
   readonly #sightings = new Map<MemberId, MemberOfNode>()
   readonly #roundTrips = new Map<MemberId, number>()
   readonly #listeners = new Set<Listener>()
-  readonly #moved = new Set<() => void>()
+  readonly #keyListeners = new Set<() => void>()
   readonly #unsubscribe: readonly (() => void)[]
   #keyStage: number
-  #parcels: KeyParcels
+  #envelopes: KeyEnvelopes
 
   constructor(options: ClusterGossipOptions) {
     const { leader, member } = options
@@ -64,12 +64,12 @@ export class ClusterGossip implements LinkMembership {
     this.member = member
     this.roster = new MemberRoster(() => leader.view)
     this.#keyStage = stageNumber(keyStageOf(leader.view))
-    this.#holdKeys()
-    // No node is linked yet. The rotations of earlier leaders waited for those that the journal counts as living.
-    this.#parcels = this.#parcelsFor(node => !countsAsLive(leader.view.get(nodeAddress(node))))
+    this.#installKeys()
+    // No node is connected yet. Earlier leaders' rotations waited for the nodes that are live in the journal.
+    this.#envelopes = this.#envelopesFor(node => !countsAsLive(leader.view.get(nodeAddress(node))))
     for (const record of member.host.member.records()) this.#note(record)
     this.#unsubscribe = [
-      member.onEvent(event => this.#take(event)),
+      member.onEvent(event => this.#onMemberEvent(event)),
       leader.onFolded(folded => this.#folded(folded)),
     ]
   }
@@ -81,18 +81,18 @@ export class ClusterGossip implements LinkMembership {
   invitation(): GossipInvitation {
     const { leader, secret } = this.#options
     const keys = groupKeys(secret, generationsOf(keyStageOf(leader.view)))
-    return { preset: this.member.preset, keys, seeds: [this.member.host.address, ...this.#someAlive()] }
+    return { preset: this.member.preset, keys, seeds: [this.member.host.address, ...this.#sampleAlive()] }
   }
 
   postFor(node: string): Pick<GossipInvitation, 'post'> {
     const member = this.roster.memberOf(node)
     if (member === undefined) return {}
-    this.#parcels.drop(member)
-    return { post: this.#parcels.postFor(member) }
+    this.#envelopes.drop(member)
+    return { post: this.#envelopes.postFor(member) }
   }
 
-  packParcels(isLinked: (node: string) => boolean): void {
-    this.#parcels = this.#parcelsFor(node => !isLinked(node))
+  packEnvelopes(isLinked: (node: string) => boolean): void {
+    this.#envelopes = this.#envelopesFor(node => !isLinked(node))
   }
 
   bundleKey(group: string, rekeyed: number): Uint8Array {
@@ -113,12 +113,12 @@ export class ClusterGossip implements LinkMembership {
     return id !== undefined && this.member.host.member.get(id)?.status === 'alive'
   }
 
-  onMoved(listener: () => void): () => void {
-    this.#moved.add(listener)
-    return () => this.#moved.delete(listener)
+  onKeysChanged(listener: () => void): () => void {
+    this.#keyListeners.add(listener)
+    return () => this.#keyListeners.delete(listener)
   }
 
-  /** What gossip holds about every member but ourselves, candidates excepted. */
+  /** Returns the records of all members except this one and candidates. */
   records(): MemberRecord[] {
     const { member } = this.member.host
     return [...member.records()].filter(({ id, status }) => id !== member.self.id && status !== 'candidate')
@@ -132,19 +132,19 @@ export class ClusterGossip implements LinkMembership {
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
   }
 
-  #parcelsFor(isAway: (node: string) => boolean): KeyParcels {
+  #envelopesFor(isOffline: (node: string) => boolean): KeyEnvelopes {
     const { leader, secret } = this.#options
     const stage = keyStageOf(leader.view)
     const issue = { epoch: this.member.host.member.self.epoch, stage: stageNumber(stage) }
-    const away = stage.generation === 1 ? [] : this.roster.membersOf(isAway)
-    return new KeyParcels(secret, { issue, keys: groupKeys(secret, generationsOf(stage)) }, away)
+    const offline = stage.generation === 1 ? [] : this.roster.membersOf(isOffline)
+    return new KeyEnvelopes(secret, { issue, keys: groupKeys(secret, generationsOf(stage)) }, offline)
   }
 
-  #someAlive(): string[] {
+  #sampleAlive(): string[] {
     const alive: string[] = []
     const { host } = this.member
     let seen = 0
-    // A fair choice of few among many, in one pass (reservoir sampling).
+    // Reservoir sampling.
     for (const record of host.member.records()) {
       if (!isLive(record) || record.id === host.member.self.id || record.address === '') continue
       const place =
@@ -154,7 +154,7 @@ export class ClusterGossip implements LinkMembership {
     return alive
   }
 
-  #holdKeys(): void {
+  #installKeys(): void {
     const { leader, secret } = this.#options
     const { keyring } = this.member.host
     const ids = groupKeys(secret, generationsOf(keyStageOf(leader.view))).map(key => keyring.install(key))
@@ -164,32 +164,32 @@ export class ClusterGossip implements LinkMembership {
 
   #folded({ changed }: Folded): void {
     for (const address of changed) {
-      if (address === KEYRING) this.#moveOn()
+      if (address === KEYRING) this.#advanceKeys()
       else if (kindOf(address) === 'node') this.#noteNode(restOf(address))
     }
   }
 
-  #moveOn(): void {
+  #advanceKeys(): void {
     const stage = stageNumber(keyStageOf(this.#options.leader.view))
     if (stage === this.#keyStage) return
     this.#keyStage = stage
-    this.#holdKeys()
-    for (const listener of this.#moved) listener()
+    this.#installKeys()
+    for (const listener of this.#keyListeners) listener()
   }
 
-  /** A node that is new may be known to gossip already. */
+  /** Gossip may already know a new node. */
   #noteNode(node: string): void {
     const former = this.roster.memberOf(node)
     if (!this.roster.note(node)) return
-    if (former !== undefined) this.#parcels.drop(former)
+    if (former !== undefined) this.#envelopes.drop(former)
     const id = this.roster.memberOf(node)
     const sighting = id === undefined ? undefined : this.#sightings.get(id)
-    // A death or farewell from before is of a node that was removed, and had the same key.
+    // An earlier `dead` or `left` status belongs to a removed node that had the same key.
     const isOver = sighting?.status === 'dead' || sighting?.status === 'left'
-    this.#tell(node, isOver ? undefined : sighting)
+    this.#notify(node, isOver ? undefined : sighting)
   }
 
-  #take(event: MemberEvent): void {
+  #onMemberEvent(event: MemberEvent): void {
     switch (event.type) {
       case 'MEMBER_JOINED':
       case 'MEMBER_ALIVE':
@@ -209,7 +209,7 @@ export class ClusterGossip implements LinkMembership {
         this.#roundTrips.delete(event.id)
         return this.#sight(event.id, undefined)
       case 'HEARTBEAT_RECEIVED':
-        return this.#heard(event)
+        return this.#onHeartbeat(event)
       case 'PROBE_ENDED':
         return this.#probed(event)
       case 'MEMBER_CONFLICT':
@@ -232,19 +232,19 @@ export class ClusterGossip implements LinkMembership {
     if (sighting === undefined) this.#sightings.delete(id)
     else this.#sightings.set(id, sighting)
     const node = this.roster.nodeOf(id)
-    // A member without a node was removed, or never joined: its liveness is not recorded.
-    if (node !== undefined) this.#tell(node, sighting)
+    // A member without a node was removed or never joined. Its liveness is not recorded.
+    if (node !== undefined) this.#notify(node, sighting)
   }
 
-  #tell(node: string, sighting: MemberOfNode | undefined): void {
+  #notify(node: string, sighting: MemberOfNode | undefined): void {
     for (const listener of this.#listeners) listener(node, sighting)
   }
 
-  #heard(event: Extract<MemberEvent, { type: 'HEARTBEAT_RECEIVED' }>): void {
+  #onHeartbeat(event: Extract<MemberEvent, { type: 'HEARTBEAT_RECEIVED' }>): void {
     const { id, heartbeat, roundTripMs, loopLagMs } = event
     const node = this.roster.nodeOf(id)
     if (node === undefined) return
-    this.#options.sink?.heard({
+    this.#options.sink?.received({
       node,
       via: 'gossip',
       heartbeat,
@@ -268,13 +268,13 @@ interface Entry {
   readonly member: MemberId
 }
 
-/** Whether the journal counts the node of this record among the living. */
+/** Whether the journal has this node as alive or suspect. */
 export function countsAsLive(record: ActorRecord | undefined): boolean {
   const liveness = record && (valueOf(record) as { readonly liveness: string }).liveness
   return liveness === 'alive' || liveness === 'suspect'
 }
 
-/** Which member of gossip speaks for which node: the member with the key that the journal knows of it. */
+/** Maps gossip members to nodes by the public key in the journal. */
 class MemberRoster {
   readonly #view: () => StateView
   readonly #byNode = new Map<string, Entry>()
@@ -285,7 +285,7 @@ class MemberRoster {
     for (const record of view().list('node')) this.note(contextOf(record).name)
   }
 
-  /** The node's actor changed. True when another member speaks for it now, or none. */
+  /** Call when the node's actor changes. Returns true if the node's member changed or was removed. */
   note(node: string): boolean {
     const record = this.#view().get(nodeAddress(node))
     const key = record === undefined || isDone(record) ? undefined : contextOf(record).key
@@ -302,7 +302,7 @@ class MemberRoster {
     return true
   }
 
-  /** The members of the nodes that `isWanted` picks. */
+  /** Returns the members of the nodes that match `isWanted`. */
   membersOf(isWanted: (node: string) => boolean): MemberId[] {
     return [...this.#byMember].filter(([, node]) => isWanted(node)).map(([member]) => member)
   }

@@ -6,7 +6,7 @@ import { gossipDetectionBoundMs } from './detection-bound.ts'
 const NAMES: readonly PresetName[] = ['fast', 'lan', 'safe', 'wan']
 const SIZES = [10, 100, 1_000, 10_000]
 
-test('the bound grows with the cluster, and stays within minutes', t => {
+test('the bound grows with cluster size and stays within minutes', t => {
   for (const name of NAMES) {
     const bounds = SIZES.map(size => gossipDetectionBoundMs(PRESETS[name], size))
     t.deepEqual(
@@ -19,7 +19,7 @@ test('the bound grows with the cluster, and stays within minutes', t => {
   t.is(gossipDetectionBoundMs(PRESETS.lan, 0), gossipDetectionBoundMs(PRESETS.lan, 2))
 })
 
-test('the guide publishes just these bounds', t => {
+test('the guide lists exactly these bounds', t => {
   const guide = readFileSync('docs/guides/operate/failure-detection.md', 'utf8')
   for (const name of NAMES) {
     const cells = SIZES.map(size => `${Math.ceil(gossipDetectionBoundMs(PRESETS[name], size) / 1_000)} s`)

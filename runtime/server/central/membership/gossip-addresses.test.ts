@@ -2,7 +2,7 @@ import type { NetworkInterfaceInfo } from 'node:os'
 import test from 'ava'
 import { gossipAddresses, ownAddresses } from './gossip-addresses.ts'
 
-test('a wildcard, however it is written, is told as the host of --advertise, and nothing else is', async t => {
+test('only a wildcard address, in any notation, is advertised as the --advertise host', async t => {
   t.deepEqual(await gossipAddresses('10.0.0.1:7602', 'konor.example:7601'), { bind: '10.0.0.1:7602' })
   for (const bind of ['0.0.0.0:7602', '[::]:7602', '[::0]:7602', '[0:0:0:0:0:0:0:0]:7602'])
     t.deepEqual(await gossipAddresses(bind, '10.0.0.1:7601'), { bind, advertise: '10.0.0.1:7602' })
@@ -22,18 +22,22 @@ test('an address that is not bound is not advertised', async t => {
   })
 })
 
-test('a name that the machine itself has on loopback is told as the address that others reach', async t => {
+test('a hostname that resolves to loopback is advertised as an external address', async t => {
   const machine = (...addresses: string[]) => ({
     resolve: async () => '127.0.1.1',
     addresses: () => addresses,
   })
-  const told = async (bind: string, ...addresses: string[]) =>
+  const advertised = async (bind: string, ...addresses: string[]) =>
     (await gossipAddresses(bind, 'konor-1:7601', machine(...addresses))).advertise
-  t.is(await told('0.0.0.0:7602', '192.0.2.5'), '192.0.2.5:7602')
-  t.is(await told('0.0.0.0:7602', '192.0.2.5', 'fd00::5'), '192.0.2.5:7602')
-  t.is(await told('[::]:7602', 'fd00::5'), '[fd00::5]:7602')
-  t.is(await told('0.0.0.0:7602'), '127.0.1.1:7602')
-  t.is(await told('0.0.0.0:7602', '192.0.2.5', '10.0.0.5'), '192.0.2.5:7602', 'a start is not refused for it')
+  t.is(await advertised('0.0.0.0:7602', '192.0.2.5'), '192.0.2.5:7602')
+  t.is(await advertised('0.0.0.0:7602', '192.0.2.5', 'fd00::5'), '192.0.2.5:7602')
+  t.is(await advertised('[::]:7602', 'fd00::5'), '[fd00::5]:7602')
+  t.is(await advertised('0.0.0.0:7602'), '127.0.1.1:7602')
+  t.is(
+    await advertised('0.0.0.0:7602', '192.0.2.5', '10.0.0.5'),
+    '192.0.2.5:7602',
+    'a start is not refused for it',
+  )
   const local = await gossipAddresses('0.0.0.0:7602', 'localhost:7601', machine('192.0.2.5'))
   t.is(local.advertise, '127.0.1.1:7602')
 })
@@ -52,7 +56,7 @@ const TITLE = 'Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\
 const route = (name: string, to: string, mask: string, metric = 0, flags = '0003') =>
   `${name}\t${to}\t010200C0\t${flags}\t0\t0\t${metric}\t${mask}\t0\t0\t0\n`
 
-test('a machine is reached where its default route goes out', t => {
+test('a machine advertises the interface of its default route', t => {
   const routes =
     TITLE +
     route('docker0', '000011AC', '0000FFFF') +
@@ -62,7 +66,7 @@ test('a machine is reached where its default route goes out', t => {
   t.deepEqual(ownAddresses({ interfaces, routes }), ['192.0.2.5'])
 })
 
-test('without a default route each interface gives a candidate, but none that stays on the machine or its cable', t => {
+test('without a default route, each interface yields an address that is not loopback or link-local', t => {
   t.deepEqual(ownAddresses({ interfaces, routes: TITLE }), ['172.17.0.1', '10.9.0.7', '192.0.2.5'])
   t.deepEqual(ownAddresses({ interfaces: { lo: interfaces.lo }, routes: '' }), [])
 })

@@ -11,17 +11,17 @@ import {
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import { isLoopback } from '../../../core/contract/rest-terms.ts'
 
-/** Where the member binds, and what others are told; `advertise` left out: what was bound. */
+/** The member's bind address and advertised address. `advertise` defaults to the bound address. */
 export interface GossipAddresses {
   readonly bind: string
   readonly advertise?: string
 }
 
-/** What the machine says; given by tests. */
+/** Access to the machine's network. Tests inject a fake. */
 export interface HostNetwork {
-  /** The address of a name, IPv4 alone for family 4; rejects when it has none. */
+  /** Resolves a name, to IPv4 only for family 4. Rejects if the name has no address. */
   resolve(name: string, family: 0 | 4): Promise<string>
-  /** Where other machines may reach this one. */
+  /** Returns the addresses at which other machines may reach this one. */
   addresses(): readonly string[]
 }
 
@@ -31,8 +31,8 @@ const thisMachine: HostNetwork = {
 }
 
 /**
- * Members cannot send to a wildcard: they are told the host of `--advertise` with gossip's own port. Datagrams go to
- * addresses and not to names, so a name is resolved once, here. Throws `KONOR_GOSSIP_ADDRESS`.
+ * Members cannot send to a wildcard address, so a wildcard is advertised as the `--advertise` host with the gossip
+ * port. Datagrams need an IP address, so a name is resolved once, here. Throws `KONOR_GOSSIP_ADDRESS`.
  */
 export async function gossipAddresses(
   bind: string,
@@ -57,7 +57,7 @@ export async function gossipAddresses(
   return { bind, advertise: formatGossipAddress({ host, port }) }
 }
 
-/** @param family 4 where only IPv4 is bound; 0 for either. */
+/** @param family 4 if only IPv4 is bound, or 0 for either. */
 async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Promise<string> {
   if (isIP(name) !== 0) return name
   const address = await machine.resolve(name, family).catch((cause: unknown) => {
@@ -73,8 +73,8 @@ async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Pro
 }
 
 /**
- * Debian writes the name of a machine into its own `/etc/hosts` as 127.0.1.1, where other machines would reach
- * themselves. A machine without any other address keeps it: all its agents run there.
+ * Debian maps the hostname to 127.0.1.1 in `/etc/hosts`, which other machines cannot use. A machine with no other
+ * address retains the loopback address, because all its agents must be local.
  */
 function outwardAddress(loopback: string, family: 0 | 4, machine: HostNetwork): string {
   return machine.addresses().find(own => family === 0 || isIP(own) === 4) ?? loopback
@@ -82,10 +82,10 @@ function outwardAddress(loopback: string, family: 0 | 4, machine: HostNetwork): 
 
 const ROUTE_IS_UP = 1
 
-/** What a machine says of its network. */
+/** The machine's interfaces and routing table. */
 export interface OwnNetwork {
   readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>
-  /** As Linux has it in `/proc/net/route`; empty elsewhere. */
+  /** The contents of `/proc/net/route` on Linux. Empty elsewhere. */
   readonly routes: string
 }
 
@@ -94,8 +94,8 @@ function ownNetwork(): OwnNetwork {
 }
 
 /**
- * The addresses at which other machines may reach this one: one of each interface, IPv4 rather than IPv6. One alone
- * where it is clear: that of the interface with the default route, and not that of a bridge for containers.
+ * Returns the addresses at which other machines may reach this one, one per interface, preferring IPv4. If an
+ * interface has the default route, returns only its address, which excludes container bridges.
  */
 export function ownAddresses({ interfaces, routes }: OwnNetwork): readonly string[] {
   const outward = interfaces[defaultInterface(routes) ?? '']
@@ -110,7 +110,7 @@ function reachable(found: readonly NetworkInterfaceInfo[]): string[] {
   return [...of('IPv4'), ...of('IPv6')]
 }
 
-/** The interface of the default route with the lowest metric. */
+/** Returns the interface of the default route with the lowest metric. */
 function defaultInterface(routes: string): string | undefined {
   return routes
     .split('\n')

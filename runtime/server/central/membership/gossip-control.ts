@@ -14,7 +14,7 @@ export interface GossipControlOptions {
   readonly rotation: KeyRotation | undefined
 }
 
-/** The part of `Control` that is about gossip. */
+/** Implements the gossip methods of `Control`. */
 export function gossipControl({
   leader,
   gossip,
@@ -34,7 +34,7 @@ export function gossipControl({
   }
 }
 
-/** Members that one answer names; past it those in trouble come first. */
+/** Maximum members per response. Unhealthy members are listed first. */
 const MEMBERS_SHOWN_MAX = 1_000
 
 const ORDER = ['suspect', 'dead', 'left', 'alive'] as const
@@ -45,7 +45,7 @@ interface Sources {
   readonly rotation: KeyRotation
 }
 
-/** Gossip as central sees it now. Of keys it tells ids and generations alone. */
+/** Returns central's current view of gossip. Exposes only key IDs and generations, never keys. */
 function gossipView({ leader, gossip, rotation }: Sources): GossipView {
   const { host, preset } = gossip.member
   const { generation, phase, sinceMs, owed } = keyStageOf(leader.view)
@@ -75,7 +75,7 @@ function gossipView({ leader, gossip, rotation }: Sources): GossipView {
   }
 }
 
-/** Members that are nodes of this cluster, by status, and those that are not. */
+/** Counts this cluster's members by status. Members without a node count as `foreign`. */
 export function countMembers(gossip: ClusterGossip, records: readonly MemberRecord[]): GossipView['counts'] {
   const counts = { alive: 0, suspect: 0, dead: 0, left: 0, foreign: 0 }
   for (const { id, status } of records) {

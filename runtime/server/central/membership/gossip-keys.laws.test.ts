@@ -1,12 +1,12 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { KeyringPhase } from '../../../../actors/keyring/chart.ts'
+import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { generationsOf, stageNumber } from './gossip-keys.ts'
 
 const PHASES: readonly KeyringPhase[] = ['installing', 'using', 'removing', 'settled']
 const ROTATIONS = 3
 
-test('members of two stages that follow one another can read each other, and know which is the later', t => {
+test("members in consecutive stages can decrypt each other's packets, and stage numbers increase", t => {
   fc.assert(
     fc.property(fc.integer({ min: 2, max: 1_000 }), first => {
       const stages = Array.from({ length: ROTATIONS }, (_, index) => first + index).flatMap(generation =>

@@ -1,18 +1,18 @@
 import { hkdfSync } from 'node:crypto'
-import type { KeyringPhase } from '../../../../actors/keyring/chart.ts'
+import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { KEYRING } from '../../../../actors/vocabulary/addresses.ts'
 import { contextOf, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { MemberId } from '../../../network/gossip/core/messages.ts'
-import { type IssuedKeys, sealKeyParcel } from '../../../network/links/key-parcel.ts'
-import { LINK_PARCELS_MAX } from '../../../network/links/message-bounds.ts'
-import type { KeyParcel, ParcelPost } from '../../../network/links/protocol.ts'
+import { type IssuedKeys, sealKeyEnvelope } from '../../../network/links/key-envelope.ts'
+import { LINK_ENVELOPES_MAX } from '../../../network/links/message-bounds.ts'
+import type { KeyEnvelope, EnvelopeDelivery } from '../../../network/links/protocol.ts'
 
-/** Which keys everyone shall hold now, as the journal says. */
+/** The journaled stage of key rotation, which determines the keys that all members should hold. */
 export interface KeyStage {
   readonly generation: number
   readonly phase: KeyringPhase
-  /** Wall clock of its beginning; 0 before the first rotation. */
+  /** Wall clock time at which the stage started, or 0 before the first rotation. */
   readonly sinceMs: number
   readonly owed: boolean
 }
@@ -26,25 +26,25 @@ export function keyStageOf(view: StateView): KeyStage {
   return { generation, phase: valueOf(record) as KeyringPhase, sinceMs, owed }
 }
 
-/** Generations of the keys to hold, the one to seal with first. */
+/** Returns the key generations to hold. The first is the primary key, used for encryption. */
 export function generationsOf({ generation, phase }: KeyStage): readonly [number, ...number[]] {
   if (phase === 'installing') return [generation - 1, generation]
   return phase === 'using' ? [generation, generation - 1] : [generation]
 }
 
-/** A number that only grows from stage to stage: what an agent answers says which stage it holds. */
+/** Returns a number that increases with each stage. Agents use it to acknowledge a stage. */
 export function stageNumber({ generation, phase }: KeyStage): number {
   return generation * PHASES.length + PHASES.indexOf(phase)
 }
 
 const KEY_BYTES = 32
 
-/** Gossip's group key of a generation (RFC 5869). Only numbers of generations are ever written down. */
+/** Derives the gossip key of a generation with HKDF (RFC 5869). Only generation numbers are ever stored. */
 function deriveGossipKey(secret: Uint8Array, generation: number): Uint8Array {
   return derive(secret, `konorkestra/gossip-key/v1/${generation}`)
 }
 
-/** The keys of several generations, in their order. */
+/** Returns the keys of the given generations, in the same order. */
 export function groupKeys(
   secret: Uint8Array,
   [first, ...others]: readonly [number, ...number[]],
@@ -52,13 +52,13 @@ export function groupKeys(
   return [deriveGossipKey(secret, first), ...others.map(one => deriveGossipKey(secret, one))]
 }
 
-/** The key that seals a group's bundles between agents; members of the group alone are told it. */
+/** Derives the key that encrypts a group's bundles between agents. Only the group's members receive it. */
 export function deriveBundleKey(secret: Uint8Array, group: string, rekeyed = 0): Uint8Array {
   return derive(secret, `konorkestra/bundle/v1/${group}${rekeyed === 0 ? '' : `/${rekeyed}`}`)
 }
 
-/** The key that seals gossip keys for one member; that member alone is told it. */
-function deriveParcelKey(secret: Uint8Array, member: string): Uint8Array {
+/** Derives the key that encrypts one member's key envelope. Only that member receives it. */
+function deriveEnvelopeKey(secret: Uint8Array, member: string): Uint8Array {
   return derive(secret, `konorkestra/parcel/v1/${member}`)
 }
 
@@ -67,42 +67,44 @@ function derive(secret: Uint8Array, info: string): Uint8Array {
 }
 
 /**
- * The newest gossip keys, sealed for each node that may have missed them. Members keep these parcels and hand them out,
- * so that such a node gets in again without central. A removed node gets no parcel of any later key.
+ * The newest gossip keys, encrypted for each node that may have missed them. Members store and deliver these
+ * envelopes, so that such a node can rejoin without central. A removed node gets no envelope for any later key.
  */
-export class KeyParcels {
+export class KeyEnvelopes {
   readonly #secret: Uint8Array
   readonly #issued: IssuedKeys
-  /** A parcel is sealed when it is first needed. */
-  readonly #away: Map<MemberId, KeyParcel | undefined>
+  /** Envelopes are encrypted lazily. */
+  readonly #offline: Map<MemberId, KeyEnvelope | undefined>
 
-  /** `secret` is that of `cluster.key`; `away` are the members that are not known to hold the keys. */
-  constructor(secret: Uint8Array, issued: IssuedKeys, away: readonly MemberId[]) {
+  /** `secret` is the contents of `cluster.key`. `offline` lists the members that are not known to hold the keys. */
+  constructor(secret: Uint8Array, issued: IssuedKeys, offline: readonly MemberId[]) {
     this.#secret = secret
     this.#issued = issued
-    this.#away = new Map(away.map(member => [member, undefined]))
+    this.#offline = new Map(offline.map(member => [member, undefined]))
   }
 
-  /** The member has the keys by its link, or is not to get them. */
+  /** Discards the envelope of a member that received the keys over its link or must not receive them. */
   drop(member: MemberId): void {
-    this.#away.delete(member)
+    this.#offline.delete(member)
   }
 
-  /** What one member is told. Where more are away than it can keep parcels for, its id says which share is its own. */
-  postFor(member: MemberId): ParcelPost {
-    const away = [...this.#away.keys()]
-    const first = away.length > LINK_PARCELS_MAX ? Number.parseInt(member.slice(0, 8), 16) % away.length : 0
+  /** Returns the envelopes for one member to store. If there are too many, the member's ID selects its share. */
+  postFor(member: MemberId): EnvelopeDelivery {
+    const offline = [...this.#offline.keys()]
+    const first =
+      offline.length > LINK_ENVELOPES_MAX ? Number.parseInt(member.slice(0, 8), 16) % offline.length : 0
     const share = [
-      ...away.slice(first, first + LINK_PARCELS_MAX),
-      ...away.slice(0, Math.min(first, LINK_PARCELS_MAX)),
+      ...offline.slice(first, first + LINK_ENVELOPES_MAX),
+      ...offline.slice(0, Math.min(first, LINK_ENVELOPES_MAX)),
     ]
-    const parcels = share.slice(0, LINK_PARCELS_MAX).map(owner => this.#parcelOf(owner))
-    return { key: deriveParcelKey(this.#secret, member), issue: this.#issued.issue, parcels }
+    const envelopes = share.slice(0, LINK_ENVELOPES_MAX).map(owner => this.#envelopeOf(owner))
+    return { key: deriveEnvelopeKey(this.#secret, member), issue: this.#issued.issue, parcels: envelopes }
   }
 
-  #parcelOf(owner: MemberId): KeyParcel {
-    const parcel = this.#away.get(owner) ?? sealKeyParcel(deriveParcelKey(this.#secret, owner), this.#issued)
-    this.#away.set(owner, parcel)
-    return parcel
+  #envelopeOf(owner: MemberId): KeyEnvelope {
+    const envelope =
+      this.#offline.get(owner) ?? sealKeyEnvelope(deriveEnvelopeKey(this.#secret, owner), this.#issued)
+    this.#offline.set(owner, envelope)
+    return envelope
   }
 }

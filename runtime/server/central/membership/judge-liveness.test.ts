@@ -7,7 +7,7 @@ import {
   type LinkEvidence,
 } from './judge-liveness.ts'
 
-/** Every day a tenth of the inputs; the long sweeps try them all. */
+/** Regular runs use a tenth of the inputs of a full run. */
 const MORE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const OPTIONS = { offlineAfterMs: 10_000, answerMs: 1_000, silenceMs: 6_000 }
@@ -16,28 +16,31 @@ const NOW_MS = 100_000
 const moment = fc.integer({ min: 0, max: NOW_MS })
 
 const link: fc.Arbitrary<LinkEvidence> = fc.oneof(
-  // Up, and heard lately or silent.
+  // Connected, either active or silent.
   fc.record({
     welcomedAtMs: moment,
     heardAtMs: fc.oneof(moment, fc.constant(Infinity)),
     missingSinceMs: fc.option(moment, { nil: undefined }),
-    farewell: fc.constant(undefined),
+    gracefulLeave: fc.constant(undefined),
   }),
-  // None: lost, never there, or taken leave of.
+  // No link: lost, never connected, or left gracefully.
   fc.record({
     welcomedAtMs: fc.constant(undefined),
     heardAtMs: fc.oneof(moment, fc.constant(-Infinity)),
     missingSinceMs: moment,
-    farewell: fc.option(fc.record({ epoch: fc.option(fc.integer({ min: 1, max: 3 }), { nil: undefined }) }), {
-      nil: undefined,
-    }),
+    gracefulLeave: fc.option(
+      fc.record({ epoch: fc.option(fc.integer({ min: 1, max: 3 }), { nil: undefined }) }),
+      {
+        nil: undefined,
+      },
+    ),
   }),
 )
 
 const gossip: fc.Arbitrary<GossipEvidence> = fc.record({
   status: fc.constantFrom('alive' as const, 'suspect', 'dead', 'left'),
   epoch: fc.integer({ min: 1, max: 3 }),
-  doubtedAtMs: moment,
+  suspectedAtMs: moment,
 })
 
 const evidence: fc.Arbitrary<LivenessEvidence> = fc.record({
@@ -49,37 +52,37 @@ const judge = (one: LivenessEvidence, nowMs = NOW_MS) => judgeLiveness(one, OPTI
 const isUp = ({ welcomedAtMs, missingSinceMs }: LinkEvidence) =>
   welcomedAtMs !== undefined && missingSinceMs === undefined
 
-test('a node that was heard on its link since the doubt began is alive', t => {
+test('a node with a link message after the suspicion started is alive', t => {
   fc.assert(
     fc.property(link, gossip, (one, seen) => {
-      fc.pre(isUp(one) && one.heardAtMs > seen.doubtedAtMs)
+      fc.pre(isUp(one) && one.heardAtMs > seen.suspectedAtMs)
       t.is(judge({ link: one, gossip: seen }).to, 'alive')
     }),
     { numRuns: 100 * MORE },
   )
 })
 
-test('a farewell holds until gossip knows a later life, and means nothing from then on', t => {
+test('a graceful leave applies until gossip reports a later epoch, and is then ignored', t => {
   fc.assert(
     fc.property(evidence, ({ link: one, gossip: seen }) => {
-      fc.pre(one.farewell !== undefined)
+      fc.pre(one.gracefulLeave !== undefined)
       const verdict = judge({ link: one, gossip: seen })
-      const { epoch = 0 } = one.farewell ?? {}
+      const { epoch = 0 } = one.gracefulLeave ?? {}
       const isBack = seen !== undefined && seen.status !== 'left' && seen.epoch > epoch
-      if (isBack) t.deepEqual(verdict, judge({ link: { ...one, farewell: undefined }, gossip: seen }))
+      if (isBack) t.deepEqual(verdict, judge({ link: { ...one, gracefulLeave: undefined }, gossip: seen }))
       else t.is(verdict.to, 'left')
     }),
     { numRuns: 100 * MORE },
   )
 })
 
-test('of a node that gossip does not know the link alone decides', t => {
-  const lost = { welcomedAtMs: undefined, heardAtMs: 0, missingSinceMs: 0, farewell: undefined }
+test('only the link decides for a node that gossip does not know', t => {
+  const lost = { welcomedAtMs: undefined, heardAtMs: 0, missingSinceMs: 0, gracefulLeave: undefined }
   t.is(judge({ link: lost, gossip: undefined }, OPTIONS.offlineAfterMs - 1).to, 'suspect')
   t.is(judge({ link: lost, gossip: undefined }, OPTIONS.offlineAfterMs).to, 'offline')
   fc.assert(
     fc.property(link, one => {
-      const { to } = judge({ link: { ...one, farewell: undefined }, gossip: undefined })
+      const { to } = judge({ link: { ...one, gracefulLeave: undefined }, gossip: undefined })
       const missingMs = one.missingSinceMs === undefined ? undefined : NOW_MS - one.missingSinceMs
       t.is(to === 'alive', missingMs === undefined)
       t.is(to === 'offline', missingMs !== undefined && missingMs >= OPTIONS.offlineAfterMs)
@@ -88,27 +91,30 @@ test('of a node that gossip does not know the link alone decides', t => {
   )
 })
 
-test('a lost link alone accuses nobody whom gossip calls alive', t => {
+test('a lost link does not override an alive status from gossip', t => {
   fc.assert(
     fc.property(link, gossip, (one, seen) => {
-      const verdict = judge({ link: { ...one, farewell: undefined }, gossip: { ...seen, status: 'alive' } })
+      const verdict = judge({
+        link: { ...one, gracefulLeave: undefined },
+        gossip: { ...seen, status: 'alive' },
+      })
       t.deepEqual(verdict, { to: 'alive', isDisputed: false, isPending: false })
     }),
   )
 })
 
-test('only gossip or a long absence makes offline, and never while the link speaks', t => {
+test('only gossip or a long absence makes a node offline, and never while its link is active', t => {
   fc.assert(
     fc.property(evidence, one => {
       if (judge(one).to !== 'offline') return
-      t.true(!isUp(one.link) || one.link.heardAtMs <= (one.gossip?.doubtedAtMs ?? Infinity))
+      t.true(!isUp(one.link) || one.link.heardAtMs <= (one.gossip?.suspectedAtMs ?? Infinity))
       t.true(one.gossip === undefined || one.gossip.status === 'dead')
     }),
     { numRuns: 100 * MORE },
   )
 })
 
-test('a verdict that is not pending stays as it is while nothing is heard', t => {
+test('a verdict that is not pending does not change without new evidence', t => {
   fc.assert(
     fc.property(evidence, fc.integer({ min: 0, max: 1_000_000 }), (one, laterMs) => {
       const now = judge(one)
@@ -118,13 +124,13 @@ test('a verdict that is not pending stays as it is while nothing is heard', t =>
   )
 })
 
-test('a dispute is a dead member whose link speaks, and ends when that falls silent', t => {
-  const dead: GossipEvidence = { status: 'dead', epoch: 1, doubtedAtMs: 90_000 }
+test('a dead member with an active link is disputed until the link falls silent', t => {
+  const dead: GossipEvidence = { status: 'dead', epoch: 1, suspectedAtMs: 90_000 }
   const speaks = {
     welcomedAtMs: 1_000,
     heardAtMs: 95_000,
     missingSinceMs: undefined,
-    farewell: undefined,
+    gracefulLeave: undefined,
   }
   t.like(judge({ link: speaks, gossip: dead }), { to: 'alive', isDisputed: true, isPending: true })
   t.like(judge({ link: { ...speaks, missingSinceMs: 99_000 }, gossip: dead }), {
@@ -134,42 +140,52 @@ test('a dispute is a dead member whose link speaks, and ends when that falls sil
   t.like(judge({ link: speaks, gossip: { ...dead, status: 'suspect' } }), { to: 'alive', isDisputed: false })
 })
 
-test('a node whose link has a moment to answer a doubt is alive until then', t => {
-  const link = { welcomedAtMs: 1_000, heardAtMs: 90_000, missingSinceMs: undefined, farewell: undefined }
-  const gossip: GossipEvidence = { status: 'suspect', epoch: 1, doubtedAtMs: 95_000 }
+test('a suspected node stays alive while its link still has time to respond', t => {
+  const link = { welcomedAtMs: 1_000, heardAtMs: 90_000, missingSinceMs: undefined, gracefulLeave: undefined }
+  const gossip: GossipEvidence = { status: 'suspect', epoch: 1, suspectedAtMs: 95_000 }
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.answerMs - 1).to, 'alive')
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.answerMs).to, 'suspect')
 })
 
-test('a dead member that has just lost the link on which it spoke is suspect until the silence counts', t => {
-  const link = { welcomedAtMs: undefined, heardAtMs: 95_000, missingSinceMs: 96_000, farewell: undefined }
-  const gossip: GossipEvidence = { status: 'dead', epoch: 1, doubtedAtMs: 94_000 }
+test('a dead member that just lost an active link is suspect until the silence timeout', t => {
+  const link = {
+    welcomedAtMs: undefined,
+    heardAtMs: 95_000,
+    missingSinceMs: 96_000,
+    gracefulLeave: undefined,
+  }
+  const gossip: GossipEvidence = { status: 'dead', epoch: 1, suspectedAtMs: 94_000 }
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.silenceMs - 1).to, 'suspect')
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.silenceMs).to, 'offline')
   t.is(judge({ link: { ...link, heardAtMs: 93_000 }, gossip }, 96_000).to, 'offline')
 })
 
-test('a node that gossip calls dead when its link is welcomed is looked at again: the link may speak', t => {
-  const gossip: GossipEvidence = { status: 'dead', epoch: 1, doubtedAtMs: 90_000 }
-  const link = { welcomedAtMs: 90_000, heardAtMs: 90_000, missingSinceMs: undefined, farewell: undefined }
+test('the verdict stays pending for a node that is dead in gossip when its link is welcomed', t => {
+  const gossip: GossipEvidence = { status: 'dead', epoch: 1, suspectedAtMs: 90_000 }
+  const link = {
+    welcomedAtMs: 90_000,
+    heardAtMs: 90_000,
+    missingSinceMs: undefined,
+    gracefulLeave: undefined,
+  }
   t.like(judge({ link, gossip }), { to: 'offline', isPending: true })
 })
 
-test('a node that said farewell stays away until a later life', t => {
+test('a node that left gracefully stays left until a later epoch', t => {
   const gone = {
     welcomedAtMs: undefined,
     heardAtMs: -Infinity,
     missingSinceMs: 1_000,
-    farewell: { epoch: 2 },
+    gracefulLeave: { epoch: 2 },
   }
   const seen = (status: GossipEvidence['status'], epoch: number) =>
-    judge({ link: gone, gossip: { status, epoch, doubtedAtMs: 2_000 } }).to
+    judge({ link: gone, gossip: { status, epoch, suspectedAtMs: 2_000 } }).to
   t.is(seen('alive', 2), 'left')
   t.is(seen('dead', 2), 'left')
   t.is(seen('alive', 3), 'alive')
   t.is(seen('dead', 3), 'offline')
   t.is(judge({ link: gone, gossip: undefined }).to, 'left')
-  // It was heard just before it left for the second time.
-  const heard = { ...gone, heardAtMs: NOW_MS - 1 }
-  t.is(judge({ link: heard, gossip: { status: 'left', epoch: 3, doubtedAtMs: 2_000 } }).to, 'left')
+  // The node sent a message just before it left for the second time.
+  const recentlyActive = { ...gone, heardAtMs: NOW_MS - 1 }
+  t.is(judge({ link: recentlyActive, gossip: { status: 'left', epoch: 3, suspectedAtMs: 2_000 } }).to, 'left')
 })

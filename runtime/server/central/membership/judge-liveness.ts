@@ -1,22 +1,22 @@
-import type { LivenessState } from '../../../../actors/node/chart.ts'
+import type { LivenessState } from '../../../../actors/node/statechart.ts'
 import type { MemberOfNode } from './link-membership.ts'
 
-/** What the links say of a node. All times are of one clock that stands still while this process does. */
+/** Link evidence about a node. All times use one clock that pauses while this process is stalled. */
 export interface LinkEvidence {
-  /** When the link that is up now was welcomed; undefined while there is none. */
+  /** When the current link was welcomed. Undefined if there is no link. */
   readonly welcomedAtMs: number | undefined
-  /** The last message on the link that is up, or on the one that was lost. */
+  /** Time of the last message on the current or most recently lost link. */
   readonly heardAtMs: number
-  /** Since when the node should be heard on a link, and is not: the link is lost, or silent. */
+  /** Time since which the link has been lost or silent. */
   readonly missingSinceMs: number | undefined
-  /** It said farewell on a link and has not been welcomed since; with the life that gossip knew of it then. */
-  readonly farewell: { readonly epoch: number | undefined } | undefined
+  /** Set if the node left gracefully and has not been welcomed since. Holds its gossip epoch at that time. */
+  readonly gracefulLeave: { readonly epoch: number | undefined } | undefined
 }
 
-/** What gossip says of a node. It knows nothing of an older agent, or of one that UDP does not reach. */
+/** Gossip evidence about a node. Absent for older agents and for agents that UDP cannot reach. */
 export interface GossipEvidence extends MemberOfNode {
-  /** When gossip began to doubt it, or heard that it had left. */
-  readonly doubtedAtMs: number
+  /** When gossip started to suspect the node, or learned that it left. */
+  readonly suspectedAtMs: number
 }
 
 export interface LivenessEvidence {
@@ -27,23 +27,23 @@ export interface LivenessEvidence {
 export interface JudgeOptions {
   /** How long a node that gossip does not know may be missing before it is offline. */
   readonly offlineAfterMs: number
-  /** How long the link of a doubted node has to answer, before the doubt shows. */
+  /** How long a suspected node's link has to respond before the suspicion takes effect. */
   readonly answerMs: number
-  /** Silence of a link that counts. */
+  /** Link silence after which a node becomes suspect. */
   readonly silenceMs: number
 }
 
 export interface LivenessVerdict {
   readonly to: LivenessState
-  /** Gossip has buried a node that speaks on its link. */
+  /** Gossip reports the node as dead, but its link is active. */
   readonly isDisputed: boolean
-  /** The verdict will change by itself, without any further news. */
+  /** The verdict will change over time, even without new evidence. */
   readonly isPending: boolean
 }
 
 /**
- * A node's liveness, from all that is known of it now. Gossip proposes; a link on which the node was heard since
- * objects; where gossip knows nothing the link decides alone. Pure: the same evidence gives the same verdict.
+ * Derives a node's liveness from the current evidence. Gossip's status applies unless a later message on the link
+ * refutes it. If gossip does not know the node, the link decides. This function is pure.
  */
 export function judgeLiveness(
   evidence: LivenessEvidence,
@@ -51,17 +51,18 @@ export function judgeLiveness(
   nowMs: number,
 ): LivenessVerdict {
   const { link, gossip } = evidence
-  if (link.farewell !== undefined && !isLaterLife(gossip, link.farewell.epoch)) return settled('left')
+  if (link.gracefulLeave !== undefined && !hasRestarted(gossip, link.gracefulLeave.epoch))
+    return settled('left')
   if (gossip === undefined) return judgeLink(link, options, nowMs)
   if (gossip.status === 'alive') return settled('alive')
-  if (speaksSince(link, gossip.doubtedAtMs)) {
+  if (isActiveSince(link, gossip.suspectedAtMs)) {
     return { to: 'alive', isDisputed: gossip.status === 'dead', isPending: true }
   }
-  if (mayAnswer(link, gossip.doubtedAtMs, options, nowMs)) return pending('alive')
-  if (gossip.status === 'suspect' || objectedLately(link, gossip.doubtedAtMs, options, nowMs))
+  if (mayAnswer(link, gossip.suspectedAtMs, options, nowMs)) return pending('alive')
+  if (gossip.status === 'suspect' || refutedRecently(link, gossip.suspectedAtMs, options, nowMs))
     return pending('suspect')
   const to = gossip.status === 'dead' ? 'offline' : 'left'
-  // A link that is up may still speak for the node. No event tells of that, so the node is looked at again.
+  // An open link may still refute gossip. No event signals that, so the verdict stays pending.
   return isUp(link) ? pending(to) : settled(to)
 }
 
@@ -74,9 +75,9 @@ function judgeLink(
   return nowMs - missingSinceMs >= offlineAfterMs ? settled('offline') : pending('suspect')
 }
 
-/** A link that is silent by now objects to nothing, although something was heard on it at first. */
-function speaksSince(link: LinkEvidence, doubtedAtMs: number): boolean {
-  return isUp(link) && link.heardAtMs > doubtedAtMs
+/** A link that is now silent refutes nothing, even if it carried a message after the suspicion. */
+function isActiveSince(link: LinkEvidence, suspectedAtMs: number): boolean {
+  return isUp(link) && link.heardAtMs > suspectedAtMs
 }
 
 function isUp({ welcomedAtMs, missingSinceMs }: LinkEvidence): boolean {
@@ -85,27 +86,29 @@ function isUp({ welcomedAtMs, missingSinceMs }: LinkEvidence): boolean {
 
 function mayAnswer(
   link: LinkEvidence,
-  doubtedAtMs: number,
+  suspectedAtMs: number,
   { answerMs }: JudgeOptions,
   nowMs: number,
 ): boolean {
-  return isUp(link) && nowMs - doubtedAtMs < answerMs
+  return isUp(link) && nowMs - suspectedAtMs < answerMs
 }
 
-/** It spoke since gossip doubts it, and has lost its link for less than the silence that counts: it may be back. */
-function objectedLately(
+/**
+ * Whether the node sent a message after the suspicion and lost its link less than `silenceMs` ago. It may reconnect.
+ */
+function refutedRecently(
   { welcomedAtMs, heardAtMs }: LinkEvidence,
-  doubtedAtMs: number,
+  suspectedAtMs: number,
   { silenceMs }: JudgeOptions,
   nowMs: number,
 ): boolean {
-  return welcomedAtMs === undefined && heardAtMs > doubtedAtMs && nowMs - heardAtMs < silenceMs
+  return welcomedAtMs === undefined && heardAtMs > suspectedAtMs && nowMs - heardAtMs < silenceMs
 }
 
-/** Gossip knows a life of the node that began after the one that said farewell. */
-function isLaterLife(gossip: GossipEvidence | undefined, farewellEpoch: number | undefined): boolean {
+/** Whether gossip knows a later epoch of the node than the one that left gracefully. */
+function hasRestarted(gossip: GossipEvidence | undefined, leaveEpoch: number | undefined): boolean {
   if (gossip === undefined || gossip.status === 'left') return false
-  return farewellEpoch === undefined || gossip.epoch > farewellEpoch
+  return leaveEpoch === undefined || gossip.epoch > leaveEpoch
 }
 
 function settled(to: LivenessState): LivenessVerdict {

@@ -1,8 +1,8 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { followKeys } from '../../../../agent/membership/gossip-host.ts'
+import { syncKeyring } from '../../../../agent/membership/gossip-host.ts'
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { ADMIN, declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createKeyring, type Keyring, peerKeysOf } from '../../../network/gossip/wire/keyring.ts'
 import { memberIdOf } from '../../../network/gossip/wire/member-identity.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
@@ -16,9 +16,9 @@ const RUNS = process.env['KONOR_TEST'] === 'full' ? 500 : 12
 const NAMES = ['n1', 'n2', 'n3'] as const
 const SECRET = new Uint8Array(32).fill(7)
 const TICK_MS = 250
-/** Longer than anybody is without a link here. */
+/** Longer than any disconnection in this test. */
 const PHASE_MAX_MS = 30_000
-const CALM_TICKS = 240
+const SETTLE_TICKS = 240
 
 const step = fc.record({
   do: fc.constantFrom('rotate', 'rotate', 'remove', 'cut', 'cut', 'cut', 'replace'),
@@ -26,7 +26,7 @@ const step = fc.record({
   ticks: fc.integer({ min: 0, max: 30 }),
 })
 
-/** A member with the keys that it was told of last, and what it has answered for on the link that it has. */
+/** A member with the keys that it last received and the stage that it acknowledged on its current link. */
 interface Holder {
   readonly name: string
   readonly keyring: Keyring
@@ -34,21 +34,21 @@ interface Holder {
   stage: number
 }
 
-type Heard = Parameters<typeof peerKeysOf>[1] extends Iterable<infer One> ? One : never
+type LastPacket = Parameters<typeof peerKeysOf>[1] extends Iterable<infer One> ? One : never
 
-class Turning {
-  readonly #engine: TestEngine
+class RotationModel {
+  readonly #engine: TestCore
   readonly #random: SeededRandom
   readonly #holders: readonly Holder[]
   #keyring!: Keyring
   #gossip!: ClusterGossip
   #rotation!: KeyRotation
-  /** What central's member heard last of each: packets say with which keys they are made. */
-  #heard = new Map<string, Heard>()
+  /** The last packet that central received from each member. Packets identify their keys. */
+  #lastPackets = new Map<string, LastPacket>()
   readonly parted = new Set<string>()
 
-  constructor(engine: TestEngine, seed: number) {
-    this.#engine = engine
+  constructor(core: TestCore, seed: number) {
+    this.#engine = core
     this.#random = new SeededRandom(seed)
     this.#holders = NAMES.map(name => ({
       name,
@@ -59,11 +59,11 @@ class Turning {
     this.lead()
   }
 
-  /** A central begins to lead: it knows the journal, and nobody is linked. */
+  /** Starts a new leader, which has the journal but no links. */
   lead(): void {
     this.#rotation?.stop()
     this.#gossip?.stop()
-    this.#heard = new Map()
+    this.#lastPackets = new Map()
     const { leader, clock } = this.#engine
     const keyring = createKeyring(groupKeys(SECRET, [1]))
     const host = {
@@ -74,14 +74,14 @@ class Turning {
         const sinceMs = clock.monotonicMs() - withinMs
         return peerKeysOf(
           keyring.state,
-          [...this.#heard.values()].filter(({ heardAtMs }) => heardAtMs >= sinceMs),
+          [...this.#lastPackets.values()].filter(({ lastSeenAtMs: heardAtMs }) => heardAtMs >= sinceMs),
         )
       },
     }
     const member = { preset: 'lan', host, onEvent: () => () => {} } as unknown as CentralMember
     const logger = silentLogger
     const gossip = new ClusterGossip({ leader, member, secret: SECRET, random: this.#random, logger })
-    gossip.onMoved(() => this.#holders.forEach(holder => this.#tell(holder)))
+    gossip.onKeysChanged(() => this.#holders.forEach(holder => this.#sendKeys(holder)))
     const linked = () =>
       new Map(this.#holders.flatMap(({ link, name, stage }) => (link ? [[name, stage] as const] : [])))
     this.#keyring = keyring
@@ -95,12 +95,12 @@ class Turning {
     this.#engine.clock.startTimer(this.#random.integer(10_000), () => {
       if (holder.link !== undefined) return
       Object.assign(holder, { link: { latencyMs: this.#random.integer(700) }, stage: 0 })
-      this.#tell(holder)
+      this.#sendKeys(holder)
     })
   }
 
-  /** Central says which keys there are; the member takes them, and answers for them. */
-  #tell(holder: Holder): void {
+  /** Central sends the keys. The member installs and acknowledges them. */
+  #sendKeys(holder: Holder): void {
     const { link } = holder
     const { clock } = this.#engine
     const { keyStage: stage } = this.#gossip
@@ -108,7 +108,7 @@ class Turning {
     if (link === undefined || first === undefined) return
     clock.startTimer(link.latencyMs, () => {
       if (holder.link !== link) return
-      followKeys(holder.keyring, [first, ...others])
+      syncKeyring(holder.keyring, [first, ...others])
       clock.startTimer(link.latencyMs, () => {
         if (holder.link === link) holder.stage = Math.max(holder.stage, stage)
       })
@@ -119,12 +119,12 @@ class Turning {
     const holder = this.#holders[who] as Holder
     if (what === 'cut') return this.#cut(holder)
     if (what === 'replace') return this.lead()
-    // One rotation at a time: another one is refused. The removal of a node calls for a new key.
+    // A concurrent rotation is rejected. Removing a node requires a new key.
     if (what === 'rotate') return this.#rotation.rotate(ADMIN).catch(() => {})
     await this.#engine.submit(ADMIN, 'remove-node', { node: 'gone', rotate: true }).catch(() => {})
   }
 
-  /** Packets go to central, some of which are lost; and everybody must be able to read everybody. */
+  /** Sends packets to central with some loss, and checks that all members can decrypt each other's packets. */
   async tick(): Promise<void> {
     this.#engine.clock.advanceBy(TICK_MS)
     await new Promise(resolve => setImmediate(resolve))
@@ -133,7 +133,7 @@ class Turning {
       const { primary: keyId, digest: keyringDigest } = keyring.state
       const id = memberOf(name)
       if (this.#random.integer(4) > 0 && this.#keyring.find(keyId) !== undefined)
-        this.#heard.set(id, { id, keyId, keyringDigest, heardAtMs } as Heard)
+        this.#lastPackets.set(id, { id, keyId, keyringDigest, lastSeenAtMs: heardAtMs } as LastPacket)
     }
     const all = [{ name: 'central', keyring: this.#keyring }, ...this.#holders]
     for (const one of all)
@@ -142,7 +142,7 @@ class Turning {
           this.parted.add(`${other.name} cannot read ${one.name}`)
   }
 
-  /** Everybody holds the newest key, and no other. */
+  /** Whether all members hold only the newest key. */
   get isSettled(): boolean {
     const { phase, owed } = keyStageOf(this.#engine.leader.view)
     const { digest, keyIds } = this.#keyring.state
@@ -160,22 +160,22 @@ function memberOf(node: string): string {
   return memberIdOf(Buffer.from(digestOfBytes(Buffer.from(node)), 'hex'))
 }
 
-test('while keys turn everybody can read everybody, and in the end all hold the newest key alone', async t => {
+test("members can decrypt each other's packets throughout a rotation, and end with only the newest key", async t => {
   await fc.assert(
     fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 15 }), async (seed, steps) => {
-      const engine = await TestEngine.start()
-      await engine.apply(declare('one'))
-      await engine.join('web', ...NAMES, 'gone')
-      const turning = new Turning(engine, seed)
+      const core = await TestCore.start()
+      await core.apply(declare('one'))
+      await core.join('web', ...NAMES, 'gone')
+      const model = new RotationModel(core, seed)
       for (const { do: what, who, ticks } of steps) {
-        await turning.take(what, who)
-        for (let tick = 0; tick < ticks; tick++) await turning.tick()
+        await model.take(what, who)
+        for (let tick = 0; tick < ticks; tick++) await model.tick()
       }
-      await turning.take('remove', 0)
-      for (let tick = 0; tick < CALM_TICKS; tick++) await turning.tick()
-      t.deepEqual([...turning.parted], [])
-      t.true(turning.isSettled, 'a rotation does not end')
-      await turning.stop()
+      await model.take('remove', 0)
+      for (let tick = 0; tick < SETTLE_TICKS; tick++) await model.tick()
+      t.deepEqual([...model.parted], [])
+      t.true(model.isSettled, 'a rotation does not end')
+      await model.stop()
     }),
     { numRuns: RUNS, seed: 1 },
   )

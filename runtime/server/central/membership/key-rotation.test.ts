@@ -1,7 +1,7 @@
 import test from 'ava'
 import { missingOf } from './key-rotation.ts'
 
-test('packets are believed before the word on a link; who said nothing is missing', t => {
+test('packets take precedence over link acknowledgements, and a silent node is missing', t => {
   const missing = missingOf([
     { node: 'packets', gossip: true, link: false },
     { node: 'word', gossip: undefined, link: true },

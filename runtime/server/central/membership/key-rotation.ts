@@ -9,41 +9,41 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import { type ClusterGossip, countsAsLive } from './cluster-gossip.ts'
 import { type KeyStage, keyStageOf, stageNumber } from './gossip-keys.ts'
 
-/** How often a rotation looks whether its phase is through. */
-export const ROTATION_LOOK_MS = 500
-/** So long a phase waits for members that say nothing; they get the newest keys with their next welcome. */
+/** Interval for checking whether the current phase is complete. */
+export const ROTATION_POLL_MS = 500
+/** How long a phase waits for unresponsive members. They receive the newest keys with their next welcome. */
 export const ROTATION_PHASE_MAX_MS = 120_000
-/** Nodes that are removed shortly after one another share one rotation. */
+/** Debounces node removals, so that several share one rotation. */
 export const ROTATION_DEBOUNCE_MS = 5_000
 /**
- * What a member sealed before it heard of the phase may still be on its way for so long, and the keys that it answered
- * for on its link may still be on their way to its disk.
+ * Time for packets encrypted before the phase to arrive, and for keys acknowledged on a link to reach the member's
+ * disk.
  */
 export const ROTATION_SETTLE_MS = 2_000
-/** Names of missing members in the record, the log and the status. */
+/** Maximum missing members named in the record, the log and the status. */
 export const ROTATION_NAMES_MAX = 32
 
 export interface KeyRotationOptions {
   readonly leader: Leader
   readonly gossip: ClusterGossip
-  /** Number of the keys that each linked node has said to hold. */
+  /** Returns the key stage that each connected node has acknowledged. */
   readonly linked: () => ReadonlyMap<string, number>
   readonly clock: Clock
   readonly logger: Logger
-  /** Instead of `ROTATION_PHASE_MAX_MS`. */
+  /** Overrides `ROTATION_PHASE_MAX_MS`. */
   readonly phaseMaxMs?: number
 }
 
 const SYSTEM: Caller = { principal: 'system', scopes: ['admin', 'system'] }
 
 /**
- * Carries a rotation through its phases. Where it stands is in the journal; what is known of the members is in memory
- * and comes again after a restart, so a central that dies in any phase goes on in it.
+ * Drives a key rotation through its phases. The phase is journaled. Member state is in memory and is rebuilt after a
+ * restart, so central resumes the same phase after a crash.
  */
 export class KeyRotation {
   readonly #options: KeyRotationOptions
   #stage = 0
-  /** Monotonic time since which the stage is waited for, or the debt is known. */
+  /** Monotonic time at which the current stage, or the owed rotation, was first observed. */
   #sinceMs = 0
   #busy = false
   #cancel: CancelTimer = () => {}
@@ -51,15 +51,15 @@ export class KeyRotation {
 
   constructor(options: KeyRotationOptions) {
     this.#options = options
-    this.#lookLater()
+    this.#schedulePoll()
   }
 
-  /** Begins a rotation. Throws `KONOR_GOSSIP_ROTATING`. */
+  /** Starts a rotation. Throws `KONOR_GOSSIP_ROTATING`. */
   async rotate(caller: Caller): Promise<void> {
     await this.#options.leader.submit(() => ({ input: inputOf(caller, 'rotate-keyring', {}) }))
   }
 
-  /** Names of those that the phase under way still waits for, sorted; none while no rotation is. */
+  /** Returns the sorted names of the nodes that the current phase waits for. Empty if no rotation is running. */
   waitingFor(): string[] {
     const stage = keyStageOf(this.#options.leader.view)
     return stage.phase === 'settled' ? [] : missingOf(this.#holders(stage))
@@ -70,15 +70,15 @@ export class KeyRotation {
     this.#cancel()
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     if (this.#stopped) return
-    this.#cancel = this.#options.clock.startTimer(ROTATION_LOOK_MS, () => {
-      this.#look()
-      this.#lookLater()
+    this.#cancel = this.#options.clock.startTimer(ROTATION_POLL_MS, () => {
+      this.#poll()
+      this.#schedulePoll()
     })
   }
 
-  #look(): void {
+  #poll(): void {
     const { leader, clock } = this.#options
     const stage = keyStageOf(leader.view)
     const number = stageNumber(stage) + (stage.phase === 'settled' && stage.owed ? OWED_STEP : 0)
@@ -111,7 +111,7 @@ export class KeyRotation {
     )
   }
 
-  /** One record after the other; what fails is tried again at the next look. */
+  /** Submits one record at a time. The next poll retries a failure. */
   #submit(recorded: Promise<unknown>): void {
     this.#busy = true
     recorded
@@ -121,12 +121,15 @@ export class KeyRotation {
       .finally(() => (this.#busy = false))
   }
 
-  /** Every node that gossip, a link or the journal counts as living; right after a restart only the journal does. */
+  /**
+   * Yields every node that is live according to gossip, a link or the journal. Just after a restart, only the journal
+   * knows.
+   */
   *#holders(stage: KeyStage): Generator<KeyHolder> {
     const { leader, gossip, linked, clock } = this.#options
     const waitedMs = clock.monotonicMs() - this.#sinceMs
     const links = linked()
-    const heard = new Map(gossip.member.host.peerKeys(waitedMs).map(peer => [peer.id, peer]))
+    const peers = new Map(gossip.member.host.peerKeys(waitedMs).map(peer => [peer.id, peer]))
     const number = stageNumber(stage)
     const isSettled = waitedMs >= ROTATION_SETTLE_MS
     for (const record of leader.view.list('node')) {
@@ -137,35 +140,37 @@ export class KeyRotation {
       const lives = member !== undefined && isLive(member)
       if (!lives && !links.has(node) && !countsAsLive(record)) continue
       const link = isSettled && (links.get(node) ?? 0) >= number
-      yield { node, gossip: lives ? this.#heldOnGossip(stage, heard.get(id)) : undefined, link }
+      yield { node, gossip: lives ? this.#heldOnGossip(stage, peers.get(id)) : undefined, link }
     }
   }
 
-  /** What the member's newest packet since the phase began says; undefined while there is none that must know of it. */
+  /**
+   * Whether the member's newest packet in this phase uses the expected keys. Undefined until a packet arrives that
+   * must reflect the phase.
+   */
   #heldOnGossip({ phase }: KeyStage, peer: PeerKeys | undefined): boolean | undefined {
     if (peer === undefined) return undefined
     if (phase === 'using' ? peer.samePrimary : peer.sameKeys) return true
-    return peer.heardAtMs >= this.#sinceMs + ROTATION_SETTLE_MS ? false : undefined
+    return peer.lastSeenAtMs >= this.#sinceMs + ROTATION_SETTLE_MS ? false : undefined
   }
 }
 
-/**
- * Added to the stage number while a rotation is owed, so that `#look` sees a new stage and the debounce starts anew.
- */
+/** Added to the stage number while a rotation is owed, so that `#poll` sees a new stage and restarts the debounce. */
 const OWED_STEP = 0.5
 
-/** What is known of one living or linked node about the keys of a phase. */
+/** Evidence that a live or connected node holds the keys of a phase. */
 export interface KeyHolder {
   readonly node: string
-  /** What its packets say; undefined: nothing yet. */
+  /** Evidence from its packets. Undefined if there is none yet. */
   readonly gossip: boolean | undefined
-  /** Whether it answered on its link, after it was told. */
+  /** Whether it acknowledged the keys on its link. */
   readonly link: boolean
 }
 
 /**
- * Names of those that do not hold the keys yet, sorted. Packets are the better witness: they were sealed with the keys
- * that the member really holds. A member that was not heard since the phase began is believed on its link.
+ * Returns the sorted names of the nodes that do not hold the keys yet. Packets take precedence, because they are
+ * encrypted with the keys that the member really holds. Without a packet in this phase, the link acknowledgement
+ * counts.
  */
 export function missingOf(holders: Iterable<KeyHolder>): string[] {
   const missing: string[] = []

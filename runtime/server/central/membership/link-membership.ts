@@ -1,31 +1,33 @@
 import type { MemberStatus } from '../../../network/gossip/core/member-record.ts'
 import type { GossipInvitation } from '../../../network/links/protocol.ts'
 
-/** What gossip holds about the member that speaks for a node. */
+/** Gossip's view of a node's member. */
 export interface MemberOfNode {
   readonly status: Exclude<MemberStatus, 'candidate'>
-  /** Boot number of the member: a later one is another life. */
+  /** The member's boot number. It increases with each restart. */
   readonly epoch: number
 }
 
-/** What the links need of gossip: how agents take part in it, and what it says of their nodes. */
+/** The link host's interface to gossip: how agents join it, and what it reports about their nodes. */
 export interface LinkMembership {
-  /** How an agent takes part in gossip now. */
+  /** Returns what an agent currently needs to join gossip. */
   invitation(): GossipInvitation
-  /** The part of an invitation that is for one node, which is told the keys now and needs no parcel any more. */
+  /**
+   * Returns the node-specific part of an invitation. The node now receives the keys, so its own envelope is discarded.
+   */
   postFor(node: string): Pick<GossipInvitation, 'post'>
-  /** The keys moved on: each node without a link gets a parcel. */
-  packParcels(isLinked: (node: string) => boolean): void
-  /** Number of the keys in the invitation; it grows as they move on. */
+  /** Creates a key envelope for each node without a link. Call after the keys change. */
+  packEnvelopes(isLinked: (node: string) => boolean): void
+  /** Stage number of the keys in the invitation. It increases as they rotate. */
   readonly keyStage: number
   bundleKey(group: string, rekeyed: number): Uint8Array
   /**
-   * Tells what gossip holds of each node, now and whenever it changes; undefined when it knows nothing of it any more.
-   * Answers how to stop.
+   * Reports gossip's view of each node, now and on every change. Undefined means that gossip no longer knows the node.
+   * Returns an unsubscribe function.
    */
   watch(listener: (node: string, sighting: MemberOfNode | undefined) => void): () => void
-  /** Whether gossip hears the node again that it has called dead: a return that is told late, as it came and went. */
+  /** Whether gossip is receiving messages from a dead node. The recovery of a flapping node is reported late. */
   isReturning(node: string): boolean
-  /** Called after the invitation has changed for everybody. */
-  onMoved(listener: () => void): () => void
+  /** Registers a listener that runs after the shared invitation changes. */
+  onKeysChanged(listener: () => void): () => void
 }

@@ -50,13 +50,13 @@ export async function decodeBackupStream(stream: AsyncIterable<Buffer>, file: st
   if (missingBytes > 0) throw damaged(`the backup is truncated: at least ${missingBytes} bytes are missing`)
   if (rest.length === 0) throw damaged('the backup ends before its keys')
   const { sha256, ...keys } = parseKeys(rest) ?? fail('the keys after the journal are truncated or damaged')
-  // A FILE.keys has no checksum.
+  // A `FILE.keys` file has no checksum.
   if (sha256 !== undefined && sha256 !== checksumOf(hash, keys))
     throw damaged('the backup fails its checksum')
   return keys
 }
 
-/** Whether a file holds a saved stream. No SQLite page begins with a brace. */
+/** Whether a file holds a saved stream. No SQLite page starts with a brace. */
 export async function isBackupStream(file: string): Promise<boolean> {
   const handle = await open(file, 'r')
   try {

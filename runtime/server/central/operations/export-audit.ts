@@ -3,7 +3,7 @@ import type { AuditLog } from '../../../lib/ports/audit-log.ts'
 import { AUDIT_OUTPUT } from '../reads/folded-feed.ts'
 import { auditView } from '../reads/read-audit.ts'
 
-/** Writes each audit entry that this leader makes durable to the audit log. Returns the function that stops it. */
+/** Writes each audit entry that this leader makes durable to the audit log. Returns an unsubscribe function. */
 export function exportAudit(leader: Pick<Leader, 'onFolded' | 'position'>, auditLog: AuditLog): () => void {
   return leader.onFolded(({ timeline, seq, wallMs, outputs }) => {
     for (const [k, output] of outputs.entries()) {

@@ -2,8 +2,8 @@ import { JOB_KINDS } from '../../../../actors/job/context.ts'
 import { rolloutAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { Appended, Folded, Leader } from '../../../core/leader/leader.ts'
-import { freezeOf } from '../../../core/leader/lookups.ts'
-import { whyLooking } from '../../../core/leader/own-history.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import type { Output } from '../../../core/kernel/input.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { LinkHost } from '../link-host/agent-links.ts'
@@ -11,10 +11,10 @@ import type { LinkHostStats } from '../link-host/link-host-options.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
-import { answerMetrics } from './answer-metrics.ts'
+import { rolloutMetrics } from './rollout-metrics.ts'
 import type { ServerRegistry } from '../module.ts'
 
-/** What one append adds to the metrics of the journal. */
+/** Updates the journal metrics for one append. */
 export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: Appended): void {
   metrics.observe('konor_journal_append_duration_seconds', {}, durationMs / 1_000)
   metrics.count('konor_journal_records_total', {}, inputs.length)
@@ -22,7 +22,7 @@ export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: A
   for (const count of inputs) metrics.observe('konor_engine_batch_inputs', {}, count)
 }
 
-/** Feeds the metrics from what is folded, and the levels from the state when somebody asks. */
+/** Updates counters from folded records, and gauges from the state on each scrape. */
 export function feedMetrics(
   metrics: Metrics,
   { modules }: ServerRegistry,
@@ -30,12 +30,12 @@ export function feedMetrics(
   links: LinkHost,
 ): void {
   leader.onFolded(folded => countOutputs(metrics, leader, folded))
-  leader.onFolded(answerMetrics(metrics, leader))
+  leader.onFolded(rolloutMetrics(metrics, leader))
   let seen: LinkHostStats = { links: 0, connected: 0, desires: 0, reports: 0, refused: 0, disputed: 0 }
   metrics.onScrape(() => {
-    setLevels(metrics, leader)
+    setGauges(metrics, leader)
     for (const module of modules) module.setGauges?.(metrics, leader.view)
-    beginAtZero(metrics, leader)
+    initializeCounters(metrics, leader)
     const { stats } = links
     metrics.set('konor_links', {}, stats.connected)
     metrics.count('konor_link_desires_total', {}, stats.desires - seen.desires)
@@ -45,10 +45,10 @@ export function feedMetrics(
   })
 }
 
-function setLevels(metrics: Metrics, { position, view }: Leader): void {
+function setGauges(metrics: Metrics, { position, view }: Leader): void {
   metrics.set('konor_journal_epoch', {}, position.epoch)
   metrics.set('konor_journal_sequence', {}, position.seq)
-  metrics.set('konor_leader', {}, whyLooking(view) === undefined ? 1 : 0)
+  metrics.set('konor_leader', {}, recoveryModeMessage(view) === undefined ? 1 : 0)
   metrics.set('konor_frozen', {}, freezeOf(view) === null ? 0 : 1)
   metrics.set('konor_outbox_effects', {}, view.effects().size)
   metrics.set('konor_locks_held', {}, view.list('lock').filter(record => isIn(record, 'held')).length)
@@ -65,8 +65,8 @@ function setLevels(metrics: Metrics, { position, view }: Leader): void {
     metrics.set('konor_nodes', { liveness }, count)
 }
 
-/** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout that goes back. */
-function beginAtZero(metrics: Metrics, { view }: Leader): void {
+/** Prometheus sees no increase in a series that starts at 1, so it would miss the first rollback. */
+function initializeCounters(metrics: Metrics, { view }: Leader): void {
   for (const kind of JOB_KINDS)
     for (const state of ['succeeded', 'failed', 'cancelled'])
       metrics.count('konor_jobs_total', { kind, state }, 0)
@@ -89,7 +89,10 @@ function groupState(record: ActorRecord): string {
   return typeof value === 'string' ? value : (Object.keys(value as object)[0] ?? '')
 }
 
-/** A machine that was replaced stays offline for good: once its groups do without it, nobody is to be woken for it. */
+/**
+ * A replaced machine stays offline forever. Once no group counts it, it is reported as `absent` so that it triggers no
+ * page.
+ */
 function livenessOf(view: Leader['view'], record: ActorRecord<'node'>): string {
   const { liveness } = valueOf(record) as { readonly liveness: string }
   if (liveness !== 'offline') return liveness
@@ -127,7 +130,7 @@ function countRollout(metrics: Metrics, { view }: Leader, { type, data }: Output
   const record = view.get(rolloutAddress(text(data['group']), Number(data['revision'])))
   if (record === undefined) return
   const { policy, startedAtMs } = contextOf(record)
-  // Restored content has no policy: putting it back is the end of another rollout.
+  // A rollback has no policy. It is the outcome of another rollout.
   if (policy === null) return
   const outcome = type === 'group.committed' ? 'committed' : 'undone'
   metrics.count('konor_rollouts_total', { policy: policy.name, outcome })
@@ -142,7 +145,7 @@ function text(value: unknown): string {
   return typeof value === 'string' ? value : ''
 }
 
-/** Reads what gossip counts when somebody asks for the metrics. */
+/** Updates the gossip metrics on each scrape. */
 export function feedGossipMetrics(
   metrics: Metrics,
   leader: Leader,
@@ -150,14 +153,14 @@ export function feedGossipMetrics(
   gossip: ClusterGossip,
 ): void {
   const counters = new Map<string, number>()
-  /** How much a counter of the host has grown since the scrape before. */
+  /** Returns a counter's increase since the previous scrape. */
   const grown = (name: string, value: number): number => {
     const by = value - (counters.get(name) ?? 0)
     counters.set(name, value)
     return by
   }
   metrics.onScrape(() => {
-    setGossipLevels(metrics, leader, links, gossip)
+    setGossipGauges(metrics, leader, links, gossip)
     const { stats } = gossip.member.host
     const { probesReached, probesFailed, refutations } = gossip.counts
     const count = {
@@ -180,7 +183,7 @@ export function feedGossipMetrics(
   })
 }
 
-function setGossipLevels(metrics: Metrics, leader: Leader, links: LinkHost, gossip: ClusterGossip): void {
+function setGossipGauges(metrics: Metrics, leader: Leader, links: LinkHost, gossip: ClusterGossip): void {
   const { host } = gossip.member
   const { generation, phase } = keyStageOf(leader.view)
   for (const [status, count] of Object.entries(countMembers(gossip, gossip.records())))

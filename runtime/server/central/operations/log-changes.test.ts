@@ -1,24 +1,24 @@
 import test from 'ava'
-import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { MemoryJournal } from '../../../journal/memory-journal.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { logChanges } from './log-changes.ts'
 
-test('a change that began under an earlier leader and went back has one line, without the words of programs', async t => {
-  const engine = await TestEngine.start(new MemoryJournal())
-  await engine.apply(declare('one'))
-  await engine.quiet()
-  await engine.join('web', 'n1')
-  await engine.applied('web', 1, 'n1')
-  await engine.apply(declare('two'))
-  await engine.quiet()
+test('a rolled back change from an earlier leader logs one line, without text from processes', async t => {
+  const core = await TestCore.start(new MemoryJournal())
+  await core.apply(declare('one'))
+  await core.quiet()
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
+  await core.apply(declare('two'))
+  await core.quiet()
   const lines: object[] = []
-  logChanges(engine.leader, { ...silentLogger, info: (fields, msg) => void lines.push({ ...fields, msg }) })
-  await engine.rejected('web', 2, 'n1')
-  await engine.applied('web', 3, 'n1')
-  await engine.quiet()
+  logChanges(core.leader, { ...silentLogger, info: (fields, msg) => void lines.push({ ...fields, msg }) })
+  await core.rejected('web', 2, 'n1')
+  await core.applied('web', 3, 'n1')
+  await core.quiet()
   t.is(lines.length, 1)
   t.like(lines[0], { msg: 'a change failed', action: 'apply', groups: 'web r2 rolled-back' })
   t.notRegex(JSON.stringify(lines), /\bbad\b|\btwo\b/)
-  await engine.stop()
+  await core.stop()
 })

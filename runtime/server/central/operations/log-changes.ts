@@ -8,14 +8,14 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { undoneRevision } from '../reads/job-view.ts'
 
-/** Paths and groups that one line names; the job has all of them. */
+/** Maximum paths or groups per log line. The job lists all of them. */
 export const NAMES_MAX = 8
 
-/** These have lines of their own, with more in them. */
+/** These actions have their own, more detailed log lines. */
 const LOGGED_ELSEWHERE = /^(alert\.|token\.redeem$|keyring\.advance$|cluster\.bootstrap$)/
 
-/** What is taken from an entry of the audit. Its other details stay there: a line must never hold a value. */
-interface Asked {
+/** The audit entry fields that are logged. Other details are omitted, because a log line must never contain a value. */
+interface LoggedEntry {
   readonly actor: string
   readonly action: string
   readonly resource: string
@@ -31,25 +31,25 @@ interface Asked {
 }
 
 /**
- * Writes one line for each change: who, what, why, how it ended, and its trace id. A job has its line when it ends,
- * whichever central accepted it. Answers how to stop.
+ * Logs one line per change, with its caller, resources, reason, outcome and trace ID. A job is logged when it
+ * finishes, regardless of which central accepted it. Returns an unsubscribe function.
  */
 export function logChanges(leader: Pick<Leader, 'view' | 'onFolded'>, logger: Logger): () => void {
-  /** By job, until it ends: so at most `JOBS_OPEN_MAX`. */
-  const open = new Map<string, Asked>()
+  /** Keyed by open job, so bounded by `JOBS_OPEN_MAX`. */
+  const open = new Map<string, LoggedEntry>()
   return leader.onFolded(({ outputs }) => {
     const accepted = new Set(outputs.filter(isOf('job.accepted')).map(({ data }) => data['job']))
     for (const { data } of outputs.filter(isOf('audit'))) {
-      const asked = data as unknown as Asked
-      const { job } = asked.detail
-      if (job !== undefined && accepted.has(job)) open.set(job, asked)
-      else if (!LOGGED_ELSEWHERE.test(asked.action)) logAsked(asked, logger)
+      const entry = data as unknown as LoggedEntry
+      const { job } = entry.detail
+      if (job !== undefined && accepted.has(job)) open.set(job, entry)
+      else if (!LOGGED_ELSEWHERE.test(entry.action)) logEntry(entry, logger)
     }
     for (const { data } of outputs.filter(isOf('job.ended'))) {
       const { job, state } = data as { readonly job: string; readonly state: string }
       const fields = { ...jobFields(leader.view, job, open.get(job)), outcome: state, job }
       open.delete(job)
-      // Not a warning, whatever its end: warnings of one sort are counted, and each change keeps its line.
+      // Always `info`, because similar warnings are aggregated and each change needs its own line.
       logger.info(fields, state === 'cancelled' ? 'a change was cancelled' : `a change ${state}`)
     }
   })
@@ -59,19 +59,19 @@ function isOf(wanted: string): (output: Output) => boolean {
   return ({ type }) => type === wanted
 }
 
-function logAsked(asked: Asked, logger: Logger): void {
-  const { actor: by, action, resource: what, outcome, code, trace: traceId, message, detail } = asked
+function logEntry(entry: LoggedEntry, logger: Logger): void {
+  const { actor: by, action, resource: what, outcome, code, trace: traceId, message, detail } = entry
   const fields = { by, action, what, why: message ?? detail.reason, outcome, code, traceId }
   if (outcome === 'refused') logger.warn(fields, 'a change was rejected')
   else logger.info(fields, action === 'config.reveal' ? 'sealed values were revealed' : 'a change was made')
 }
 
-/** `asked` is missing where the job began under an earlier leader. */
-function jobFields(view: StateView, id: string, asked: Asked | undefined): object {
+/** `entry` is undefined if the job started under an earlier leader. */
+function jobFields(view: StateView, id: string, entry: LoggedEntry | undefined): object {
   const record = view.get(jobAddress(id))
-  // Ended jobs are bounded: of very many that end at once the first are forgotten already.
+  // Finished jobs are bounded. If many finish at once, the first ones are already evicted.
   if (record === undefined)
-    return { by: asked?.actor, action: asked?.action, what: asked?.resource, traceId: asked?.trace }
+    return { by: entry?.actor, action: entry?.action, what: entry?.resource, traceId: entry?.trace }
   const job = contextOf(record)
   const { touched, relayered, documents = [], outcomes, createdAtMs, finishedAtMs } = job
   const changed = [
@@ -79,11 +79,11 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
     ...documents.map(({ address }) => address),
     ...relayered.map(groupAddress),
   ]
-  const request = asked?.detail.request?.id
+  const request = entry?.detail.request?.id
   return {
     by: job.by,
-    action: asked?.action ?? job.kind,
-    what: named([...new Set(changed)]) ?? asked?.resource,
+    action: entry?.action ?? job.kind,
+    what: named([...new Set(changed)]) ?? entry?.resource,
     why: job.message ?? titleOf(view, request),
     request,
     groups: named(outcomes.map(one => outcomeText(view, id, one))),
@@ -94,12 +94,12 @@ function jobFields(view: StateView, id: string, asked: Asked | undefined): objec
   }
 }
 
-/** What follows the first colon or semicolon may be the words of a program, and those may quote a value. */
+/** Text after the first colon or semicolon may come from a process and may quote a value. */
 function causeOf(outcomes: readonly JobOutcome[]): string | undefined {
   return outcomes.find(({ reason }) => reason !== null)?.reason?.split(/[:;]/, 1)[0]
 }
 
-/** A change that went back is named by its own revision, and not by the one that restored the old values. */
+/** Names a rolled back change by its own revision, not by the rollback's revision. */
 function outcomeText(view: StateView, job: string, { group, revision, outcome }: JobOutcome): string {
   const own = undoneRevision(view, job, group, outcome) ?? revision
   return own === null ? `${group} ${outcome}` : `${group} r${own} ${outcome}`

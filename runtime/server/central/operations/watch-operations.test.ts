@@ -11,7 +11,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import type { DiskSpace } from '../../../lib/ports/node/node-disk.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
-import { noteBackup } from './last-backup.ts'
+import { recordBackup } from './last-backup.ts'
 import { type OperationsOptions, watchOperations } from './watch-operations.ts'
 
 const testWithOpenssl = await testWith('openssl')
@@ -29,7 +29,7 @@ function setUp(
   return {
     ...options,
     tls,
-    findings: (kind: string) => conditions.find(one => one.kind === kind)?.look({} as StateView)?.length,
+    findings: (kind: string) => conditions.find(one => one.kind === kind)?.evaluate({} as StateView)?.length,
     async level(name: string) {
       const [, value] = new RegExp(`^${name}(?:\\{.*\\})? (.*)$`, 'm').exec(await metrics.text()) ?? []
       return value === undefined ? undefined : Number(value)
@@ -37,17 +37,17 @@ function setUp(
   }
 }
 
-test('a backup has an age only when one was seen, and is an alert only when it is old', async t => {
+test('backup age is reported only after a backup, and alerts only when the backup is old', async t => {
   const clock = new VirtualClock()
-  const { dataDir, findings, level } = setUp(t, { clock, backupAgeMsMax: HOUR_MS })
+  const { dataDir, findings, level: gauge } = setUp(t, { clock, backupAgeMsMax: HOUR_MS })
   const seen = async () => [
-    await level('konor_backup_known'),
-    await level('konor_backup_age_seconds'),
+    await gauge('konor_backup_known'),
+    await gauge('konor_backup_age_seconds'),
     findings('old-backup'),
   ]
   clock.advanceBy(2 * HOUR_MS)
   t.deepEqual(await seen(), [0, undefined, 0])
-  noteBackup(dataDir, clock.wallMs())
+  recordBackup(dataDir, clock.wallMs())
   clock.advanceBy(HOUR_MS)
   t.deepEqual(await seen(), [1, 3_600, 0])
   clock.advanceBy(1_000)
@@ -56,9 +56,9 @@ test('a backup has an age only when one was seen, and is an alert only when it i
   t.deepEqual(await seen(), [0, undefined, 0])
 })
 
-test('a disk is low by its share and by its bytes, and one that hovers at the line changes nothing', async t => {
+test('a low disk alert needs both a low share and low bytes, and does not flap at the threshold', async t => {
   let space: DiskSpace | undefined
-  const { findings, level } = setUp(t, {}, () => space)
+  const { findings, level: gauge } = setUp(t, {}, () => space)
   const at = (free: number, size: number) => {
     space = { freeBytes: free * GIBIBYTE, sizeBytes: size * GIBIBYTE }
     return findings('low-disk')
@@ -67,26 +67,26 @@ test('a disk is low by its share and by its bytes, and one that hovers at the li
     [at(50, 1_000), at(0.5, 1), at(1.9, 1_000), at(2.1, 1_000), at(0.05, 1)],
     [0, 0, 1, undefined, 1],
   )
-  t.is(await level('konor_disk_size_bytes'), GIBIBYTE)
+  t.is(await gauge('konor_disk_size_bytes'), GIBIBYTE)
   space = undefined
-  t.deepEqual([await level('konor_disk_free_bytes'), findings('low-disk')], [undefined, undefined])
+  t.deepEqual([await gauge('konor_disk_free_bytes'), findings('low-disk')], [undefined, undefined])
 })
 
-testWithOpenssl('the certificate that is served counts, and not what its files hold', async (t, openssl) => {
+testWithOpenssl('the expiry check uses the served certificate, not the files', async (t, openssl) => {
   const directory = tempDir(t)
   const [short, long] = [selfSigned(openssl, directory, 'short'), selfSigned(openssl, directory, 'long', 90)]
   let files = { cert: long.cert, key: short.key }
   const clock = new VirtualClock()
   clock.advanceBy(Date.now() - clock.wallMs())
-  const { tls, findings, level } = setUp(t, { clock, tls: { ...short, reread: () => files } })
+  const { tls, findings, level: gauge } = setUp(t, { clock, tls: { ...short, reread: () => files } })
   t.is(findings('expiring-certificate'), 0, 'it lives for a day, and is new')
   clock.advanceBy(25 * HOUR_MS)
   t.teardown(renewCertificate(createServer(short), tls ?? short, { clock, logger: silentLogger }))
   clock.advanceBy(60_000)
   t.is(findings('expiring-certificate'), 1)
-  t.true(((await level('konor_certificate_remaining_seconds')) ?? 0) < 0)
+  t.true(((await gauge('konor_certificate_remaining_seconds')) ?? 0) < 0)
   files = long
   clock.advanceBy(60_000)
   t.is(findings('expiring-certificate'), 0)
-  t.true(((await level('konor_certificate_remaining_seconds')) ?? 0) > 0)
+  t.true(((await gauge('konor_certificate_remaining_seconds')) ?? 0) > 0)
 })

@@ -11,19 +11,19 @@ import { lastBackupMs } from './last-backup.ts'
 
 const DAY_MS = 86_400_000
 const MEBIBYTE = 1_048_576
-/** A weekly backup may be a day late. */
+/** Allows a weekly backup to be one day late. */
 const BACKUP_AGE_MS_MAX = 8 * DAY_MS
-/** Both must hold: a certificate that lives for six days is not about to end when it is new. */
-const CERTIFICATE_ENDS = { withinMs: 14 * DAY_MS, withinShare: 0.2 }
-/** Both must hold: a tenth of a large disk is plenty. */
+/** Both must hold, so that a new six-day certificate does not count as expiring. */
+const CERTIFICATE_EXPIRY = { withinMs: 14 * DAY_MS, withinShare: 0.2 }
+/** Both must hold, because a tenth of a large disk is plenty. */
 const DISK_LOW = { belowBytes: 2_048 * MEBIBYTE, belowShare: 0.1 }
-/** A disk has room again with so many times that: one that hovers at the line is one alert. */
-const DISK_ROOM_FACTOR = 1.25
+/** Hysteresis. The alert clears at this multiple of the threshold, so that it does not flap. */
+const DISK_RECOVERY_FACTOR = 1.25
 
 export interface OperationsOptions {
   readonly dataDir: string
   readonly tls?: TlsFiles
-  /** The age of the last backup at which it is an alert. */
+  /** Backup age at which an alert is raised. */
   readonly backupAgeMsMax?: number
   readonly clock: Clock
   readonly logger: Logger
@@ -31,13 +31,13 @@ export interface OperationsOptions {
 
 export interface OperationsWatch {
   readonly conditions: readonly Condition[]
-  /** To listen with: through it the watch hears of each renewed certificate. */
+  /** Pass this to the listener, so that the watch learns of each renewed certificate. */
   readonly tls: TlsFiles | undefined
 }
 
 /**
- * Metrics and alerts for what an operator has to keep up: backups, the certificate, the disk. What is not known has no
- * series and no alert. Of a journal on a log service no backup is known: its copies are made elsewhere.
+ * Provides metrics and alerts for backups, the TLS certificate and disk space. Unknown values have no series and no
+ * alert. A journal on a log service is backed up externally, so its backups are not tracked.
  */
 export function watchOperations(
   options: OperationsOptions,
@@ -49,9 +49,9 @@ export function watchOperations(
   const conditions = [watchDisk(() => spaceOf(dataDir), metrics)]
   if (journal === 'in-data-directory') conditions.push(watchBackup(options, metrics))
   if (tls === undefined) return { conditions, tls }
-  let served = lifeOf(tls)
+  let served = validityOf(tls)
   conditions.push(watchCertificate(() => served, clock, metrics))
-  return { conditions, tls: { ...tls, onTaken: pair => void (served = lifeOf(pair)) } }
+  return { conditions, tls: { ...tls, onRenewed: pair => void (served = validityOf(pair)) } }
 }
 
 function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
@@ -68,7 +68,7 @@ function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
   return {
     kind: 'old-backup',
     whyOver: 'the last known backup is no longer overdue',
-    look() {
+    evaluate() {
       const atMs = lastBackupMs(dataDir)
       if (atMs === undefined || clock.wallMs() - atMs <= backupAgeMsMax) return []
       const at = isoTime(atMs)
@@ -78,18 +78,18 @@ function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
   }
 }
 
-interface Life {
+interface Validity {
   readonly fromMs: number
   readonly untilMs: number
 }
 
-/** Of the first certificate of a chain, which is the server's own. */
-function lifeOf({ cert }: TlsPair): Life {
+/** Returns the validity period of the first certificate in the chain, which is the server's. */
+function validityOf({ cert }: TlsPair): Validity {
   const { validFrom, validTo } = new X509Certificate(cert)
   return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }
 }
 
-function watchCertificate(served: () => Life, clock: Clock, metrics: Metrics): Condition {
+function watchCertificate(served: () => Validity, clock: Clock, metrics: Metrics): Condition {
   metrics.onScrape(() => {
     const { fromMs, untilMs } = served()
     metrics.set('konor_certificate_age_seconds', { of: 'rest' }, (clock.wallMs() - fromMs) / 1_000)
@@ -98,9 +98,9 @@ function watchCertificate(served: () => Life, clock: Clock, metrics: Metrics): C
   return {
     kind: 'expiring-certificate',
     whyOver: "the leader's TLS certificate is no longer close to expiry",
-    look() {
+    evaluate() {
       const { fromMs, untilMs } = served()
-      const { withinMs, withinShare } = CERTIFICATE_ENDS
+      const { withinMs, withinShare } = CERTIFICATE_EXPIRY
       if (untilMs - clock.wallMs() > Math.min(withinMs, (untilMs - fromMs) * withinShare)) return []
       const until = isoTime(untilMs)
       const summary = `the leader's TLS certificate is valid only until ${until}: renew the --tls-cert and --tls-key files`
@@ -109,9 +109,9 @@ function watchCertificate(served: () => Life, clock: Clock, metrics: Metrics): C
   }
 }
 
-function watchDisk(look: () => DiskSpace | undefined, metrics: Metrics): Condition {
+function watchDisk(readSpace: () => DiskSpace | undefined, metrics: Metrics): Condition {
   metrics.onScrape(() => {
-    const space = look()
+    const space = readSpace()
     metrics.resetGauge('konor_disk_free_bytes')
     metrics.resetGauge('konor_disk_size_bytes')
     if (space === undefined) return
@@ -121,12 +121,12 @@ function watchDisk(look: () => DiskSpace | undefined, metrics: Metrics): Conditi
   return {
     kind: 'low-disk',
     whyOver: 'the leader has enough free disk space',
-    look() {
-      const space = look()
+    evaluate() {
+      const space = readSpace()
       if (space === undefined) return undefined
       const { freeBytes, sizeBytes } = space
       const lowBytes = Math.min(DISK_LOW.belowBytes, sizeBytes * DISK_LOW.belowShare)
-      if (freeBytes >= lowBytes) return freeBytes >= lowBytes * DISK_ROOM_FACTOR ? [] : undefined
+      if (freeBytes >= lowBytes) return freeBytes >= lowBytes * DISK_RECOVERY_FACTOR ? [] : undefined
       const [free, size] = [freeBytes, sizeBytes].map(bytes => Math.floor(bytes / MEBIBYTE))
       const summary = `the leader's data disk has only ${free} of ${size} MiB free: free up space`
       return [{ subject: CLUSTER, summary, severity: 'critical', evidence: { freeBytes, sizeBytes } }]

@@ -1,37 +1,37 @@
 import test from 'ava'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { WriteWatch } from './write-watch.ts'
 
-test('while writes fail one is tried that the journal takes, and nobody is said to be denied', async t => {
-  const engine = await TestEngine.start()
+test('while writes fail, a valid probe write is attempted and no denial is audited', async t => {
+  const core = await TestCore.start()
   const outcomes: unknown[] = []
-  engine.leader.onFolded(({ outputs }) => outcomes.push(...outputs.map(({ data }) => data['outcome'])))
-  const watch = new WriteWatch(engine.clock, createMetrics('test'))
-  watch.follow(engine.leader)
-  const { seq } = engine.leader.position
+  core.leader.onFolded(({ outputs }) => outcomes.push(...outputs.map(({ data }) => data['outcome'])))
+  const watch = new WriteWatch(core.clock, createMetrics('test'))
+  watch.follow(core.leader)
+  const { seq } = core.leader.position
   watch.refused(new KonorError('KONOR_JOURNAL_IO', 'no room'))
-  engine.clock.advanceBy(5_000)
-  await engine.quiet()
-  t.is(engine.leader.position.seq, seq + 1)
+  core.clock.advanceBy(5_000)
+  await core.quiet()
+  t.is(core.leader.position.seq, seq + 1)
   t.deepEqual(outcomes, [])
   watch.stop()
-  await engine.stop()
+  await core.stop()
 })
 
-test('metrics say when nothing can be written', async t => {
+test('metrics report when the journal is not writable', async t => {
   const metrics = createMetrics('test')
   let isLost = false
   const watch = new WriteWatch(new VirtualClock(), metrics, () => isLost)
-  const said = async () => /^konor_journal_writable (\d)$/m.exec(await metrics.text())?.[1]
-  t.is(await said(), '1')
+  const writable = async () => /^konor_journal_writable (\d)$/m.exec(await metrics.text())?.[1]
+  t.is(await writable(), '1')
   watch.refused(new KonorError('KONOR_JOURNAL_FULL', 'no room'))
-  t.is(await said(), '0')
+  t.is(await writable(), '0')
   watch.appended({ durationMs: 1, bytes: 1, inputs: [1] })
-  t.is(await said(), '1')
+  t.is(await writable(), '1')
   isLost = true
-  t.is(await said(), '0')
+  t.is(await writable(), '0')
   watch.stop()
 })

@@ -5,10 +5,10 @@ import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import { countAppended } from './feed-metrics.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 
-/** Between two test writes while writes fail. Clients send none, since this central says that it is not ready. */
-const TRY_EVERY_MS = 5_000
+/** Interval between probe writes while writes fail. Clients send none, because central reports that it is not ready. */
+const PROBE_INTERVAL_MS = 5_000
 
-/** Knows whether writes become durable, for `/health/ready` and `konor_journal_writable`. */
+/** Tracks whether writes become durable, for `/health/ready` and `konor_journal_writable`. */
 export class WriteWatch {
   readonly #clock: Clock
   readonly #metrics: Metrics
@@ -16,7 +16,7 @@ export class WriteWatch {
   #leader: Leader | undefined
   #cancel: CancelTimer | undefined
 
-  /** @param isLost whether the log itself takes nothing, from anybody. */
+  /** @param isLost Whether the log rejects writes from all centrals. */
   constructor(clock: Clock, metrics: Metrics, isLost: () => boolean = () => false) {
     this.#clock = clock
     this.#metrics = metrics
@@ -32,21 +32,22 @@ export class WriteWatch {
 
   refused(cause: KonorError): void {
     this.#refusal = cause
-    this.#cancel ??= this.#clock.startTimer(TRY_EVERY_MS, () => {
+    this.#cancel ??= this.#clock.startTimer(PROBE_INTERVAL_MS, () => {
       this.#cancel = undefined
-      // A barrier changes nothing. What becomes of it is told to `appended` and `refused`, unless it came to neither.
+      // A barrier is a no-op. Its outcome arrives through `appended` or `refused`. If it fails before either, schedule
+      // another probe.
       this.#leader
         ?.submit(() => ({ input: { route: 'barrier', by: 'system', scopes: ['admin'], body: {} } }))
         .catch(() => this.#refusal && this.refused(this.#refusal))
     })
   }
 
-  /** The leader through which a write is tried. */
+  /** Sets the leader used for probe writes. */
   follow(leader: Leader): void {
     this.#leader = leader
   }
 
-  /** Writes are another central's now. */
+  /** Call when another central takes over writes. */
   forget(): void {
     this.#refusal = undefined
     this.#leader = undefined

@@ -1,36 +1,36 @@
 import test, { type ExecutionContext } from 'ava'
 import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import type { ActorFilter } from '../../../core/contract/reads.ts'
 import type { EventView, PageRequest } from '../../../core/contract/views.ts'
 import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
 import { actorDetailView } from '../../../core/replay/actor-view.ts'
 import { createActorReads, listActors } from './actor-reads.ts'
-import { PastStates, ReplayRoom, REPLAYS_MAX, SLICE_MS } from './past-states.ts'
+import { PastStates, ReplayPool, REPLAYS_MAX, SLICE_MS } from './past-states.ts'
 import { REGISTRY } from '../../../modules.ts'
 
 async function rolled(t: ExecutionContext) {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  await engine.apply(declare('a'))
-  await engine.join('web', 'n1', 'n2')
-  await engine.applied('web', 1, 'n1', 'n2')
-  await engine.quiet()
-  const { seq } = engine.leader.position
-  await engine.apply(declare('b'))
-  await engine.applied('web', 2, 'n1', 'n2')
-  await engine.quiet()
-  const { leader, journal, clock } = engine
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  await core.apply(declare('a'))
+  await core.join('web', 'n1', 'n2')
+  await core.applied('web', 1, 'n1', 'n2')
+  await core.quiet()
+  const { seq } = core.leader.position
+  await core.apply(declare('b'))
+  await core.applied('web', 2, 'n1', 'n2')
+  await core.quiet()
+  const { leader, journal, clock } = core
   const reads = {
     ...createActorReads(leader, journal, new PastStates(REGISTRY, journal, clock)),
     actors: (page: PageRequest, filter: ActorFilter) => listActors(leader, page, filter),
   }
-  return { engine, seq, reads }
+  return { core, seq, reads }
 }
 
-test('every actor is listed once, in order, page by page; kinds and states narrow it', async t => {
-  const { engine, reads } = await rolled(t)
-  const all = [...engine.kernel.state.actors()].map(({ address }) => address)
+test('pagination lists every actor once and in order, and filters by kind and state', async t => {
+  const { core, reads } = await rolled(t)
+  const all = [...core.kernel.state.actors()].map(({ address }) => address)
   const addresses: string[] = []
   let cursor: string | null | undefined
   do {
@@ -47,25 +47,25 @@ test('every actor is listed once, in order, page by page; kinds and states narro
   t.deepEqual(reads.actors({ limit: 10 }, { kind: 'group', state: 'degraded' }).items, [])
 })
 
-test('an actor is shown as it is, with its machine, and as it was after a record', async t => {
-  const { reads, seq, engine } = await rolled(t)
+test('an actor is returned with its statechart, both current and at a past record', async t => {
+  const { reads, seq, core } = await rolled(t)
   const address = groupAddress('web')
   const now = await reads.actor(address)
-  t.like(now, { address, machine: 'group@1', state: 'steady', index: `1-${engine.leader.position.seq}` })
+  t.like(now, { address, machine: 'group@1', state: 'steady', index: `1-${core.leader.position.seq}` })
   t.like(now.context, { committed: { revision: 2 } })
   t.like(now.chart, { initial: 'steady' })
   const then = await reads.actor(address, seq)
   t.is(then.index, `1-${seq}`)
   t.like(then.context, { committed: { revision: 1 }, candidate: null })
-  t.deepEqual(await reads.actor(address, engine.leader.position.seq), now)
+  t.deepEqual(await reads.actor(address, core.leader.position.seq), now)
   await throwsCode(t, 'KONOR_ENGINE_NOT_FOUND', reads.actor('group/none'))
   await throwsCode(t, 'KONOR_ENGINE_NOT_FOUND', reads.actor(address, 1))
-  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', reads.actor(address, engine.leader.position.seq + 1))
+  await throwsCode(t, 'KONOR_REPLAY_BEYOND_HEAD', reads.actor(address, core.leader.position.seq + 1))
 })
 
-test('the whole state at a record is the one that the live kernel had', async t => {
-  const { engine, reads, seq } = await rolled(t)
-  for (const record of engine.kernel.state.actors()) {
+test("the state replayed at a record equals the live kernel's state at that record", async t => {
+  const { core, reads, seq } = await rolled(t)
+  for (const record of core.kernel.state.actors()) {
     if (record.changedSeq > seq) continue
     const { index, chart, ...then } = await reads.actor(record.address, seq)
     t.is(index, `1-${seq}`)
@@ -74,7 +74,7 @@ test('the whole state at a record is the one that the live kernel had', async t 
   }
 })
 
-test('the history of an actor is its own, newest first, without a gap', async t => {
+test("an actor's history has only its own events, newest first and without gaps", async t => {
   const { reads } = await rolled(t)
   const events: EventView[] = []
   let cursor: string | null | undefined
@@ -91,11 +91,11 @@ test('the history of an actor is its own, newest first, without a gap', async t 
   t.is(events.at(-1)?.type, 'group.declared')
 })
 
-test('replays are a few at a time, rest between slices, and stop when nobody wants them', async t => {
-  const { engine, seq } = await rolled(t)
+test('replays have limited concurrency, pause between slices, and stop when aborted', async t => {
+  const { core, seq } = await rolled(t)
   let nowMs = 0
   let rests = 0
-  // Each look at this clock finds a millisecond more: a slice is over every few records.
+  // Each read advances this clock by one millisecond, so a slice ends every few records.
   const clock = {
     monotonicMs: () => nowMs++,
     wallMs: () => 0,
@@ -106,11 +106,11 @@ test('replays are a few at a time, rest between slices, and stop when nobody wan
       return () => undefined
     },
   }
-  const room = new ReplayRoom(REGISTRY, engine.journal, clock)
-  const running = Array.from({ length: REPLAYS_MAX }, () => room.stateAt(seq))
-  await throwsCode(t, 'KONOR_REPLAY_BUSY', room.stateAt(seq))
+  const pool = new ReplayPool(REGISTRY, core.journal, clock)
+  const running = Array.from({ length: REPLAYS_MAX }, () => pool.stateAt(seq))
+  await throwsCode(t, 'KONOR_REPLAY_BUSY', pool.stateAt(seq))
   for (const replay of await Promise.all(running)) t.is(replay.position.seq, seq)
   t.true(rests > 1)
-  await throwsCode(t, 'KONOR_REPLAY_STOPPED', room.stateAt(seq, { signal: AbortSignal.abort() }))
-  t.is((await room.stateAt(1)).position.seq, 1)
+  await throwsCode(t, 'KONOR_REPLAY_STOPPED', pool.stateAt(seq, { signal: AbortSignal.abort() }))
+  t.is((await pool.stateAt(1)).position.seq, 1)
 })

@@ -10,13 +10,13 @@ import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { actorDetailView, actorState, actorView, shownData } from '../../../core/replay/actor-view.ts'
-import { notFound } from './look-up.ts'
+import { notFound } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 import type { PastStates } from './past-states.ts'
 import { indexText, outputIdText } from './record-index.ts'
 import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
 
-/** What the actors know, now or at any record; and what the journal tells of them. */
+/** Reads an actor's state, now or at any record, and its events from the journal. */
 export function createActorReads(
   leader: PositionedState,
   journal: Pick<Journal, 'read'>,
@@ -34,7 +34,7 @@ export function createActorReads(
       return actorAt(record, position)
     },
     async actorEvents(address, page) {
-      // The bytes of its address are in every output of it: the rest need not be decoded.
+      // Every output contains its actor's address, so records without these bytes need no decoding.
       const mark = Buffer.from(address)
       const { items, next } = await scanOutputs({ leader, journal }, page, {
         record: ({ outputs: { buffer, byteOffset, length } }) =>
@@ -46,7 +46,7 @@ export function createActorReads(
   }
 }
 
-/** One page of all actors, by address. */
+/** Returns one page of actors, sorted by address. */
 export function listActors(
   { registry, view }: PositionedState,
   page: PageRequest,
@@ -62,7 +62,7 @@ export function listActors(
   )
 }
 
-/** Sorted by address, kind by kind: a kind's addresses share its name up to the first slash. */
+/** Sorts by address. This groups actors by kind, because an address starts with its kind. */
 function matching(
   view: StateView,
   kinds: readonly string[],
@@ -77,7 +77,7 @@ function matching(
 }
 
 function actorAt(record: ActorRecord, position: Position): ActorAtView {
-  // A chart's configuration is plain data; its interface has no index signature to say so.
+  // A statechart's config is plain data, but its interface has no index signature.
   const chart = record.machine.chart.config as unknown as CborValue
   return { ...actorDetailView(record), index: indexText(position), chart }
 }

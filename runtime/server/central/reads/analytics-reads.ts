@@ -1,6 +1,6 @@
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { livenessOf, notFound } from './look-up.ts'
+import { livenessOf, notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type {
   AnalyticsReads,
@@ -16,11 +16,11 @@ import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { HealthFleet } from '../../../monitoring/health/health-fleet.ts'
 import { type HealthStore, RESOLUTION_MS } from '../../../monitoring/health/health-store.ts'
 import { alertView, bucketView } from '../../../monitoring/health/health-views.ts'
-import { judgeHealth } from '../../../monitoring/health/judge-health.ts'
+import { evaluateHealth } from '../../../monitoring/health/evaluate-health.ts'
 
-/** Stretches in one answer: six hours of the finest, two days of minutes. */
-export const HISTORY_STRETCHES_MAX = 2_880
-const HISTORY_STRETCHES_DEFAULT = 60
+/** Maximum buckets per response: six hours at the finest resolution, or two days by the minute. */
+export const HISTORY_BUCKETS_MAX = 2_880
+const HISTORY_BUCKETS_DEFAULT = 60
 
 export interface AnalyticsReadsOptions {
   readonly leader: Pick<Leader, 'view'>
@@ -40,7 +40,7 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
       const rows = await options.store.history(name, resolution, {
         fromMs,
         toMs,
-        limit: HISTORY_STRETCHES_MAX,
+        limit: HISTORY_BUCKETS_MAX,
       })
       return {
         ...vitalsView(options, record, alerts),
@@ -86,7 +86,7 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
   }
 }
 
-/** A node as it is now. */
+/** Returns a node's current vitals. */
 function vitalsView(
   { fleet, clock }: AnalyticsReadsOptions,
   record: ActorRecord<'node'>,
@@ -97,18 +97,18 @@ function vitalsView(
   const nowMs = clock.monotonicMs()
   const at = (monotonicMs: number): string => isoTime(clock.wallMs() - Math.round(nowMs - monotonicMs))
   const { statistics, statisticsAtMs, gossipAtMs, linkAtMs, centralRoundTripMs } = vitals ?? {}
-  const heardMs = fleet.lastHeardMs(name)
+  const lastSeenMs = fleet.lastSeenMs(name)
   const liveness = livenessOf(record)
   const ageMs = statisticsAtMs === undefined ? undefined : nowMs - statisticsAtMs
   const kinds = alerts.map(alert => contextOf(alert).kind)
   const { kind = 'unknown', provider = 'unknown', container = 'unknown' } = platform
   return {
     name,
-    ...judgeHealth({ liveness, statistics, ageMs, alerts: kinds }),
+    ...evaluateHealth({ liveness, statistics, ageMs, alerts: kinds }),
     liveness,
     version: statistics?.version ?? version,
     platform: { kind, provider, container },
-    ...(heardMs === undefined ? {} : { heardAt: at(heardMs) }),
+    ...(lastSeenMs === undefined ? {} : { heardAt: at(lastSeenMs) }),
     ...(gossipAtMs === undefined ? {} : { heardByGossipAt: at(gossipAtMs) }),
     ...(linkAtMs === undefined ? {} : { heardByLinkAt: at(linkAtMs) }),
     ...(centralRoundTripMs === undefined ? {} : { centralRoundTripMs }),
@@ -136,7 +136,7 @@ function measuredView(statistics: Measured): Partial<VitalsView> {
   }
 }
 
-/** Raised alerts by what they are about. */
+/** Groups raised alerts by subject. */
 function alertsByNode({
   leader,
 }: AnalyticsReadsOptions): ReadonlyMap<string, readonly ActorRecord<'alert'>[]> {
@@ -184,10 +184,10 @@ function tally(
 
 function orderKey(vitals: VitalsView, order: FleetOrder): string {
   if (order === 'name') return vitals.name
-  // Of what was heard the oldest is the worst, and what was never heard worse than that.
+  // Nodes that were never seen rank worst, followed by the least recently seen.
   if (order === 'heard') {
-    const heardMs = vitals.heardAt === undefined ? 0 : Date.parse(vitals.heardAt)
-    return `${numberKey(Number.MAX_SAFE_INTEGER - heardMs)} ${vitals.name}`
+    const lastSeenMs = vitals.heardAt === undefined ? 0 : Date.parse(vitals.heardAt)
+    return `${numberKey(Number.MAX_SAFE_INTEGER - lastSeenMs)} ${vitals.name}`
   }
   const measured = {
     'round-trip': vitals.roundTripMs ?? vitals.centralRoundTripMs,
@@ -210,13 +210,13 @@ function sorted<Item>(items: readonly Item[], keyOf: (item: Item) => string, fal
 function rangeOf({ resolution, fromMs, toMs }: HealthRange, nowMs: number) {
   const lengthMs = RESOLUTION_MS[resolution]
   const until = toMs ?? nowMs
-  const from = fromMs ?? until - HISTORY_STRETCHES_DEFAULT * lengthMs
+  const from = fromMs ?? until - HISTORY_BUCKETS_DEFAULT * lengthMs
   if (from > until)
     throw new KonorError('KONOR_ENGINE_INVALID', 'invalid time range: `from` must not be later than `to`')
-  if ((until - from) / lengthMs > HISTORY_STRETCHES_MAX)
+  if ((until - from) / lengthMs > HISTORY_BUCKETS_MAX)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
-      `the time range has more than ${HISTORY_STRETCHES_MAX} buckets of ${resolution}: use a shorter range or a coarser resolution`,
+      `the time range has more than ${HISTORY_BUCKETS_MAX} buckets of ${resolution}: use a shorter range or a coarser resolution`,
     )
   return { resolution, fromMs: from, toMs: until }
 }

@@ -1,9 +1,9 @@
-import type { VersionEntry } from '../../../../actors/configset/chart.ts'
+import type { VersionEntry } from '../../../../actors/configset/statechart.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { OptionalReads } from './optional-reads.ts'
 
-/** Larger ConfigSets are not compared: one page of jobs can ask for hundreds of comparisons. */
+/** Larger ConfigSets are not compared, because one page of jobs can need hundreds of comparisons. */
 export const KEYS_COMPARED_MAX = 1_000
 
 export interface KeyChanges {
@@ -11,7 +11,7 @@ export interface KeyChanges {
   readonly removed: readonly string[]
 }
 
-/** Finds the keys that a version changed. It reads only the blobs of key → version, which hold no values. */
+/** Finds the keys that a version changed. Reads only the key-to-version blobs, which hold no values. */
 export class ChangedKeys {
   readonly #blobs: Pick<DecodedBlobs, 'get'>
   readonly #reads: OptionalReads<KeyChanges>

@@ -12,9 +12,9 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { GroupPlan } from '../../../../actors/vocabulary/group-plan.ts'
-import { type Instruction, spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Pins } from '../../../../actors/vocabulary/revision.ts'
-import type { ConfigSetContext } from '../../../../actors/configset/chart.ts'
+import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
 import type { GroupReport, ProgressPhase } from '../../../../actors/vocabulary/report.ts'
 import { resolvePolicy } from '../../../../policies/resolve-policy.ts'
 import type { Blob } from '../../../journal/journal.ts'
@@ -28,7 +28,7 @@ import { REGISTRY } from '../../../modules.ts'
 
 export type TestEntries = Readonly<Record<string, CborValue>>
 
-/** A cluster for the tests of the reads: the steps of its life, each one record of the kernel. */
+/** A cluster for read tests. Each operation writes one kernel record. */
 export class TestCluster {
   readonly leader: TestLeader
   readonly reads: ControlReads
@@ -75,7 +75,7 @@ export class TestCluster {
     return this.leader.do({
       by,
       instructions: [
-        held === undefined ? spawn(address, { path, ...body }) : tell(address, { type: 'DECLARE', ...body }),
+        held === undefined ? spawn(address, { path, ...body }) : send(address, { type: 'DECLARE', ...body }),
       ],
       audit: { action: 'configset.declare', resource: address, detail: { version } },
       blobs: [entries, versions].map(value => ({ digest: digestOf(value), bytes: encodeCanonical(value) })),
@@ -84,7 +84,7 @@ export class TestCluster {
 
   deleteSet(path: string) {
     return this.leader.do({
-      instructions: [tell(configSetAddress(path), { type: 'DELETE', by: 'key/admin', job: '' })],
+      instructions: [send(configSetAddress(path), { type: 'DELETE', by: 'key/admin', job: '' })],
     })
   }
 
@@ -108,8 +108,8 @@ export class TestCluster {
     return this.leader.do({
       instructions: [
         spawn(address, { name: node, key: digestOf(node) }),
-        ...groups.map(group => tell(address, { type: 'JOIN_GROUP', group })),
-        tell(address, {
+        ...groups.map(group => send(address, { type: 'JOIN_GROUP', group })),
+        send(address, {
           type: 'HELLO',
           labels: { zone: 'a' },
           platform: { os: 'linux' },
@@ -120,11 +120,11 @@ export class TestCluster {
     })
   }
 
-  tellNode(node: string, event: { readonly type: string; readonly [field: string]: CborValue }) {
-    return this.leader.do({ instructions: [tell(nodeAddress(node), event)] })
+  sendToNode(node: string, event: { readonly type: string; readonly [field: string]: CborValue }) {
+    return this.leader.do({ instructions: [send(nodeAddress(node), event)] })
   }
 
-  /** An agent's report on one group. Before `activated` the node goes on serving what it served. */
+  /** Submits an agent's report for one group. Until `activated`, the node still serves its previous revision. */
   report(node: string, group: string, revision: number, phase: ProgressPhase, active: number | null = null) {
     const seq = (contextAt(this.leader.view, nodeAddress(node))?.reportSeq ?? 0) + 1
     const serves = phase === 'activated' || phase === 'applied' ? revision : active
@@ -137,10 +137,13 @@ export class TestCluster {
       fallback: null,
       processes: 1,
     }
-    return this.tellNode(node, { type: 'REPORT', report: { seq, groups: [report] } as unknown as CborValue })
+    return this.sendToNode(node, {
+      type: 'REPORT',
+      report: { seq, groups: [report] } as unknown as CborValue,
+    })
   }
 
-  /** A job that rolls its groups out, with every set at its head; answers its id. */
+  /** Starts a job that rolls out the head of every ConfigSet to the groups. Returns the job ID. */
   async apply(...groups: readonly string[]): Promise<string> {
     const plans = groups.map(group => this.planOf(group))
     const groupPlans = plans.map(({ plan }) => plan)
@@ -157,12 +160,12 @@ export class TestCluster {
   }
 
   async startJob(
-    born: Pick<JobInput, 'kind' | 'groups' | 'plan'>,
+    input: Pick<JobInput, 'kind' | 'groups' | 'plan'>,
     blobs: readonly Blob[] = [],
   ): Promise<string> {
     const id = `01J${String(++this.#job).padStart(5, '0')}`
     const job: JobInput = {
-      ...born,
+      ...input,
       id,
       by: 'key/admin',
       trace: null,
@@ -170,7 +173,7 @@ export class TestCluster {
       relayered: [],
       planDigest: null,
       onFailure: 'keep',
-      locks: born.kind === 'rollback' ? [] : born.groups.map(group => `group/${group}`),
+      locks: input.kind === 'rollback' ? [] : input.groups.map(group => `group/${group}`),
     }
     const instructions: Instruction[] = [spawn(jobAddress(id), job as unknown as CborValue)]
     const audit = { action: 'apply', resource: jobAddress(id), detail: {} }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { VERSIONS_KEPT_MAX } from '../../../../actors/configset/chart.ts'
+import { VERSIONS_KEPT_MAX } from '../../../../actors/configset/statechart.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
@@ -7,7 +7,7 @@ import { TestCluster } from './cluster.test.kit.ts'
 import { versionOutcomes } from './path-changes.ts'
 import { DecodedBlobs } from './decoded-blobs.ts'
 
-test('a key is read with the version at which it last changed, and by whom', async t => {
+test('a key is returned with the version and author of its last change', async t => {
   const { reads, leader, declare } = await declared()
   await declare('/a', { x: 1, y: 1 }, 'key/first')
   leader.clock.advanceBy(60_000)
@@ -26,7 +26,7 @@ test('a key is read with the version at which it last changed, and by whom', asy
   t.like(await reads.path('/a'), { version: 2, entries: { x: 1, y: 2 }, by: 'key/second' })
 })
 
-test('what is not there is not found, and a deleted path says at which version it went', async t => {
+test('missing resources are not found, and a deleted path reports the version of its deletion', async t => {
   const { reads, cluster, declare } = await declared()
   await declare('/a', { x: 1 })
   await cluster.deleteSet('/a')
@@ -49,7 +49,7 @@ test('what is not there is not found, and a deleted path says at which version i
   )
 })
 
-test('a version beyond the kept ones is compacted, and a key older than them is still read', async t => {
+test('a version past retention is compacted, and a key set in it is still readable', async t => {
   const { reads, leader, declare } = await declared()
   await declare('/a', { old: 1, x: 0 }, 'key/first')
   for (let version = 2; version <= VERSIONS_KEPT_MAX + 1; version++) {
@@ -68,7 +68,7 @@ test('a version beyond the kept ones is compacted, and a key older than them is 
   t.like(await reads.key('/a', 'old'), { ...old, updatedAt: '2025-01-01T16:00:00.000Z' }, 'as to the day')
 })
 
-test('paths are listed below a prefix, whole segments only, without deleted ones', async t => {
+test('listing by prefix matches whole segments and omits deleted paths', async t => {
   const { reads, cluster, declare } = await declared()
   for (const path of ['/teams', '/teams/a', '/teams/b/c', '/teams-x', '/teams.y/z', '/other']) {
     await declare(path, { x: 1 })
@@ -88,7 +88,7 @@ test('paths are listed below a prefix, whole segments only, without deleted ones
   )
 })
 
-test('what is effective names the path that won, per revision', async t => {
+test('the effective configuration of each revision names the source path of every key', async t => {
   const { reads, cluster, declare } = await declared()
   await declare('/a', { shared: 'a', x: 1 })
   await declare('/b', { shared: 'b', y: 1 })
@@ -132,7 +132,7 @@ test('what is effective names the path that won, per revision', async t => {
   t.true(isKonorError(await t.throwsAsync(reads.effective('g', 9)), 'KONOR_ENGINE_NOT_FOUND'))
 })
 
-test('decoded blobs are bounded by their bytes, shared while they load, and missing ones are told', async t => {
+test('the blob cache is bounded in bytes, shares concurrent loads, and reports missing blobs', async t => {
   const values = [0, 1, 2].map(n => ({ text: `${n}`.repeat(100) }))
   const stored = new Map(values.map(value => [digestOf(value), encodeCanonical(value)]))
   const digests = [...stored.keys()]
@@ -163,7 +163,7 @@ async function declared() {
   return { cluster, reads, leader, declare: cluster.declareSet.bind(cluster) }
 }
 
-test('the history tells of each version which groups ran it, and not what became of its job', async t => {
+test('the history shows which groups ran each version, not the outcome of its job', async t => {
   const cluster = new TestCluster()
   await cluster.bootstrap()
   await cluster.declareSet('/a', { x: 1 })
@@ -184,7 +184,7 @@ test('the history tells of each version which groups ran it, and not what became
   t.like(undone, { revision: 2, outcome: 'rolled-back', reason: 'rejected: n: bad value' })
 })
 
-test('an edit starts from what a group runs, once it has rejected the head', async t => {
+test('an edit starts from the running version after a group rejects the head', async t => {
   const { cluster, reads, declare } = await declared()
   await declare('/a', { x: 1 })
   await cluster.declareGroup('g', ['/a'])

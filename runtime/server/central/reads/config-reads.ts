@@ -1,4 +1,4 @@
-import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/chart.ts'
+import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
 import { configSetAddress, restOf } from '../../../../actors/vocabulary/address.ts'
 import type { Pin } from '../../../../actors/vocabulary/revision.ts'
 import type { Control } from '../../../core/contract/control.ts'
@@ -22,18 +22,18 @@ import { schemaFor } from '../../../core/governance/schemas.ts'
 import { hasNotes } from '../../../core/manifest/schema-notes.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
-import { notFound } from './look-up.ts'
+import { notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import { versionsChanging, withChanges } from './path-changes.ts'
 import { misfitWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
 import type { Evaluator } from '../../../core/manifest/evaluation.ts'
 
-/** Versions whose changes are told at once: the entries of each are read. */
+/** Maximum versions per page of changes. The entries of each version must be read. */
 const CHANGES_PAGE_MAX = 20
 
 export type ConfigReads = Pick<Control, 'key' | 'path' | 'paths' | 'history' | 'changes'>
 
-/** Reads of what is declared: heads, versions and their entries. */
+/** Reads declared configuration: heads, versions and their entries. */
 export function createConfigReads(
   leader: PositionedState,
   blobs: DecodedBlobs,
@@ -44,7 +44,7 @@ export function createConfigReads(
     async key(path, key, version) {
       const set = configSetAt(leader.view, path)
       const entry = versionAt(set, version)
-      // Both are asked for before anything is awaited: a later version may push this one out meanwhile.
+      // Request both blobs before any await, because a newer version may evict this one.
       const [entries, versions] = await Promise.all([blobs.get(entry.digest), blobs.get(entry.versions)])
       const value = Object.hasOwn(entries, key) ? entries[key] : undefined
       if (value === undefined) throw notFound('key', `${key} in ${path}`, `checked version ${entry.version}`)
@@ -58,19 +58,19 @@ export function createConfigReads(
       const warned = warning === undefined ? {} : { warning }
       const view = { path, key, value, version: changedAt, ...changed, ...warned }
       if (version !== undefined) return view
-      const beside = await Promise.all(
-        runningBeside(leader.view, set).map(async ({ pin, ...running }) => {
+      const nonHead = await Promise.all(
+        runningNonHead(leader.view, set).map(async ({ pin, ...running }) => {
           const there = pin.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : await blobs.get(pin.digest)
           return { ...running, ...(Object.hasOwn(there, key) ? { value: there[key] ?? null } : {}) }
         }),
       )
-      const running = beside.filter(one => one.value === undefined || !sameValue(one.value, value))
+      const running = nonHead.filter(one => one.value === undefined || !sameValue(one.value, value))
       return running.length === 0 ? view : { ...view, running }
     },
     async path(path, version) {
       const set = configSetAt(leader.view, path)
       const entry = versionAt(set, version)
-      const running = version === undefined ? runningBeside(leader.view, set) : []
+      const running = version === undefined ? runningNonHead(leader.view, set) : []
       const entries = await blobs.get(entry.digest)
       const reading = { view: leader.view, evaluator }
       const warnings = {
@@ -87,7 +87,7 @@ export function createConfigReads(
       return {
         ...view,
         running: running.map(({ pin: _pin, ...one }) => one),
-        startsFrom: editStarts(leader.view, set),
+        startsFrom: editBases(leader.view, set),
       }
     },
     paths: (prefix, page, keep) => pathsBelow(leader, prefix, page, keep),
@@ -104,7 +104,7 @@ export function createConfigReads(
   }
 }
 
-/** Most schemas say nothing that a value could come to be against: then nothing more is read. */
+/** Most schemas have no annotations that can produce a warning. No further blob is read for them. */
 async function warningsAt(
   reading: SchemaReading,
   blobs: DecodedBlobs,
@@ -121,8 +121,8 @@ async function warningsAt(
   return valueWarnings(reading, set.path, entries, changedAtMs, nowMs)
 }
 
-/** What runs instead of the declared head, the newest first. */
-function runningBeside(
+/** Returns the versions that groups run instead of the head, newest first. */
+function runningNonHead(
   view: StateView,
   { path, head }: ConfigSetContext,
 ): (RunningView & { readonly pin: Pin })[] {
@@ -136,8 +136,10 @@ function runningBeside(
   return [...found.values()]
 }
 
-/** For each group the head, when that runs there or is on its way; otherwise the version that the group stays with. */
-function editStarts(view: StateView, { path, head }: ConfigSetContext): RunningView[] {
+/**
+ * Returns each group's base version for an edit: the head if it is running or rolling out, otherwise the held version.
+ */
+function editBases(view: StateView, { path, head }: ConfigSetContext): RunningView[] {
   const staying = new Set(groupsBehindHead(view, path))
   const found = new Map<number, string[]>()
   for (const { group, pin } of runningGroups(view, path)) {
@@ -160,8 +162,8 @@ function pathView(set: ConfigSetContext, entry: VersionEntry, entries: PathView[
 }
 
 /**
- * When a key got its value, and by whom. When that version is older than the ones that are kept, the last of its day
- * tells the time, or else the oldest that is known; the name is in the audit only.
+ * Returns when and by whom a key was set. For a version that is no longer retained, the time is that of the last
+ * version of its day, or else the oldest known time. Its author is only in the audit log.
  */
 function changeOf(
   { versions, head, times = [] }: ConfigSetContext,
@@ -181,7 +183,7 @@ function pathsBelow(
 ): ReturnType<Control['paths']> {
   const { view } = leader
   const base = prefix.replace(/\/+$/, '')
-  const records = base === '' ? view.list('configset') : [...itself(leader, base), ...below(leader, base)]
+  const records = base === '' ? view.list('configset') : [...atPath(leader, base), ...below(leader, base)]
   const declared = records
     .map(record => contextOf(record))
     .filter(({ head, path }) => !head.deleted && keep(path))
@@ -195,7 +197,7 @@ function pathsBelow(
   )
 }
 
-function itself({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
+function atPath({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
   const record = view.get(configSetAddress(path))
   return record === undefined ? [] : [record]
 }
@@ -235,8 +237,8 @@ function configSetAt(view: StateView, path: string): ConfigSetContext {
 }
 
 /**
- * The declared head of a path, or one of its versions. `KONOR_ENGINE_NOT_FOUND` for what never was, or is a
- * tombstone; `KONOR_ENGINE_COMPACTED` for a version that is no longer kept.
+ * Returns the head of a path, or the given version. Throws `KONOR_ENGINE_NOT_FOUND` for a missing version or a
+ * tombstone, and `KONOR_ENGINE_COMPACTED` for a version that is no longer retained.
  */
 function versionAt(set: ConfigSetContext, version = set.head.version): VersionEntry {
   const { path, head, versions } = set

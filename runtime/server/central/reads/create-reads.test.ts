@@ -1,16 +1,16 @@
 import test from 'ava'
 import { tokenAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { spawn, tell } from '../../../../actors/vocabulary/instruction.ts'
+import { spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { resolvePolicy } from '../../../../policies/resolve-policy.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { TestCluster } from './cluster.test.kit.ts'
 import { FoldedFeed } from './folded-feed.ts'
 import { TestLeader } from './leader.test.kit.ts'
-import { WaitingRoom } from './waiting-room.ts'
+import { WaiterRegistry } from './waiter-registry.ts'
 
-test('an API key is known by its digest alone', async t => {
+test('an API key is authenticated only by its digest', async t => {
   const cluster = new TestCluster()
   t.is(cluster.reads.authenticate('secret'), undefined, 'nobody is known before the cluster is')
   await cluster.bootstrap('secret')
@@ -20,7 +20,7 @@ test('an API key is known by its digest alone', async t => {
   }
 })
 
-test('health is ready once the cluster is there, and when the host agrees', async t => {
+test("health is ready once the cluster exists and the runtime's checks pass", async t => {
   const cluster = new TestCluster()
   t.false(cluster.reads.health().ready)
   await cluster.bootstrap()
@@ -32,7 +32,7 @@ test('health is ready once the cluster is there, and when the host agrees', asyn
   )
 })
 
-test('an index is waited for, in time or not at all', async t => {
+test('waiting for an index resolves when it is reached, or times out', async t => {
   const cluster = new TestCluster()
   const { reads, leader } = cluster
   t.is(reads.index(), '1-0')
@@ -51,30 +51,30 @@ test('an index is waited for, in time or not at all', async t => {
   t.is(leader.clock.pending, 0)
 })
 
-test('only so many wait at once', async t => {
+test('the number of concurrent waiters is limited', async t => {
   const clock = new VirtualClock()
   const leader = new TestLeader()
-  const room = new WaitingRoom(new FoldedFeed(leader), clock, 1)
+  const waiters = new WaiterRegistry(new FoldedFeed(leader), clock, 1)
   const wait = { concerns: () => true, check: () => (leader.position.seq > 0 ? 'there' : undefined) }
-  const first = room.wait({ ...wait, onTimeout: () => 'late', timeoutMs: 10 })
-  const second = room.wait({ ...wait, onTimeout: () => 'late', timeoutMs: 10 })
+  const first = waiters.wait({ ...wait, onTimeout: () => 'late', timeoutMs: 10 })
+  const second = waiters.wait({ ...wait, onTimeout: () => 'late', timeoutMs: 10 })
   t.true(isKonorError(await t.throwsAsync(second), 'KONOR_ENGINE_QUEUE_FULL'))
   await leader.do({})
   t.is(await first, 'there')
-  t.is(room.waiting, 0)
+  t.is(waiters.waiting, 0)
 })
 
-test('tokens tell their uses and their end, never their secret', async t => {
+test('tokens report their uses and expiry, never their secret', async t => {
   const { leader, reads } = new TestCluster()
-  const born = { group: 'g', secretDigest: 'hidden', uses: 2, by: 'key/admin' }
+  const input = { group: 'g', secretDigest: 'hidden', uses: 2, by: 'key/admin' }
   const expiresAtMs = leader.clock.wallMs() + 60_000
   for (const id of ['t1', 't2', 't3']) {
-    await leader.do({ instructions: [spawn(tokenAddress(id), { ...born, id, expiresAtMs })] })
+    await leader.do({ instructions: [spawn(tokenAddress(id), { ...input, id, expiresAtMs })] })
   }
   for (const key of ['k1', 'k1', 'k2']) {
-    await leader.do({ instructions: [tell(tokenAddress('t1'), { type: 'REDEEM', key })] })
+    await leader.do({ instructions: [send(tokenAddress('t1'), { type: 'REDEEM', key })] })
   }
-  await leader.do({ instructions: [tell(tokenAddress('t2'), { type: 'REVOKE' })] })
+  await leader.do({ instructions: [send(tokenAddress('t2'), { type: 'REVOKE' })] })
   const states = () =>
     reads.tokens({ limit: 10 }).items.map(({ id, state, used }) => `${id} ${state} ${used}`)
   t.deepEqual(states(), ['t1 exhausted 2', 't2 revoked 0', 't3 active 0'])
@@ -83,7 +83,7 @@ test('tokens tell their uses and their end, never their secret', async t => {
   t.false(JSON.stringify(reads.tokens({ limit: 10 })).includes('hidden'))
 })
 
-test('policies are the built-in ones and the declared ones, with the chart to draw', async t => {
+test('policies include built-in and declared ones, each with its statechart', async t => {
   const cluster = new TestCluster()
   await cluster.declarePolicy('careful', 'eventual', { quorum: '60%' })
   const { items } = cluster.reads.policies({ limit: 10 })
@@ -108,7 +108,7 @@ test('policies are the built-in ones and the declared ones, with the chart to dr
   )
 })
 
-test('a reset carries groups and nodes as they are', async t => {
+test('a reset event contains the current groups and nodes', async t => {
   const cluster = new TestCluster()
   await cluster.bootstrap()
   await cluster.declareSet('/a', { x: 1 })
@@ -121,7 +121,7 @@ test('a reset carries groups and nodes as they are', async t => {
   }
 })
 
-test('names that nobody declared are not found', t => {
+test('undeclared names are not found', t => {
   const { reads } = new TestCluster()
   const page = { limit: 1 }
   for (const read of [

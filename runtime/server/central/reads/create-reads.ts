@@ -1,10 +1,10 @@
-import { grantOf } from '../../../../actors/token/chart.ts'
+import { grantOf } from '../../../../actors/token/statechart.ts'
 import { identityAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResetView, ControlReads } from '../../../core/contract/reads.ts'
-import { freezeOf } from '../../../core/leader/lookups.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { whyTokenInvalid } from '../../../core/leader/commands/token-validity.ts'
-import { hindranceAt, stepHindrances } from '../../../core/leader/hindrances.ts'
+import { blockerAt, stepBlockers } from '../../../core/leader/blockers.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { TokenView } from '../../../core/contract/views.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
@@ -14,7 +14,7 @@ import { contextAt, contextOf, isDone, type ActorRecord } from '../../../core/ke
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { createActorReads } from './actor-reads.ts'
-import { Courses } from './courses.ts'
+import { RolloutTimelines } from './rollout-timelines.ts'
 import { DecodedBlobs } from './decoded-blobs.ts'
 import { streamEvents } from './event-stream.ts'
 import { FoldedFeed } from './folded-feed.ts'
@@ -32,8 +32,8 @@ import { createStateReads } from './state-reads.ts'
 import { readAudit } from './read-audit.ts'
 import { indexText } from './record-index.ts'
 import type { TimeReference } from './rollout-view.ts'
-import { stateText } from './look-up.ts'
-import { waitForIndex, WaitingRoom } from './waiting-room.ts'
+import { stateText } from './lookup.ts'
+import { waitForIndex, WaiterRegistry } from './waiter-registry.ts'
 import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 import type { ServerRegistry } from '../module.ts'
 
@@ -41,37 +41,37 @@ export interface ReadsOptions {
   readonly leader: Leader
   readonly journal: Pick<Journal, 'read' | 'head' | 'getCheckpoint'>
   readonly clock: Clock
-  /** What the leader folds with: its former states are the shortest way to a moment of the past. */
+  /** The leader's kernel. Its retained states are the fastest starting point for reads of the past. */
   readonly kernel?: Pick<Kernel, 'past'>
   readonly clusterId: string
   readonly version: string
   readonly registry: ServerRegistry
   /** Validates entries against their schema. Without it they are validated inline. */
   readonly evaluator?: Evaluator | undefined
-  /** What else must hold for this central to be ready: its listeners, its disk. */
+  /** Additional readiness checks, such as listeners and disk. */
   healthChecks?(): readonly HealthCheck[]
 }
 
-/** The reading half of `Control`: answers from the durable state, and from the journal for history. */
+/** Implements the read side of `Control` from the durable state, and from the journal for history. */
 export function createReads(options: ReadsOptions): ControlReads {
   const { leader, registry, journal, clock, version, evaluator = INLINE_EVALUATOR } = options
   const feed = new FoldedFeed(leader)
-  const room = new WaitingRoom(feed, clock)
+  const waiters = new WaiterRegistry(feed, clock)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const now = (): TimeReference => timeReference(leader, feed, clock)
   const wallMs = (): number => clock.wallMs()
   const shared = { blobs, summaries: new JobSummaries(journal, blobs, clock), registry, evaluator }
-  const present = createStateReads({ ...shared, standing: leader, now, wallMs, version })
+  const present = createStateReads({ ...shared, state: leader, now, wallMs, version })
   const past = new PastStates(registry, journal, clock, options.kernel)
-  const courses = new Courses({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
+  const timelines = new RolloutTimelines({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
   const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
   return {
     ...present,
     ...createKeyReads(leader, clock),
     readerOf: principal => readerOf(leader.view, principal),
     whoAmI: caller => whoView(leader.view, caller),
-    hindrance: (principal, about) => hindranceAt(leader, principal, about),
-    stepHindrances: (principal, request) => stepHindrances(leader.view, principal, request),
+    blocker: (principal, about) => blockerAt(leader, principal, about),
+    stepBlockers: (principal, request) => stepBlockers(leader.view, principal, request),
     ...createActorReads(leader, journal, past),
     async at(seq, signal) {
       if (seq === leader.position.seq)
@@ -79,15 +79,20 @@ export function createReads(options: ReadsOptions): ControlReads {
       const { state: view, position } = await past.at(seq, signal)
       const { timeMs } = position
       const then = { timeMs, wallMs: await wallAt(journal, seq) }
-      const standing = { registry, view, position }
-      const reads = createStateReads({ ...shared, standing, now: () => then, wallMs: () => then.wallMs })
+      const positioned = { registry, view, position }
+      const reads = createStateReads({
+        ...shared,
+        state: positioned,
+        now: () => then,
+        wallMs: () => then.wallMs,
+      })
       return { ...reads, readerOf: principal => readerOf(leader.view, principal, view) }
     },
     records: (around, limit) => readRecords(leader, journal, around, limit),
     moment: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
     record: (seq, signal) => readRecord(journal, past, seq, signal),
-    course: (group, revision, query, signal) => courses.of(group, revision, query, signal),
-    waitForJob: (id, timeoutMs) => waitForJob(leader, room, id, timeoutMs),
+    rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
+    waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),
     tokens: (page, keep = () => true) =>
       pageOf(
         {
@@ -100,7 +105,7 @@ export function createReads(options: ReadsOptions): ControlReads {
     frozen: () => freezeOf(leader.view) !== null,
     audit: (page, filter) => readAudit({ leader, journal }, page, filter),
     index: () => indexText(leader.position),
-    waitForIndex: (index, timeoutMs) => waitForIndex(leader, room, index, timeoutMs),
+    waitForIndex: (index, timeoutMs) => waitForIndex(leader, waiters, index, timeoutMs),
     events: (since, signal) => streamEvents(sources, since, signal),
     health: () => healthView(leader, options, options.healthChecks?.() ?? []),
   }
@@ -119,7 +124,7 @@ function snapshotOf(
   }
 }
 
-/** The wall at a record; at the next one where it is compacted, and only the state after it is left. */
+/** Returns the wall clock time of a record. If only the state after it survived compaction, uses the next record. */
 async function wallAt(journal: Pick<Journal, 'read'>, seq: number): Promise<number> {
   try {
     for await (const { wallMs } of journal.read(seq, seq)) return wallMs
@@ -130,15 +135,15 @@ async function wallAt(journal: Pick<Journal, 'read'>, seq: number): Promise<numb
   return 0
 }
 
-/** The wall at the newest record; before any was folded here, the wall now: time goes on from there. */
+/** Uses the wall clock time of the newest record, or the current time if this central has folded none yet. */
 function timeReference({ position }: Leader, feed: FoldedFeed, clock: Clock): TimeReference {
   return { timeMs: position.timeMs, wallMs: feed.last?.wallMs ?? clock.wallMs() }
 }
 
-/** Nodes that are named with the token that they joined with; `used` counts all. */
+/** Maximum nodes listed per token. `used` counts all of them. */
 const TOKEN_NODES_MAX = 20
 
-/** A subscription token, never its secret. That it expired is a matter of the wall clock at `wallMs`. */
+/** Returns a join token without its secret. Expiry is evaluated at `wallMs`. */
 function tokenView(view: StateView, record: ActorRecord<'token'>, wallMs: number): TokenView {
   const { id, uses, redeemedBy, expiresAtMs, createdAtMs, by, ephemeral } = contextOf(record)
   const stored = stateText(record) as TokenView['state']

@@ -4,25 +4,24 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { decodeEntries } from '../../../core/manifest/canonical-entries.ts'
 
-/** Encoded bytes of the decoded blobs that are kept; decoded ones take a small multiple of that. */
+/** Cache limit in encoded bytes. The decoded values use a small multiple of this. */
 export const DECODED_BYTES_MAX = 32 * 1024 * 1024
 
 export type DecodedMap = Readonly<Record<string, CborValue>>
 
-interface Held {
+interface CacheEntry {
   readonly value: DecodedMap
   readonly sizeBytes: number
 }
 
 /**
- * Blobs that hold a canonical CBOR map, decoded, by digest. A digest names its content for ever, so nothing
- * kept is ever wrong; the ones used longest ago go first. Readers that ask for one at the same time share its
- * decoding.
+ * An LRU cache of decoded canonical CBOR maps. It is content-addressed, so entries are never stale. Concurrent readers
+ * of one digest share a single decode.
  */
 export class DecodedBlobs {
   readonly #getBlob: Leader['getBlob']
   readonly #bytesMax: number
-  readonly #held = new Map<Digest, Held>()
+  readonly #held = new Map<Digest, CacheEntry>()
   readonly #loading = new Map<Digest, Promise<DecodedMap>>()
   #sizeBytes = 0
 
@@ -31,12 +30,12 @@ export class DecodedBlobs {
     this.#bytesMax = bytesMax
   }
 
-  /** Encoded bytes of what is kept. */
+  /** Encoded size of the cached blobs. */
   get sizeBytes(): number {
     return this.#sizeBytes
   }
 
-  /** `KONOR_JOURNAL_CORRUPT` when the journal lacks a blob that the state names. */
+  /** Throws `KONOR_JOURNAL_CORRUPT` if the journal lacks a blob that the state references. */
   get(digest: Digest): Promise<DecodedMap> {
     const held = this.#held.get(digest)
     if (held !== undefined) {
@@ -67,7 +66,7 @@ export class DecodedBlobs {
     return value
   }
 
-  #keep(digest: Digest, held: Held): void {
+  #keep(digest: Digest, held: CacheEntry): void {
     this.#held.set(digest, held)
     this.#sizeBytes += held.sizeBytes
     for (const [oldest, { sizeBytes }] of this.#held) {

@@ -12,11 +12,11 @@ import {
 } from '../../../core/planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
-import { notFound } from './look-up.ts'
+import { notFound } from './lookup.ts'
 
 export type EffectiveReads = Pick<Control, 'effective' | 'groupDiff'>
 
-/** Reads of what a group's processes get, and of what differs between two of its revisions. */
+/** Reads a group's effective configuration and the diff between two of its revisions. */
 export function createEffectiveReads(
   blobs: DecodedBlobs,
   groupOf: (name: string) => GroupContext,
@@ -32,11 +32,11 @@ export function createEffectiveReads(
     },
     async groupDiff(name, from, to) {
       const group = groupOf(name)
-      // Revision 0 is the group before its first: a diff from there shows everything.
+      // Revision 0 is the empty group, so a diff from it shows everything.
       const [before, after] = [from, to].map(one => (one === 0 ? undefined : revisionAt(group, one)))
-      const [old, young] = await Promise.all([layersOf(blobs, before), layersOf(blobs, after)])
-      const changes = diffEntries(layerEntries(old), layerEntries(young))
-      const sets = before?.adopted || after?.adopted ? [] : diffSets(old, young)
+      const [old, newer] = await Promise.all([layersOf(blobs, before), layersOf(blobs, after)])
+      const changes = diffEntries(layerEntries(old), layerEntries(newer))
+      const sets = before?.adopted || after?.adopted ? [] : diffSets(old, newer)
       return {
         changed: changes.length > 0 || sets.length > 0,
         groups: changes.length === 0 ? [] : [{ group: name, changes }],
@@ -65,19 +65,19 @@ async function layersOf(blobs: DecodedBlobs, content: Content | undefined): Prom
   return Promise.all(
     sets.map(async path => {
       const digest = pins[path]?.digest ?? NO_ENTRIES_DIGEST
-      // A removed path is pinned at a version without entries, for which there is no blob.
+      // A removed path is pinned at an empty version, which has no blob.
       return { path, entries: digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : await blobs.get(digest) }
     }),
   )
 }
 
 /**
- * A revision of a group by its number. `KONOR_ENGINE_NOT_FOUND` for a number that was never used,
- * `KONOR_ENGINE_COMPACTED` for one that is no longer listed.
+ * Returns a group's revision by number. Throws `KONOR_ENGINE_NOT_FOUND` for an unused number, and
+ * `KONOR_ENGINE_COMPACTED` for a revision that is no longer listed.
  */
 function revisionAt(group: GroupContext, revision: number): GroupRevision {
   const { committed, previous, candidate, revisions } = group
-  // What is in use may be older than the list reaches.
+  // A revision in use may be older than the oldest listed one.
   const found = [committed, previous, candidate, ...revisions].find(one => one?.revision === revision)
   if (found !== undefined && found !== null) return found
   const oldest = revisions.at(-1)?.revision

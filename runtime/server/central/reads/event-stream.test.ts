@@ -6,7 +6,7 @@ import { emit } from '../../../../actors/vocabulary/instruction.ts'
 import type { ResetView } from '../../../core/contract/reads.ts'
 import type { Folded } from '../../../core/leader/leader.ts'
 import type { EventView } from '../../../core/contract/views.ts'
-import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
 import type { JournalRecord } from '../../../journal/journal.ts'
 import { decodeOutputs } from '../../../core/kernel/record-codec.ts'
@@ -19,10 +19,10 @@ import { REGISTRY } from '../../../modules.ts'
 
 type Item = EventView | ResetView
 
-/** A journal that has dropped everything up to its anchor. */
+/** A journal that is compacted up to its anchor. */
 class CompactedJournal extends MemoryJournal {
   anchorSeq = 0
-  /** Compacts up to here as soon as the next read has begun. */
+  /** Compacts up to here as soon as the next read starts. */
   nextAnchorSeq = 0
 
   override async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
@@ -41,7 +41,7 @@ function readsOf(leader: TestLeader) {
   return createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '1' })
 }
 
-/** Folds one record with so many events, after an audit entry when asked. */
+/** Folds one record with the given number of events, optionally preceded by an audit entry. */
 function fold(leader: TestLeader, events: number, audited = false) {
   return leader.do({
     instructions: Array.from({ length: events }, (_, index) => emit('happened', { index })),
@@ -49,14 +49,14 @@ function fold(leader: TestLeader, events: number, audited = false) {
   })
 }
 
-/** Every event there should ever be, from the records alone. */
+/** Computes all expected event IDs from the records. */
 function expectedIds(shape: readonly { readonly events: number; readonly audited: boolean }[]): string[] {
   return shape.flatMap(({ events, audited }, index) =>
     Array.from({ length: events }, (_, k) => `1-${index + 1}.${k + Number(audited)}`),
   )
 }
 
-/** Reads until `count` items came, then ends the stream. */
+/** Reads `count` items, then aborts the stream. */
 async function take(stream: AsyncIterable<Item>, count: number, abort: AbortController): Promise<Item[]> {
   const items: Item[] = []
   if (count === 0) abort.abort()
@@ -72,7 +72,7 @@ const shape = fc.array(fc.record({ events: fc.nat(3), audited: fc.boolean() }), 
   maxLength: 12,
 })
 
-test('history and live together are every event after `since`, once each, in order', async t => {
+test('history and live events together yield every event after `since` once and in order', async t => {
   await fc.assert(
     fc.asyncProperty(shape, shape, fc.nat(), fc.scheduler(), async (before, later, pick, scheduler) => {
       const leader = new TestLeader()
@@ -87,7 +87,7 @@ test('history and live together are every event after `since`, once each, in ord
       }
       const expected = expectedIds([...before, ...later]).filter(isAfter)
       const abort = new AbortController()
-      // Reading the journal takes turns that the scheduler mixes with the folds.
+      // The scheduler interleaves journal reads with folds.
       const journal = {
         async *read(from: number, to?: number) {
           for await (const record of sources.journal.read(from, to)) {
@@ -124,7 +124,7 @@ test('history and live together are every event after `since`, once each, in ord
   )
 })
 
-test('records that reach the feed with a hole are completed from the journal', async t => {
+test('a gap in the feed is filled from the journal', async t => {
   const leader = new TestLeader()
   const listeners: ((folded: Folded) => void)[] = []
   const feed = new FoldedFeed({
@@ -135,7 +135,7 @@ test('records that reach the feed with a hole are completed from the journal', a
   })
   const folds: Folded[] = []
   leader.onFolded(folded => folds.push(folded))
-  // This leader says that it is where it was told last, as one does between an append and its announcement.
+  // This leader reports its last announced position, as a real one does between an append and its announcement.
   const announced = { position: leader.position }
   const sources = {
     leader: announced,
@@ -157,7 +157,7 @@ test('records that reach the feed with a hole are completed from the journal', a
   )
 })
 
-test('without `since` a stream begins where it was asked for, however late it is read', async t => {
+test("without `since`, a stream starts at the call's position even if it is read later", async t => {
   const leader = new TestLeader()
   const abort = new AbortController()
   await fold(leader, 2)
@@ -169,7 +169,7 @@ test('without `since` a stream begins where it was asked for, however late it is
   )
 })
 
-test('an event tells what, where and when; audit entries are not among them', async t => {
+test('an event has a type, address and time, and audit entries are excluded', async t => {
   const leader = new TestLeader()
   const abort = new AbortController()
   await fold(leader, 1, true)
@@ -183,7 +183,7 @@ test('an event tells what, where and when; audit entries are not among them', as
   })
 })
 
-test('an id ahead of the journal, or of another timeline, resets and then goes on live', async t => {
+test('an ID ahead of the journal or from another timeline causes a reset, then live events', async t => {
   for (const since of ['1-99.0', '7-1.0', '1-3.5']) {
     const leader = new TestLeader()
     await fold(leader, 2)
@@ -197,7 +197,7 @@ test('an id ahead of the journal, or of another timeline, resets and then goes o
   }
 })
 
-test('resuming from the id of a reset repeats nothing, also when it was the first thing after a restart', async t => {
+test('resuming from a reset ID repeats nothing, even right after a restart', async t => {
   const disk = new MemoryDisk()
   const old = new TestLeader(disk)
   await fold(old, 3, true)
@@ -214,7 +214,7 @@ test('resuming from the id of a reset repeats nothing, also when it was the firs
   )
 })
 
-test('after a restore an id of the shared past is good and one of the lost future resets', async t => {
+test('after a restore, an ID from the shared history resumes and a discarded ID resets', async t => {
   const disk = new MemoryDisk()
   const old = new TestLeader(disk)
   await fold(old, 2)
@@ -231,7 +231,7 @@ test('after a restore an id of the shared past is good and one of the lost futur
   t.like(reset, { reset: true, id: '2-2.0' })
 })
 
-test('a compacted id resets, and so does a compaction under a reader', async t => {
+test('a compacted ID causes a reset, and so does compaction during a read', async t => {
   const disk = new MemoryDisk()
   const journal = new CompactedJournal({ disk })
   const leader = new TestLeader(disk, journal)
@@ -241,7 +241,7 @@ test('a compacted id resets, and so does a compaction under a reader', async t =
   const [reset] = await take(readsOf(leader).events('1-1.0', abort.signal), 1, abort)
   t.like(reset, { reset: true, id: '1-4.0' })
 
-  // The record of the id itself is read; what follows is gone when the reader comes to it.
+  // The ID's own record is read, but the following records are compacted before the reader reaches them.
   journal.anchorSeq = 0
   journal.nextAnchorSeq = 3
   const again = new AbortController()
@@ -249,7 +249,7 @@ test('a compacted id resets, and so does a compaction under a reader', async t =
   t.like(overtaken, { reset: true, id: '1-4.0' })
 })
 
-test('a reader that is too slow is ended with a code, and another is not harmed', async t => {
+test('a slow reader fails with a code and does not affect other readers', async t => {
   const leader = new TestLeader()
   const feed = new FoldedFeed(leader)
   const sources = {
@@ -274,7 +274,7 @@ test('a reader that is too slow is ended with a code, and another is not harmed'
   t.true(isKonorError(thrown, 'KONOR_ENGINE_SLOW_CONSUMER'))
 })
 
-test('a reader may begin so long ago, at the oldest event that is kept', async t => {
+test('`since` accepts a duration, and starts no earlier than the oldest retained event', async t => {
   const leader = new TestLeader()
   for (const _ of ['a', 'b', 'c']) {
     await fold(leader, 1)
@@ -289,7 +289,7 @@ test('a reader may begin so long ago, at the oldest event that is kept', async t
   t.deepEqual(await idsSince('7d', 3), ['1-1.0', '1-2.0', '1-3.0'])
 })
 
-test('a text that is no id is refused before anything is streamed', t => {
+test('an invalid ID is rejected before streaming starts', t => {
   const reads = readsOf(new TestLeader())
   for (const since of ['', '5', '1-2', '0-1.0', '1-2.x', '1-2.0 ']) {
     const thrown = t.throws(() => reads.events(since, new AbortController().signal))
@@ -298,17 +298,17 @@ test('a text that is no id is refused before anything is streamed', t => {
 })
 
 test('the events of a real rollout are the same live and from the journal', async t => {
-  const engine = await TestEngine.start()
-  const { leader, journal, clock } = engine
+  const core = await TestCore.start()
+  const { leader, journal, clock } = core
   const reads = createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '1' })
   const abort = new AbortController()
   const live: string[] = []
   const following = (async () => {
     for await (const event of reads.events('1-0.0', abort.signal)) live.push(event.id)
   })()
-  await engine.apply(MANIFEST)
-  await Promise.all(Array.from({ length: 30 }, (_, index) => engine.join('g', `n${index}`)))
-  await engine.apply(MANIFEST.replace('x: 1', 'x: 2'))
+  await core.apply(MANIFEST)
+  await Promise.all(Array.from({ length: 30 }, (_, index) => core.join('g', `n${index}`)))
+  await core.apply(MANIFEST.replace('x: 1', 'x: 2'))
   const stored: string[] = []
   for await (const { timeline, seq, outputs } of journal.read(1)) {
     for (const [k, { type }] of decodeOutputs(outputs).entries()) {
@@ -320,7 +320,7 @@ test('the events of a real rollout are the same live and from the journal', asyn
   await following
   t.true(stored.length > 5)
   t.deepEqual(live, stored)
-  await engine.stop()
+  await core.stop()
 })
 
 const MANIFEST = `

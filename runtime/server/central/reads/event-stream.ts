@@ -14,7 +14,7 @@ export interface EventSources {
   readonly leader: Pick<Leader, 'position'>
   readonly journal: Pick<Journal, 'read'>
   readonly feed: FoldedFeed
-  /** What a reader begins from when its history cannot be resumed: groups and nodes as they are now. */
+  /** Returns the current groups and nodes, for a reader that cannot resume. */
   snapshot(): Pick<ResetView, 'groups' | 'nodes'>
   readonly clock: Pick<Clock, 'wallMs'>
   /** Default: `STREAM_EVENTS_MAX`. */
@@ -24,13 +24,12 @@ export interface EventSources {
 type Item = EventView | ResetView
 
 /**
- * `Control.events`: history from the journal up to the durable position, then live, each event once and in
- * order.
+ * Implements `Control.events`. Streams history from the journal up to the durable position, then live events, each
+ * once and in order.
  *
- * A reader is subscribed in the very turn in which nothing durable is left to read, so nothing falls between,
- * and a long history takes no buffer. Should records ever reach the feed with a hole, the hole is read from
- * the journal. Without `since` it begins after the position at the time of the call, whenever it is first
- * read. `since` may also say how long ago: `10m`.
+ * The reader subscribes in the same turn in which it catches up, so it misses no event and a long history needs no
+ * buffer. Any gap in the feed is read from the journal. Without `since`, the stream starts at the position at call
+ * time, even if it is first read later. `since` may also be a duration, such as `10m`.
  */
 export function streamEvents(
   sources: EventSources,
@@ -64,20 +63,17 @@ async function* run(
   }
 }
 
-/**
- * The events of the record of `since` that come after it, or `lost` when this journal does not hold that
- * record.
- */
+/** Returns the events after `since` in the same record, or `lost` if this journal does not have that record. */
 async function restOfRecord(
   { leader, journal }: EventSources,
   since: OutputId,
 ): Promise<readonly EventView[] | 'lost'> {
   const { seq, timeline } = leader.position
   if (since.seq > seq) return 'lost'
-  // Before the first record nothing can differ but the timeline.
+  // In an empty journal, only the timeline can differ.
   if (seq === 0) return since.timeline === timeline ? [] : 'lost'
   const record = await recordAt(journal, Math.max(since.seq, 1))
-  // A record keeps the timeline it was written in: only one that a restore left behind is foreign.
+  // A record retains its original timeline, so only an ID that a restore discarded mismatches.
   if (record === undefined || record.timeline !== since.timeline) return 'lost'
   if (since.seq === 0) return []
   const outputs = decodeOutputs(record.outputs)
@@ -85,7 +81,9 @@ async function restOfRecord(
   return eventViews(record, outputs).slice(after)
 }
 
-/** The first record that is not older, among those that are kept; the next one when all are. */
+/**
+ * Binary search for the first retained record at or after `wallMs`. Returns the next sequence number if there is none.
+ */
 async function firstSince({ leader, journal }: EventSources, wallMs: number): Promise<number> {
   let [low, high] = [1, leader.position.seq + 1]
   while (low < high) {
@@ -97,7 +95,7 @@ async function firstSince({ leader, journal }: EventSources, wallMs: number): Pr
   return low
 }
 
-/** Undefined when it was compacted away. */
+/** Returns undefined if the record was compacted. */
 async function recordAt(journal: EventSources['journal'], seq: number): Promise<JournalRecord | undefined> {
   try {
     for await (const record of journal.read(seq, seq)) return record
@@ -107,7 +105,7 @@ async function recordAt(journal: EventSources['journal'], seq: number): Promise<
   return undefined
 }
 
-/** Yields what is durable from `fromSeq` on, until nothing more is; answers the sequence to go on from. */
+/** Yields durable events from `fromSeq` until caught up. Returns the next sequence number. */
 async function* history(
   sources: EventSources,
   fromSeq: number,
@@ -124,14 +122,14 @@ async function* history(
       }
     } catch (thrown) {
       if (!isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED')) throw thrown
-      // Compacted while it was being read: this reader was overtaken and begins anew.
+      // Compaction overtook this reader, so it restarts from a snapshot.
       nextSeq = yield* reset(sources)
     }
   }
   return nextSeq
 }
 
-/** Yields live events until the signal aborts or a hole appears; answers the sequence to go on from. */
+/** Yields live events until the signal aborts or a gap appears. Returns the next sequence number. */
 async function* live(
   { feed, eventsMax }: EventSources,
   fromSeq: number,
@@ -151,9 +149,8 @@ async function* live(
 }
 
 /**
- * Yields a snapshot of now. Its id is the last output of the newest record, so that resuming from it repeats
- * nothing: how many outputs that record has is known from the feed, or read when nothing was folded since the
- * start.
+ * Yields a snapshot of the current state. Its ID is that of the newest record's last output, so resuming from it
+ * repeats nothing. The output count comes from the feed, or from the journal if nothing was folded since startup.
  */
 async function* reset({ leader, journal, feed, snapshot }: EventSources): AsyncGenerator<Item, number> {
   for (;;) {
@@ -181,18 +178,19 @@ function* untilAborted(events: readonly EventView[], signal: AbortSignal): Gener
 }
 
 /**
- * Events that may wait for one reader beside those it is being given: past it the stream ends, to be resumed.
+ * Maximum events buffered per reader, excluding those being delivered. Beyond it, the stream ends and the client must
+ * resume.
  */
 const STREAM_EVENTS_MAX = 10_000
 
-/** What became of waiting for live events. */
+/** The result of waiting for live events. */
 export type InboxResult =
   | { readonly batches: readonly (readonly EventView[])[] }
-  /** Records from `seq` on did not come this way: they are in the journal. */
+  /** The feed skipped records from this sequence number on. They must be read from the journal. */
   | { readonly missing: number }
   | { readonly aborted: true }
 
-/** The live events for one reader, from a sequence on and without a hole, bounded. */
+/** A bounded, gap-free buffer of live events for one reader. */
 class EventInbox {
   readonly #signal: AbortSignal
   readonly #eventsMax: number
@@ -200,8 +198,8 @@ class EventInbox {
   #batches: (readonly EventView[])[] = []
   #events = 0
   #expected: number
-  #holed = false
-  #overflown = false
+  #hasGap = false
+  #overflowed = false
   #wake: (() => void) | undefined
 
   constructor(feed: FoldedFeed, fromSeq: number, signal: AbortSignal, eventsMax = STREAM_EVENTS_MAX) {
@@ -212,12 +210,12 @@ class EventInbox {
     signal.addEventListener('abort', this.#notify)
   }
 
-  /** Waits for the next events. Rejects with `KONOR_ENGINE_SLOW_CONSUMER` once more waited than may wait. */
+  /** Waits for the next events. Rejects with `KONOR_ENGINE_SLOW_CONSUMER` after the buffer overflows. */
   async take(): Promise<InboxResult> {
     while (!this.#signal.aborted) {
-      if (this.#overflown) throw slow(this.#eventsMax)
+      if (this.#overflowed) throw slowConsumerError(this.#eventsMax)
       if (this.#batches.length > 0) return { batches: this.#drain() }
-      if (this.#holed) return { missing: this.#expected }
+      if (this.#hasGap) return { missing: this.#expected }
       await new Promise<void>(resolve => {
         this.#wake = resolve
       })
@@ -231,8 +229,8 @@ class EventInbox {
   }
 
   #receive(seq: number, events: () => readonly EventView[]): void {
-    if (seq < this.#expected || this.#holed || this.#overflown) return
-    if (seq > this.#expected) this.#holed = true
+    if (seq < this.#expected || this.#hasGap || this.#overflowed) return
+    if (seq > this.#expected) this.#hasGap = true
     else this.#accept(events())
     this.#notify()
   }
@@ -241,8 +239,8 @@ class EventInbox {
     this.#expected++
     if (events.length === 0) return
     this.#events += events.length
-    this.#overflown = this.#events > this.#eventsMax
-    if (this.#overflown) this.#drain()
+    this.#overflowed = this.#events > this.#eventsMax
+    if (this.#overflowed) this.#drain()
     else this.#batches.push(events)
   }
 
@@ -260,7 +258,7 @@ class EventInbox {
   }
 }
 
-function slow(eventsMax: number): KonorError {
+function slowConsumerError(eventsMax: number): KonorError {
   return new KonorError(
     'KONOR_ENGINE_SLOW_CONSUMER',
     `this client is more than ${eventsMax} events behind: resume from the last event ID`,

@@ -2,26 +2,26 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import type { FoundKeys, FoundView } from '../../../core/contract/overview-views.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { LOOKED_AT_LENGTH_MAX, looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { SCAN_LENGTH_MAX, isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { SEALED_KEY } from '../../../lib/sealing/sealed-value.ts'
 import { DECODED_BYTES_MAX, type DecodedBlobs } from './decoded-blobs.ts'
 
-/** What one search reads at most. Its bytes fit among the decoded blobs, so the next key press reads none anew. */
+/** Limits of one search. The data fits in the blob cache, so the next keystroke reloads nothing. */
 const SETS_MAX = 20_000
 const SIZE_BYTES_MAX = DECODED_BYTES_MAX / 4
-/** Of a value so much is told, around what was found in it. */
+/** Length of the value excerpt around a match. */
 const EXCERPT_LENGTH_MAX = 80
 
 interface KeySearch {
-  /** In lower case. Each stands in the path, the key or the value, and at least one not in the path alone. */
+  /** Lower case. Each word must match the path, key or value, and at least one must match the key or value. */
   readonly words: readonly string[]
   readonly limit: number
   readonly keep: (path: string) => boolean
 }
 
 /**
- * Keys of the declared ConfigSets, those found by their names first. A value that is sealed, or looks like a secret, is
- * neither searched nor told: that a key is found would tell what it holds.
+ * Searches the keys of declared ConfigSets, with name matches first. Sealed or secret-looking values are neither
+ * searched nor returned, because a match would leak their content.
  */
 export async function findKeys(
   view: StateView,
@@ -50,7 +50,8 @@ export async function findKeys(
       if (!isNamed && !holds(key, value, inValue)) continue
       count++
       const found = words.includes(name) ? whole : isNamed ? byName : byValue
-      if (found.length < limit) found.push({ kind: 'key', name: key, path, ...told(key, value, inValue[0]) })
+      if (found.length < limit)
+        found.push({ kind: 'key', name: key, path, ...excerptOf(key, value, inValue[0]) })
     }
   }
   return {
@@ -66,7 +67,7 @@ function holds(key: string, value: CborValue, words: readonly string[]): boolean
   return words.every(word => text.includes(word)) && !isSecret(key, value)
 }
 
-function told(key: string, value: CborValue, word = ''): Pick<FoundView, 'detail'> {
+function excerptOf(key: string, value: CborValue, word = ''): Pick<FoundView, 'detail'> {
   if (isSecret(key, value)) return {}
   const text = textOf(value)
   const found = text.length <= EXCERPT_LENGTH_MAX ? 0 : text.toLowerCase().indexOf(word)
@@ -77,10 +78,10 @@ function told(key: string, value: CborValue, word = ''): Pick<FoundView, 'detail
   }
 }
 
-/** Of a value that is too long to be looked at whole, nobody knows. */
+/** A value that is too long to scan is treated as secret. */
 function isSecret(key: string, value: CborValue): boolean {
   const text = textOf(value)
-  return text.length > LOOKED_AT_LENGTH_MAX || text.includes(SEALED_KEY) || looksSecret(key, value)
+  return text.length > SCAN_LENGTH_MAX || text.includes(SEALED_KEY) || isLikelySecret(key, value)
 }
 
 function textOf(value: CborValue): string {

@@ -4,10 +4,10 @@ import type { Output } from '../../../core/kernel/input.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { outputIdText } from './record-index.ts'
 
-/** Listens to every folded record, with its public events. */
+/** Receives every folded record and its public events. */
 export type FeedListener = (folded: Folded, events: () => readonly EventView[]) => void
 
-/** What of the newest folded record readers may ask later. */
+/** Metadata of the newest folded record. */
 export interface LastFolded {
   readonly seq: number
   readonly wallMs: number
@@ -15,8 +15,8 @@ export interface LastFolded {
 }
 
 /**
- * One listener at the leader for all streams and waiting readers. The events of a record are made once, by
- * the first that wants them, and shared: a hundred streams cost the writer little more than one.
+ * Fans out one leader subscription to all streams and waiters. A record's events are built lazily and shared, so a
+ * hundred streams cost the writer little more than one.
  */
 export class FoldedFeed {
   readonly #listeners = new Set<FeedListener>()
@@ -26,7 +26,7 @@ export class FoldedFeed {
     leader.onFolded(folded => this.#pass(folded))
   }
 
-  /** The newest record since this central runs; undefined before the first. */
+  /** The newest record folded since startup, if any. */
   get last(): LastFolded | undefined {
     return this.#last
   }
@@ -46,7 +46,7 @@ export class FoldedFeed {
   }
 }
 
-/** The type of outputs that are audit entries: they have a reader of their own. */
+/** Output type of audit entries, which are read separately from events. */
 export const AUDIT_OUTPUT = 'audit'
 
 interface RecordOf {
@@ -55,7 +55,7 @@ interface RecordOf {
   readonly wallMs: number
 }
 
-/** The public events of a record: its outputs but for the audit. K is the place among all outputs. */
+/** Returns a record's public events, which are all outputs except audit entries. `k` is the index among all outputs. */
 export function eventViews(
   { timeline, seq, wallMs }: RecordOf,
   outputs: readonly Output[],

@@ -6,17 +6,17 @@ import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { GroupNodeView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { isAwaited, type StandingFacts } from '../../../core/contract/standing.ts'
+import { isAwaited, type NodeStatusFacts } from '../../../core/contract/node-status.ts'
 import { groupView, revisionView } from './group-view.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
-import { livenessOf, notFound } from './look-up.ts'
+import { livenessOf, notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type { TimeReference } from './rollout-view.ts'
 
 export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'oddNodes'>
 
-/** Reads of groups. `now` pairs journal time with the wall, for deadlines. */
+/** Reads groups. `now` maps journal time to wall clock time, for deadlines. */
 export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
   return {
     group: name => groupView(leader.view, groupRecord(leader, name), now()),
@@ -54,7 +54,7 @@ export function createGroupReads(leader: PositionedState, now: () => TimeReferen
       const cohort = cohortOf(leader.view, contextOf(group))
       const isListed = (record: ActorRecord<'sub'>): boolean =>
         !isDone(record) &&
-        (!awaited || isAwaited(standingFacts(leader.view, record, cohort), revisionOf(group)))
+        (!awaited || isAwaited(statusFacts(leader.view, record, cohort), revisionOf(group)))
       return pageOf(
         {
           items: leader.view.listBelow(`sub/${name}/`).filter(isListed),
@@ -67,26 +67,26 @@ export function createGroupReads(leader: PositionedState, now: () => TimeReferen
   }
 }
 
-/** `KONOR_ENGINE_NOT_FOUND` for a group that is not declared. */
+/** Throws `KONOR_ENGINE_NOT_FOUND` if the group is not declared. */
 export function groupRecord({ view }: PositionedState, name: string): ActorRecord<'group'> {
   const record = view.get(groupAddress(name))
   if (record === undefined || isDone(record)) throw notFound('group', name)
   return record
 }
 
-/** The revision that nodes are measured by: the one that is rolled out, or else the committed one. */
+/** Returns the revision that nodes are compared with: the candidate, or else the committed revision. */
 export function revisionOf(record: ActorRecord<'group'>): number | undefined {
   const { candidate, committed } = contextOf(record)
   return (candidate ?? committed)?.revision
 }
 
-/** The nodes that the rollout under way has reached, where it does not go to all at once. */
+/** Returns the nodes that the current rollout has reached. Undefined if it targets all nodes at once. */
 export function cohortOf(view: StateView, { name, candidate }: GroupContext): Cohort | undefined {
   const record = candidate === null ? undefined : view.get(rolloutAddress(name, candidate.revision))
   return record === undefined ? undefined : contextOf(record).cohort
 }
 
-/** One node in one group: what its agent last reported, and whether that still holds. */
+/** Returns a node's last reported state in a group, and whether it is stale. */
 function groupNodeView(
   view: StateView,
   record: ActorRecord<'sub'>,
@@ -97,7 +97,7 @@ function groupNodeView(
   return {
     node: sub.node,
     via: sub.via ?? 'token',
-    ...standingFacts(view, record, cohort),
+    ...statusFacts(view, record, cohort),
     staged: stagedOf(sub),
     digest: sub.digest,
     activation: sub.activation,
@@ -109,12 +109,12 @@ function groupNodeView(
   }
 }
 
-/** The part of a node's view that says where it stands: cheap enough to ask of every node. */
-export function standingFacts(
+/** Returns the fields that determine a node's status. Cheap enough to call for every node. */
+export function statusFacts(
   view: StateView,
   record: ActorRecord<'sub'>,
   cohort: Cohort | undefined,
-): StandingFacts {
+): NodeStatusFacts {
   const sub = contextOf(record)
   const node = view.get(nodeAddress(sub.node))
   const { progress } = sub

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { tell } from '../../../../actors/vocabulary/instruction.ts'
-import { ADMIN, declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { send } from '../../../../actors/vocabulary/instruction.ts'
+import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { readsOf, writesOf } from '../writes/writes.test.kit.ts'
 import { TestCluster } from './cluster.test.kit.ts'
 import { createReads } from './create-reads.ts'
@@ -25,7 +25,7 @@ async function applyFully(cluster: TestCluster, nodes: readonly string[]): Promi
   return revision
 }
 
-test('a group from its declaration to what every node applied', async t => {
+test("a group's view progresses from declared to applied on every node", async t => {
   const cluster = await clusterOf(['n1', 'n2'])
   const { reads } = cluster
   t.like(reads.group('g'), {
@@ -56,7 +56,7 @@ test('a group from its declaration to what every node applied', async t => {
   t.false('rollout' in reads.group('g'))
 })
 
-test('a node that stages the next candidate still runs what is committed', async t => {
+test('a node that stages the next candidate still runs the committed revision', async t => {
   const cluster = await clusterOf(['n1', 'n2'])
   await applyFully(cluster, ['n1', 'n2'])
   await cluster.declareSet('/a', { x: 2, shared: 'a' })
@@ -65,21 +65,21 @@ test('a node that stages the next candidate still runs what is committed', async
   t.like(cluster.reads.group('g'), { candidate: { revision: 2 }, counts: { applied: 2 } })
 })
 
-test('a rollout that cannot reach its quorum says so at once, and who is absent stands in the lists', async t => {
+test('a rollout reports an unreachable quorum at once, and absent nodes are listed', async t => {
   const cluster = await clusterOf(['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7'], 'eventual')
   const { reads } = cluster
   const gone = ['n3', 'n4', 'n5', 'n6', 'n7']
-  for (const node of gone) await cluster.tellNode(node, { type: 'LIVENESS', to: 'offline' })
+  for (const node of gone) await cluster.sendToNode(node, { type: 'LIVENESS', to: 'offline' })
   await cluster.apply('g')
   t.regex(
     reads.group('g').rollout?.waitsFor ?? '',
     /^the policy requires 3 nodes: 2 are live, 5 are offline\. Start .*abort g/,
   )
-  await cluster.tellNode('n3', { type: 'LIVENESS', to: 'alive' })
+  await cluster.sendToNode('n3', { type: 'LIVENESS', to: 'alive' })
   await cluster.report('n1', 'g', 1, 'applied')
   t.is(reads.group('g').rollout?.waitsFor, 'applied on 1 of 3 required nodes')
   for (const node of gone.slice(1))
-    await cluster.leader.do({ instructions: [tell(subscriptionAddress('g', node), { type: 'ABSENT' })] })
+    await cluster.leader.do({ instructions: [send(subscriptionAddress('g', node), { type: 'ABSENT' })] })
   t.is(reads.group('g').rollout?.waitsFor, 'applied on 1 of 2 required nodes')
   await cluster.report('n2', 'g', 1, 'applied')
   t.like(reads.group('g'), { state: 'steady', committed: { revision: 1 } })
@@ -91,7 +91,7 @@ test('a rollout that cannot reach its quorum says so at once, and who is absent 
   )
 })
 
-test('a pin behind its head is held until a rollout brings it', async t => {
+test('a pin behind its head is held until a rollout includes the head', async t => {
   const cluster = await clusterOf(['n1'])
   await applyFully(cluster, ['n1'])
   t.deepEqual(cluster.reads.group('g').held, [])
@@ -101,7 +101,7 @@ test('a pin behind its head is held until a rollout brings it', async t => {
   t.deepEqual(cluster.reads.group('g').held, [], 'the candidate brings it')
 })
 
-test('the deadline of a rollout is told in wall time, as the journal time that is left says', async t => {
+test('a rollout deadline is converted from the remaining journal time to wall clock time', async t => {
   const cluster = await clusterOf(['n1'])
   const { clock } = cluster.leader
   await cluster.apply('g')
@@ -113,7 +113,7 @@ test('the deadline of a rollout is told in wall time, as the journal time that i
   t.is(cluster.reads.group('g').rollout?.deadlineAt, expected)
 })
 
-test('paused, undone and rolled back are told as such', async t => {
+test('paused, undone and rolled back states are reported', async t => {
   const cluster = await clusterOf(['n1'])
   const { leader, reads } = cluster
   await applyFully(cluster, ['n1'])
@@ -142,7 +142,7 @@ test('paused, undone and rolled back are told as such', async t => {
   t.deepEqual(reads.group('g').held, [{ path: '/a', pinned: 1, head: 2 }])
 })
 
-test('a rejection of what is committed degrades the group', async t => {
+test('rejecting the committed revision degrades the group', async t => {
   const cluster = await clusterOf(['n1', 'n2', 'n3'], 'eventual')
   await cluster.apply('g')
   for (const node of ['n1', 'n2']) await cluster.report(node, 'g', 1, 'applied')
@@ -157,13 +157,13 @@ test('a rejection of what is committed degrades the group', async t => {
   )
 })
 
-test('nodes of a group say how far they are, and what is stale', async t => {
+test("a group's nodes report their progress and staleness", async t => {
   const cluster = await clusterOf(['n1', 'n2'])
   await applyFully(cluster, ['n1', 'n2'])
   await cluster.declareSet('/a', { x: 2, shared: 'a' })
   await cluster.apply('g')
   await cluster.report('n1', 'g', 2, 'staged', 1)
-  await cluster.tellNode('n2', { type: 'LIVENESS', to: 'offline' })
+  await cluster.sendToNode('n2', { type: 'LIVENESS', to: 'offline' })
   const { items } = cluster.reads.groupNodes('g', { limit: 10 })
   t.like(items[0], { node: 'n1', liveness: 'alive', staged: 2, active: 1, stale: false })
   t.deepEqual(items[0]?.progress, { revision: 2, phase: 'staged' })
@@ -171,7 +171,7 @@ test('nodes of a group say how far they are, and what is stale', async t => {
   t.like(cluster.reads.group('g').counts, { nodes: 2, live: 1, applied: 2 })
 })
 
-test('a node as it joins, works, goes offline and is removed', async t => {
+test("a node's view follows it as it joins, operates, goes offline and is removed", async t => {
   const cluster = await clusterOf(['n1'])
   const { reads } = cluster
   t.like(reads.node('n1'), { name: 'n1', lifecycle: 'syncing', liveness: 'alive', labels: { zone: 'a' } })
@@ -181,27 +181,27 @@ test('a node as it joins, works, goes offline and is removed', async t => {
   t.like(reads.node('n1').groups[0], { group: 'g', staged: 1, active: 1, stale: false })
   const since = reads.node('n1').since
   cluster.leader.clock.advanceBy(5_000)
-  await cluster.tellNode('n1', { type: 'LIVENESS', to: 'offline' })
+  await cluster.sendToNode('n1', { type: 'LIVENESS', to: 'offline' })
   t.like(reads.node('n1'), { liveness: 'offline' })
   t.not(reads.node('n1').since, since)
   t.is(reads.nodes({ limit: 10 }).items.length, 1)
-  await cluster.tellNode('n1', { type: 'REMOVE' })
+  await cluster.sendToNode('n1', { type: 'REMOVE' })
   t.like(reads.node('n1'), { lifecycle: 'left', liveness: 'left', groups: [] })
   t.deepEqual(reads.nodes({ limit: 10 }).items, [])
   t.deepEqual(reads.groupNodes('g', { limit: 10 }).items, [])
 })
 
-/** A group of one node that runs its first values, and how its newest change stands. */
-async function begun(policy = 'eventual') {
-  const engine = await TestEngine.start()
-  const reads = createReads(readsOf(engine))
-  await engine.apply(declare('one', policy))
-  await engine.join('web', 'n1')
-  await engine.staged('web', 1, 'n1')
-  await engine.applied('web', 1, 'n1')
-  const writes = writesOf(engine)
+/** Starts a one-node group on its first revision, with an accessor for its rolled back change. */
+async function startGroup(policy = 'eventual') {
+  const core = await TestCore.start()
+  const reads = createReads(readsOf(core))
+  await core.apply(declare('one', policy))
+  await core.join('web', 'n1')
+  await core.staged('web', 1, 'n1')
+  await core.applied('web', 1, 'n1')
+  const writes = writesOf(core)
   return {
-    engine,
+    core,
     writes,
     edit: async (set: Record<string, string>) =>
       (await writes.changeEntries({ path: '/a', set, remove: [] }, ADMIN)).id,
@@ -209,41 +209,41 @@ async function begun(policy = 'eventual') {
   }
 }
 
-test('a change that went back is told until another one stays', async t => {
-  const { engine, edit, stands } = await begun()
-  t.is(stands(), undefined)
+test('a rolled back change is reported until another change commits', async t => {
+  const { core, edit, stands: rolledBack } = await startGroup()
+  t.is(rolledBack(), undefined)
   const bad = await edit({ greeting: 'bad' })
-  t.is(stands(), undefined, 'it is under way')
-  await engine.rejected('web', 2, 'n1')
-  await engine.applied('web', 3, 'n1')
-  t.like(stands(), { job: bad, outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: bad' })
-  // A pipeline that repeats its manifests changes nothing.
-  await engine.apply(declare('bad'))
-  t.like(stands(), { job: bad })
+  t.is(rolledBack(), undefined, 'it is under way')
+  await core.rejected('web', 2, 'n1')
+  await core.applied('web', 3, 'n1')
+  t.like(rolledBack(), { job: bad, outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: bad' })
+  // A pipeline that reapplies its manifests changes nothing.
+  await core.apply(declare('bad'))
+  t.like(rolledBack(), { job: bad })
   await edit({ color: 'blue' })
-  await engine.applied('web', 4, 'n1')
-  t.is(stands(), undefined)
-  await engine.stop()
+  await core.applied('web', 4, 'n1')
+  t.is(rolledBack(), undefined)
+  await core.stop()
 })
 
-test('an undo is what was wanted last, whether or not a node had begun; an abort gives a change up', async t => {
-  const { engine, writes, edit, stands } = await begun('strong')
+test('an undo is not reported as a failed change, even before any node starts, but an abort is', async t => {
+  const { core, writes, edit, stands: rolledBack } = await startGroup('strong')
   await edit({ greeting: 'two' })
   await writes.rollback('web', undefined, ADMIN)
-  t.is(engine.group('web').candidate, null)
-  t.is(stands(), undefined)
+  t.is(core.group('web').candidate, null)
+  t.is(rolledBack(), undefined)
   const given = await edit({ greeting: 'three' })
   await writes.rollout('web', 'abort', ADMIN)
-  t.like(stands(), { job: given, outcome: 'aborted' })
-  await engine.stop()
+  t.like(rolledBack(), { job: given, outcome: 'aborted' })
+  await core.stop()
 })
 
-test('a change that was cancelled before its turn did not stay either', async t => {
-  const { engine, writes, edit, stands } = await begun()
+test('a change cancelled while queued is reported as aborted', async t => {
+  const { core, writes, edit, stands: rolledBack } = await startGroup()
   await edit({ greeting: 'two' })
   const waiting = await edit({ greeting: 'three' })
   await writes.cancelJob(waiting, 'stop-after-current', ADMIN)
-  await engine.applied('web', 2, 'n1')
-  t.deepEqual(stands(), { job: waiting, outcome: 'aborted' })
-  await engine.stop()
+  await core.applied('web', 2, 'n1')
+  t.deepEqual(rolledBack(), { job: waiting, outcome: 'aborted' })
+  await core.stop()
 })

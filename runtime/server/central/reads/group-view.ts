@@ -3,10 +3,10 @@ import {
   type GroupContext,
   type GroupRevision,
 } from '../../../../actors/group/context.ts'
-import type { SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
-import { jobBringingHead, pathsHeld } from '../../../core/leader/baseline.ts'
-import type { GroupView, HeldView, RevisionView, WentBackView } from '../../../core/contract/views.ts'
+import { jobDeliveringHead, pathsHeld } from '../../../core/leader/baseline.ts'
+import type { GroupView, HeldView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
@@ -14,10 +14,9 @@ import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { frozenGroup } from './waits-for.ts'
 import { programsAt } from './node-view.ts'
 import { rolloutView, type TimeReference } from './rollout-view.ts'
-import { stateText } from './look-up.ts'
+import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 
-/** A group as readers get it. */
 export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
   const group = contextOf(record)
   const state = groupState(record)
@@ -26,7 +25,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
   const isMoving = state === 'rolling' || state === 'paused'
   const frozen = frozenGroup(view, group)
   const held = heldSets(view, group)
-  const undone = wentBack(view, group, held.length > 0)
+  const undone = rolledBackChange(view, group, held.length > 0)
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
   return {
     name: group.name,
@@ -50,10 +49,13 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
   }
 }
 
-/** Refusals that the reason of a group names. */
-const REFUSALS_NAMED_MAX = 3
+/** Maximum rejections named in a group's reason. */
+const REJECTIONS_NAMED_MAX = 3
 
-/** Why a group is degraded was noted at its first refusal: this names the nodes that refuse now, and why. */
+/**
+ * The stored reason dates from the first rejection. Rewrites it to name the nodes that currently reject, with their
+ * reasons.
+ */
 function reasonOf(view: StateView, { name, tracked }: GroupContext, reason: string): string {
   const noted = /^\d+ nodes? rejected (.*)$/s.exec(reason)?.[1]
   if (tracked === null || noted === undefined) return reason
@@ -65,12 +67,12 @@ function reasonOf(view: StateView, { name, tracked }: GroupContext, reason: stri
     .map(({ node, progress }) => `${node}: ${progress?.reason ?? 'no reason given'}`)
   if (refusals.length === 0) return reason
   const more =
-    refusals.length > REFUSALS_NAMED_MAX ? `; and ${refusals.length - REFUSALS_NAMED_MAX} more` : ''
+    refusals.length > REJECTIONS_NAMED_MAX ? `; and ${refusals.length - REJECTIONS_NAMED_MAX} more` : ''
   const count = refusals.length === 1 ? '1 node' : `${refusals.length} nodes`
-  return `${count} rejected ${noted}: ${refusals.slice(0, REFUSALS_NAMED_MAX).join('; ')}${more}`
+  return `${count} rejected ${noted}: ${refusals.slice(0, REJECTIONS_NAMED_MAX).join('; ')}${more}`
 }
 
-/** Restoring older content is a rollout too, one that has nothing left to decide. */
+/** A rollback also counts as a rollout, although it has no decisions left. */
 function groupState(record: ActorRecord): GroupView['state'] {
   switch (stateText(record)) {
     case 'rolling.paused':
@@ -86,10 +88,9 @@ function groupState(record: ActorRecord): GroupView['state'] {
 }
 
 /**
- * How many nodes a group has, how many of their agents serve what is committed, and on how many a program said that it
- * applied it. Counted over the subscriptions
- * and not taken from a rollout's counters: those follow the newest progress of a node, so a node that stages the
- * next candidate leaves them although it still runs what is committed. One walk over the group's subscriptions.
+ * Counts a group's nodes, those whose agent serves the committed revision, and those whose processes applied it. Scans
+ * the subscriptions once. A rollout's counters do not work here, because they drop a node that stages the next
+ * candidate while it still runs the committed revision.
  */
 function countNodes(view: StateView, { name, nodes, offline, committed }: GroupContext): GroupView['counts'] {
   let has = 0
@@ -112,36 +113,39 @@ function countNodes(view: StateView, { name, nodes, offline, committed }: GroupC
 
 function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
   const { progress } = sub
-  // While processes still owe their acknowledgement of it, or one refused, it is active and not applied.
+  // A revision is active but not applied while an acknowledgement is outstanding or a process rejects it.
   const owed = progress !== null && progress.revision === revision && progress.phase !== 'applied'
   return !owed && programsAt(sub) === 'running'
 }
 
-/** Computed when read, so that it can never contradict the heads. */
+/** Computed on read, so that it never contradicts the heads. */
 function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {
   return pathsHeld(view, group).map(held => {
-    const job = jobBringingHead(view, held.path, group.name)
+    const job = jobDeliveringHead(view, held.path, group.name)
     return job === undefined ? held : { ...held, job }
   })
 }
 
 /**
- * The newest change for a group, where the group does not run it: it went back, or ended before it was rolled out.
- * Undefined where it stays, or is under way. An undo is a change like any other: after it the one that it took back is
- * not the newest any more.
+ * Returns the group's newest change if it was rolled back or ended before its rollout. Returns undefined if it is
+ * committed or in progress. An undo counts as a change, so it supersedes the change that it reverts.
  */
-export function wentBack(view: StateView, group: GroupContext, isHeld: boolean): WentBackView | undefined {
+export function rolledBackChange(
+  view: StateView,
+  group: GroupContext,
+  isHeld: boolean,
+): RolledBackView | undefined {
   const [newest] = group.revisions
-  // Most groups have had no trouble, and jobs are many.
+  // Fast path. Most groups have no failed change, and scanning all jobs is expensive.
   if (!isHeld && newest?.kind !== 'restore' && !isUndone(newest)) return undefined
   const job = newestJob(view, group.name)
-  if (job === undefined) return forgotten(group)
+  if (job === undefined) return changeFromRevisions(group)
   const { id, outcomes, reason: why } = contextOf(job)
   const end = outcomes.find(one => one.group === group.name)
   if (!isDone(job) || end?.outcome === 'committed') return undefined
   const revision = group.revisions.find(one => one.job === id && one.kind !== 'restore')?.revision
   const isCancelled = end === undefined && stateText(job) === 'cancelled'
-  // What a cancelled job waited for is not why it ended.
+  // A cancelled job's reason is what it waited for, not why it ended.
   const reason = isCancelled ? null : (end?.reason ?? why)
   return {
     job: id,
@@ -151,7 +155,7 @@ export function wentBack(view: StateView, group: GroupContext, isHeld: boolean):
   }
 }
 
-/** The job for a group that was accepted last, without those that had nothing to change there. */
+/** Returns the group's most recently accepted job, ignoring jobs that changed nothing in it. */
 function newestJob(view: StateView, group: string): ActorRecord<'job'> | undefined {
   let newest: ActorRecord<'job'> | undefined
   let newestSeq = -1
@@ -166,8 +170,8 @@ function newestJob(view: StateView, group: string): ActorRecord<'job'> | undefin
   return newest
 }
 
-/** What the revisions still tell when the jobs of a group are forgotten. */
-function forgotten({ revisions }: GroupContext): WentBackView | undefined {
+/** Derives the result from the revisions after the group's jobs are evicted. */
+function changeFromRevisions({ revisions }: GroupContext): RolledBackView | undefined {
   const last = revisions.find(({ kind }) => kind !== 'restore')
   if (last === undefined || !isUndone(last)) return undefined
   return { job: last.job, outcome: last.outcome, revision: last.revision }
@@ -177,7 +181,7 @@ function isUndone(revision: GroupRevision | undefined): boolean {
   return revision?.outcome === 'rolled-back' || revision?.outcome === 'aborted'
 }
 
-/** A revision of a group. Who made it, and why it went back, is known as long as its job and rollout are readable. */
+/** Returns a group's revision. The author and rollback reason are included while the job and rollout are retained. */
 export function revisionView(view: StateView, group: string, one: GroupRevision): RevisionView {
   const isUndone = one.outcome === 'rolled-back' || one.outcome === 'aborted'
   const rollout = isUndone ? rolloutAddress(group, one.revision) : undefined

@@ -2,14 +2,14 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import type { HealthView } from '../../../core/contract/reads.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { whyLooking } from '../../../core/leader/own-history.ts'
+import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import { indexText } from './record-index.ts'
 
 export type HealthCheck = HealthView['checks'][number]
 
 /**
- * Ready when every check holds: those of the state, and those that the host adds of its own parts. Where the host knows
- * better, its check takes the place of the one of that name.
+ * Reports ready if all checks pass, both the state's and the runtime's. A runtime check overrides a state check of the
+ * same name.
  */
 export function healthView(
   { view, position }: Pick<Leader, 'view' | 'position'>,
@@ -17,7 +17,7 @@ export function healthView(
   hostChecks: readonly HealthCheck[],
 ): HealthView {
   const cluster = contextAt(view, CLUSTER)
-  const looking = whyLooking(view)
+  const recoveryReason = recoveryModeMessage(view)
   const ofState: readonly HealthCheck[] = [
     {
       name: 'cluster',
@@ -30,15 +30,15 @@ export function healthView(
       detail: position.epoch > 0 ? `epoch ${position.epoch}` : 'no leader has been elected yet',
     },
     { name: 'state', ok: position.seq > 0, detail: `journal applied up to ${indexText(position)}` },
-    // Ready all the same: it answers reads, which is what it was started for.
-    ...(looking === undefined ? [] : [{ name: 'role', ok: true, detail: looking }]),
+    // Recovery mode still counts as ready, because its purpose is to serve reads.
+    ...(recoveryReason === undefined ? [] : [{ name: 'role', ok: true, detail: recoveryReason }]),
   ]
   const checks = [
     ...ofState.map(check => hostChecks.find(({ name }) => name === check.name) ?? check),
     ...hostChecks.filter(check => !ofState.some(({ name }) => name === check.name)),
   ]
   const { timeline, epoch } = position
-  const role = looking === undefined ? {} : { role: 'looking' as const }
+  const role = recoveryReason === undefined ? {} : { role: 'looking' as const }
   return {
     ready: checks.every(({ ok }) => ok),
     ...role,

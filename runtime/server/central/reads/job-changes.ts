@@ -13,7 +13,7 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ChangedKeys, KeyChanges } from './changed-keys.ts'
 
-/** Keys that a text names for each verb. It counts the others. */
+/** Maximum keys named per verb. The rest are counted. */
 const KEYS_NAMED_MAX = 3
 /** Kinds of plain documents that have a path in place of a name. */
 const KINDS_AT_PATHS: ReadonlySet<string> = new Set(['namespace', 'rule', 'schema'])
@@ -119,7 +119,7 @@ function keysText({ set, removed }: KeyChanges): string {
 
 async function deploymentText(sources: JobSources, job: JobContext, path: string): Promise<string> {
   const stack = contextAt(sources.view, stackAddress(path))
-  // Job ids rise with time. A deployment that was created later at the same path may use another offer.
+  // Job IDs increase with time. A deployment that was created later at the same path may use another offer.
   const isSame = stack !== undefined && stack.born <= job.id
   const subject = isSame ? `${stack.declared.spec.uses} at ${path}` : path
   if (stack?.born === job.id) return `deployed ${subject}`

@@ -2,7 +2,7 @@ import test from 'ava'
 import { CLUSTER, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { tell } from '../../../../actors/vocabulary/instruction.ts'
+import { send } from '../../../../actors/vocabulary/instruction.ts'
 import { compilePlan } from '../../../core/planner/compile-plan.ts'
 import { resolvePolicy } from '../../../../policies/resolve-policy.ts'
 import { encodePlan, planValue } from '../../../core/planner/plan.ts'
@@ -19,7 +19,7 @@ async function clusterOf(...groups: readonly string[]): Promise<TestCluster> {
   return cluster
 }
 
-test('a job from its acceptance to its success', async t => {
+test("a job's view progresses from accepted to succeeded", async t => {
   const cluster = await clusterOf('g')
   const { reads } = cluster
   const id = await cluster.apply('g')
@@ -39,7 +39,7 @@ test('a job from its acceptance to its success', async t => {
   t.is(typeof done.finishedAt, 'string')
 })
 
-test('a rejected rollout fails its step with the reason and leaves the sibling alone', async t => {
+test('a rejected rollout fails its step with the reason and does not affect the other group', async t => {
   const cluster = await clusterOf('g', 'h')
   const id = await cluster.apply('g', 'h')
   await cluster.report('node-g', 'g', 1, 'rejected')
@@ -63,7 +63,7 @@ test('a rejected rollout fails its step with the reason and leaves the sibling a
   )
 })
 
-test('a queued job says what it waits for', async t => {
+test('a queued job reports what it waits for', async t => {
   const cluster = await clusterOf('g', 'h')
   const first = await cluster.apply('g')
   const second = await cluster.apply('g')
@@ -73,12 +73,12 @@ test('a queued job says what it waits for', async t => {
   t.is(queued.plan.steps[0]?.state, 'pending')
   t.deepEqual(queued.groups, [{ group: 'g', revision: null, outcome: 'pending' }])
   await cluster.leader.do({
-    instructions: [tell(jobAddress(second), { type: 'CANCEL', mode: 'stop-after-current' })],
+    instructions: [send(jobAddress(second), { type: 'CANCEL', mode: 'stop-after-current' })],
   })
   t.like(cluster.reads.job(second), { state: 'cancelled', groups: [{ outcome: 'aborted' }] })
   t.is(cluster.reads.job(second).plan.steps[0]?.state, 'cancelled')
 
-  await cluster.leader.do({ instructions: [tell(CLUSTER, { type: 'FREEZE', by: 'key/admin' })] })
+  await cluster.leader.do({ instructions: [send(CLUSTER, { type: 'FREEZE', by: 'key/admin' })] })
   t.true(cluster.reads.frozen())
   const frozen = cluster.reads.job(await cluster.apply('h'))
   t.is(frozen.state, 'queued')
@@ -89,29 +89,29 @@ test('a queued job says what it waits for', async t => {
 test('a paused rollout pauses its job and its step', async t => {
   const cluster = await clusterOf('g')
   const id = await cluster.apply('g')
-  const pause = tell('policy-run/g/1' as never, { type: 'PAUSE' })
+  const pause = send('policy-run/g/1' as never, { type: 'PAUSE' })
   await cluster.leader.do({ instructions: [pause] })
   t.like(cluster.reads.job(id), { state: 'paused', reason: 'paused by an admin' })
   t.is(cluster.reads.job(id).plan.steps[0]?.state, 'paused')
 })
 
-test('a job is paused while one of its groups is, whichever was paused last', async t => {
+test('a job is paused while any of its groups is paused, in any order', async t => {
   const cluster = await clusterOf('g', 'h')
   const id = await cluster.apply('g', 'h')
-  const tellRun = (group: string, type: string) =>
-    cluster.leader.do({ instructions: [tell(`policy-run/${group}/1` as never, { type })] })
-  const said = () => {
+  const sendToRun = (group: string, type: string) =>
+    cluster.leader.do({ instructions: [send(`policy-run/${group}/1` as never, { type })] })
+  const status = () => {
     const { state, reason, plan } = cluster.reads.job(id)
     return [state, reason, ...plan.steps.map(step => step.state)]
   }
-  await tellRun('g', 'PAUSE')
-  await tellRun('h', 'PAUSE')
+  await sendToRun('g', 'PAUSE')
+  await sendToRun('h', 'PAUSE')
   const both = 'g: paused by an admin; h: paused by an admin'
-  t.deepEqual(said(), ['paused', both, 'paused', 'paused'])
-  await tellRun('g', 'RESUME')
-  t.deepEqual(said(), ['paused', 'h: paused by an admin', 'running', 'paused'])
-  await tellRun('h', 'ABORT')
-  t.deepEqual(said(), ['running', undefined, 'running', 'cancelled'])
+  t.deepEqual(status(), ['paused', both, 'paused', 'paused'])
+  await sendToRun('g', 'RESUME')
+  t.deepEqual(status(), ['paused', 'h: paused by an admin', 'running', 'paused'])
+  await sendToRun('h', 'ABORT')
+  t.deepEqual(status(), ['running', undefined, 'running', 'cancelled'])
   t.deepEqual(cluster.reads.jobs({ limit: 10 }, { state: 'paused' }).items, [])
 })
 
@@ -129,7 +129,7 @@ test('jobs are listed newest first, by state and by group', async t => {
   )
 })
 
-test('waiting for a job ends with its end, or with the time', async t => {
+test('waiting for a job returns when the job finishes or the timeout expires', async t => {
   const cluster = await clusterOf('g')
   const id = await cluster.apply('g')
   const timed = cluster.reads.waitForJob(id, 1_000)
@@ -173,7 +173,7 @@ test('the plan of a job is read back from its blob', async t => {
   t.deepEqual(await cluster.reads.jobPlan(id), { digest: plan.digest, plan: planValue(plan) })
 })
 
-test('a rollback has a step a group and no plan', async t => {
+test('a rollback has one step per group and no plan', async t => {
   const cluster = await clusterOf('g')
   for (const revision of [1, 2]) {
     await cluster.declareSet('/a', { x: revision + 1 })

@@ -6,13 +6,13 @@ import type { JobView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { groupsOfJob, jobStateOf, jobView } from './job-view.ts'
-import { notFound } from './look-up.ts'
+import { notFound } from './lookup.ts'
 import { pageOf } from './page-of.ts'
-import type { WaitingRoom } from './waiting-room.ts'
+import type { WaiterRegistry } from './waiter-registry.ts'
 
 export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan'>
 
-/** Reads of jobs: those under way and the ended ones that are still readable. */
+/** Reads open jobs and retained finished jobs. */
 export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): JobReads {
   const viewOf = (record: ActorRecord<'job'>): JobView => jobView(leader, record)
   return {
@@ -20,7 +20,7 @@ export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): Jo
     jobs: (page, filter = {}, keep = () => true) =>
       pageOf(
         {
-          // Ids rise with time: the newest job is the one that people look for.
+          // IDs increase with time, and users usually want the newest job.
           items: leader.view
             .list('job')
             .filter(record => isWanted(leader, record, filter) && keep(contextOf(record)))
@@ -40,15 +40,15 @@ export function createJobReads(leader: PositionedState, blobs: DecodedBlobs): Jo
   }
 }
 
-/** `Control.waitForJob`. */
+/** Implements `Control.waitForJob`. */
 export function waitForJob(
   leader: PositionedState,
-  room: WaitingRoom,
+  waiters: WaiterRegistry,
   id: string,
   timeoutMs: number,
 ): Promise<JobView> {
   const job = (): JobView => jobView(leader, jobRecord(leader, id))
-  return room.wait({
+  return waiters.wait({
     concerns: ({ changed }) => changed.has(jobAddress(id)),
     check: () => (isDone(jobRecord(leader, id)) ? job() : undefined),
     onTimeout: job,

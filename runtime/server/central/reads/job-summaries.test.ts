@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { type Answer, type Ask, manifests } from '../../../core/governance/central.test.kit.ts'
+import { type TestResponse, type ApiCall, manifests } from '../../../core/governance/central.test.kit.ts'
 import { rolesOf, scriptOffer, twoTeams } from '../../../core/governance/two-teams.test.kit.ts'
 import { KEYS_COMPARED_MAX } from './changed-keys.ts'
 import { TestCluster } from './cluster.test.kit.ts'
@@ -8,7 +8,11 @@ import { SUMMARY_CHARACTERS_MAX } from './job-summaries.ts'
 const WAIT = { prefer: 'wait=30' }
 
 /** The summary of the job that a write returned. The list and the single job must agree. */
-async function summaryOf(t: ExecutionContext, ask: Ask, { body }: Answer): Promise<string | undefined> {
+async function summaryOf(
+  t: ExecutionContext,
+  ask: ApiCall,
+  { body }: TestResponse,
+): Promise<string | undefined> {
   const { status, body: job } = await ask('GET', `jobs/${body.id}`)
   t.is(status, 200, JSON.stringify(body))
   const { items } = (await ask('GET', 'jobs')).body
@@ -89,7 +93,7 @@ test('a summary is bounded, and large ConfigSets are not compared', async t => {
   t.is(await applied(`ConfigSet /a ${entries(KEYS_COMPARED_MAX + 1, 1)}`), '/a: updated to version 4')
 })
 
-test('a summary neither names nor counts what the caller may not see', async t => {
+test('a summary neither names nor counts changes that the caller may not see', async t => {
   const { root, first, shop, key } = await twoTeams(t, [
     `Namespace /zoo { approvals: 0, ${rolesOf('zoo')} }`,
     'ConfigSet /shop/app { entries: { a: 1 } }',

@@ -1,4 +1,4 @@
-import { JOBS_KEPT_MAX } from '../../../../actors/job/chart.ts'
+import { JOBS_KEPT_MAX } from '../../../../actors/job/statechart.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
@@ -14,7 +14,7 @@ import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { changesOfJob, type JobAudit } from './job-changes.ts'
 import { OptionalReads } from './optional-reads.ts'
 
-/** Changes that a summary names. It counts the others. */
+/** Maximum changes named in a summary. The rest are counted. */
 const CHANGES_NAMED_MAX = 3
 export const SUMMARY_CHARACTERS_MAX = 200
 

@@ -6,12 +6,12 @@ import {
   rolloutAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
-import { awaitsPerson } from '../../../core/leader/awaits-person.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { awaitsUser } from '../../../core/leader/awaits-user.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { stateText } from './look-up.ts'
+import { stateText } from './lookup.ts'
 import { holderOf, queueWait } from './queue-wait.ts'
 import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
@@ -39,14 +39,14 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const wait = queueWait(view, record)
   const reason = frozen ?? ownReason(at, record, job) ?? wait?.reason
-  const isStill = needsPerson(at, record)
+  const needsAction = needsPerson(at, record)
   const orders = moduleSteps(at, job)
   return {
     id: job.id,
     kind: job.kind,
     state,
     ...(reason === undefined ? {} : { reason }),
-    ...(isStill ? { needsPerson: true as const } : {}),
+    ...(needsAction ? { needsPerson: true as const } : {}),
     ...(wait?.blockedBy && { blockedBy: wait.blockedBy }),
     ...supersededBy(job),
     plan: {
@@ -66,7 +66,7 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
   }
 }
 
-/** The job that took the place of another: what is taken back while it rolls says so in its reason alone. */
+/** Returns the superseding job. A job that is superseded mid-rollout records this only in its reason. */
 function supersededBy({
   supersededBy: known,
   outcomes,
@@ -79,7 +79,7 @@ function supersededBy({
   return by === undefined ? {} : { supersededBy: by }
 }
 
-/** While a job rolls out, it is paused when one of its groups is. */
+/** A rolling job is paused if any of its groups is paused. */
 export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): JobState {
   if (isIn(record, 'rolling'))
     return haltedGroups(at.view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
@@ -95,7 +95,7 @@ function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): s
   return isIn(record, 'rolling') ? haltText(job, haltedGroups(at.view, job)) : (job.reason ?? undefined)
 }
 
-/** Whether nothing of a job goes on until somebody acts: all that it rolls out waits, or the job that it waits for. */
+/** Whether a job needs manual action to progress, because all its rollouts are halted or the job ahead of it is. */
 function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
   const { view } = at
   const job = contextOf(record)
@@ -111,19 +111,19 @@ function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
   return holder !== undefined && holder !== record && needsPerson(at, holder)
 }
 
-/** The groups that a job is about, whether or not it came to roll them out. */
+/** Returns the groups that a job concerns, including those that it never rolled out. */
 export function groupsOfJob(job: JobContext): ReadonlySet<string> {
   return new Set([...job.groups, ...plannedGroups(job), ...job.outcomes.map(({ group }) => group)])
 }
 
-/** The first few nodes that rejected a revision that was committed all the same, or died of it, and why. */
-function refusalsOf(view: StateView, group: string, revision: number | null): string | undefined {
+/** Lists the first few nodes that rejected or crashed on a revision that was still committed, with their reasons. */
+function rejectionsOf(view: StateView, group: string, revision: number | null): string | undefined {
   if (revision === null) return undefined
   const refusals = contextAt(view, rolloutAddress(group, revision))?.refusals ?? []
   return refusals.length === 0 ? undefined : refusals.join('; ')
 }
 
-/** The revision that a job rolled out before it went back. The outcome names the one that came in its place. */
+/** Returns the revision that a job rolled out before its rollback. The outcome names the rollback's revision. */
 export function undoneRevision(
   view: StateView,
   job: string,
@@ -136,9 +136,9 @@ export function undoneRevision(
 
 function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly GroupOutcome[] {
   if (job.outcomes.length > 0) {
-    return job.outcomes.map(({ group, revision, outcome, reason: told }) => {
+    return job.outcomes.map(({ group, revision, outcome, reason: reported }) => {
       const undone = undoneRevision(view, job.id, group, outcome)
-      const reason = told ?? refusalsOf(view, group, undone ?? revision)
+      const reason = reported ?? rejectionsOf(view, group, undone ?? revision)
       return {
         group,
         revision,
@@ -148,15 +148,15 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
       }
     })
   }
-  // Not planned again yet, or it ended before any rollout: the groups that it would have rolled out.
+  // The job is not replanned yet or ended before any rollout. Report the groups that it would have rolled out.
   const outcome = state === 'failed' ? 'failed' : state === 'cancelled' ? 'aborted' : 'pending'
   if (job.kind === 'delete-group' || state === 'succeeded') return []
   return plannedGroups(job).map(group => ({ group, revision: null, outcome }))
 }
 
 /**
- * The steps of a job: one rollout a group of its plan, in its order. A rollback has no plan of its own: its
- * steps are the groups it puts back. Steps never list nodes.
+ * Returns one rollout step per planned group, in plan order. A rollback has no plan, so its steps are the groups that
+ * it restores. Steps never list nodes.
  */
 function stepViews(view: StateView, job: JobContext, state: JobState): readonly StepView[] {
   const groups = job.kind === 'rollback' ? job.groups : plannedGroups(job)
@@ -171,7 +171,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
       kind: 'rollout',
       target: groupAddress(group),
       state: stepState,
-      attempts: hasBegun(job, outcome) ? 1 : 0,
+      attempts: hasStarted(job, outcome) ? 1 : 0,
       ...(error === undefined ? {} : { error }),
     }
   })
@@ -193,15 +193,15 @@ function stateOf(
     case 'aborted':
       return 'cancelled'
     default:
-      // It ended before this group had an outcome: nothing more will happen here.
+      // The job ended before this group had an outcome.
       if (state === 'failed' || state === 'cancelled') return 'cancelled'
-      if (!hasBegun(job, outcome)) return 'pending'
+      if (!hasStarted(job, outcome)) return 'pending'
       return isPaused ? 'paused' : 'running'
   }
 }
 
-/** A rollback begins with its job; any other rollout when its group gave it a revision. */
-function hasBegun({ kind }: JobContext, outcome: JobOutcome | undefined): boolean {
+/** A rollback starts with its job. Any other rollout starts when its group assigns a revision. */
+function hasStarted({ kind }: JobContext, outcome: JobOutcome | undefined): boolean {
   if (outcome === undefined) return false
   return outcome.outcome !== 'pending' || outcome.revision !== null || kind === 'rollback'
 }
@@ -220,15 +220,15 @@ function errorOf(
   }
 }
 
-/** A group whose rollout goes on only when somebody says so. */
+/** A group whose rollout needs manual action to continue. */
 export interface HaltedGroup {
   readonly group: string
-  /** `konor rollout resume` goes on with it; otherwise its policy says what does. */
+  /** If true, `konor rollout resume` continues the rollout. Otherwise the policy defines the action. */
   readonly isPaused: boolean
   readonly reason: string | undefined
 }
 
-/** The groups of a job that wait for a person. The job itself only knows what it heard last, of whichever group. */
+/** Returns the job's groups that wait for manual action. The job itself stores only the last message from any group. */
 function haltedGroups(view: StateView, { id, outcomes }: JobContext): readonly HaltedGroup[] {
   return outcomes
     .filter(({ outcome }) => outcome === 'pending')
@@ -243,11 +243,11 @@ function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | 
   if (stateText(record) === 'rolling.paused')
     return { group: name, isPaused: true, reason: reason ?? undefined }
   const run = view.get(policyRunAddress(name, candidate.revision))
-  if (run === undefined || !awaitsPerson(run)) return undefined
+  if (run === undefined || !awaitsUser(run)) return undefined
   return { group: name, isPaused: false, reason: waitsFor(view, run, 0) }
 }
 
-/** Why a job waits; with several groups each says for itself. */
+/** Describes why a job waits, per group if it has several. */
 function haltText({ groups }: JobContext, halted: readonly HaltedGroup[]): string | undefined {
   const [first] = halted
   if (first === undefined) return undefined
@@ -259,12 +259,12 @@ function moduleSteps({ registry, view }: PositionedState, job: JobContext): read
   return registry.modules.flatMap(module => module.jobSteps?.(view, job) ?? [])
 }
 
-/** Whether every order of a job that has not ended waits for a person. */
+/** Whether every unfinished operation of a job waits for manual action. */
 function areOrdersHeld(at: PositionedState, job: JobContext): boolean {
   return moduleSteps(at, job).every(({ step }) => step.state !== 'running')
 }
 
-/** What the first few open orders of a job wait for. */
+/** Describes what the first few open operations of a job wait for. */
 function ordersText(at: PositionedState, job: JobContext): string {
   const open = moduleSteps(at, job).flatMap(({ outcome: { path, outcome, reason } }) =>
     outcome === 'pending' ? `${path} ${reason}` : [],

@@ -1,15 +1,21 @@
 import { timingSafeEqual } from 'node:crypto'
-import type { ClusterContext } from '../../../../actors/cluster/chart.ts'
+import type { ClusterContext } from '../../../../actors/cluster/statechart.ts'
 import { CLUSTER, personAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
-import type { Admitted, Caller, Holder } from '../../../core/contract/caller.ts'
+import type { AuthenticatedCaller, Caller, CredentialHolder } from '../../../core/contract/caller.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { apiKeyDigest, type ApiKeyView } from '../../../core/contract/access-views.ts'
-import { UNTOLD_MS } from '../../../core/governance/claim-rules.ts'
-import { currentRecord, EVERYONE, isLockedOut, personOf, recognise } from '../../../core/governance/person.ts'
-import type { Vouched } from '../../../core/identity/identity-provider.ts'
+import { MISSING_CLAIMS_GRACE_MS } from '../../../core/governance/claim-rules.ts'
+import {
+  currentRecord,
+  EVERYONE,
+  isLockedOut,
+  personOf,
+  resolveUser,
+} from '../../../core/governance/person.ts'
+import type { VerifiedUser } from '../../../core/identity/identity-provider.ts'
 import { contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
@@ -20,7 +26,7 @@ import { rolesOf } from '../../../core/governance/reader.ts'
 import { pageOf } from './page-of.ts'
 import { isStrict } from '../../../core/governance/access.ts'
 
-/** API keys: the principal of each, and which there are. Never a key itself. */
+/** Authenticates and lists API keys. Never returns a key itself. */
 export function createKeyReads(
   { view }: Pick<Leader, 'view'>,
   clock: Clock,
@@ -40,7 +46,11 @@ export function createKeyReads(
   }
 }
 
-function principalOf(view: StateView, holder: Holder, wallMs: number): Admitted | undefined {
+function principalOf(
+  view: StateView,
+  holder: CredentialHolder,
+  wallMs: number,
+): AuthenticatedCaller | undefined {
   const found =
     'person' in holder
       ? principalOfPerson(view, holder.person)
@@ -50,29 +60,29 @@ function principalOf(view: StateView, holder: Holder, wallMs: number): Admitted 
 }
 
 /**
- * The principal of the API key with this digest, or undefined. Digests are compared in constant time and all of them,
- * so that the answer's duration tells nothing of them.
+ * Returns the principal of the API key with this digest, or undefined. Compares all digests in constant time to
+ * prevent timing attacks.
  */
-function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Admitted | undefined {
+function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): AuthenticatedCaller | undefined {
   const given = Buffer.from(keyDigest, 'hex')
-  let found: Admitted | undefined
+  let found: AuthenticatedCaller | undefined
   const compare = (digest: string, name: string, scopes: readonly string[], person?: string): void => {
     const known = Buffer.from(digest, 'hex')
     if (known.length !== given.length || !timingSafeEqual(known, given)) return
     const isOut = person !== undefined && isLockedOut(view, person)
     found = isOut ? undefined : { principal: `key/${name}`, scopes, ...locksOf(view, person) }
   }
-  for (const { id, digest, scopes } of firstKeys(view)) compare(digest, id, scopes)
+  for (const { id, digest, scopes } of rootKeys(view)) compare(digest, id, scopes)
   for (const record of view.list('key')) {
     const { name, person = name, digest, readOnly, expiresAtMs } = contextOf(record)
-    if (isDone(record) || isOver(expiresAtMs, wallMs)) continue
+    if (isDone(record) || isExpired(expiresAtMs, wallMs)) continue
     compare(digest, name, [readOnly ? 'read' : 'admin'], person)
   }
   return found
 }
 
-/** The principal of a person who signed in; undefined when no team takes them in. */
-function principalOfPerson(view: StateView, name: string): Admitted | undefined {
+/** Returns the principal of a signed-in user, or undefined if the user belongs to no team. */
+function principalOfPerson(view: StateView, name: string): AuthenticatedCaller | undefined {
   const principal = personAddress(name)
   if (personOf(view, principal).teams.size === 0) return undefined
   const warning = warningFor(view, name)
@@ -84,31 +94,31 @@ function principalOfPerson(view: StateView, name: string): Admitted | undefined 
   }
 }
 
-/** Of teams that somebody keeps for a while although the provider does not say any more that they are in them. */
+/** Warns that a user's team memberships will expire because the identity provider no longer sends groups. */
 function warningFor(view: StateView, name: string): string | undefined {
   const record = currentRecord(view, name)
   const { toldAtMs, issuedAtMs = 0 } = (record && contextOf(record)) ?? {}
   if (toldAtMs === undefined || toldAtMs >= issuedAtMs) return undefined
   const day = (ms: number): string => isoTime(ms).slice(0, 10)
-  return `The identity provider no longer includes your groups in its tokens. Your team memberships date from ${day(toldAtMs)} and expire on ${day(toldAtMs + UNTOLD_MS)}. Its administrator can configure it to send only the groups that are assigned to the application, or use app roles.`
+  return `The identity provider no longer includes your groups in its tokens. Your team memberships date from ${day(toldAtMs)} and expire on ${day(toldAtMs + MISSING_CLAIMS_GRACE_MS)}. Its administrator can configure it to send only the groups that are assigned to the application, or use app roles.`
 }
 
-/** As `principalOfPerson`, of somebody as a token tells of them. Throws when they were locked out. */
-export function principalOfVouched(view: StateView, vouched: Vouched): Admitted | undefined {
-  const { name, record } = recognise(view, vouched)
+/** Like `principalOfPerson`, for a user identified by a token. Throws if the user is locked out. */
+export function principalOfVouched(view: StateView, vouched: VerifiedUser): AuthenticatedCaller | undefined {
+  const { name, record } = resolveUser(view, vouched)
   if (record === undefined || !isIn(record, 'locked')) return principalOfPerson(view, name)
   const message = `${record.address} is locked out. An admin can restore access with: konor key allow ${record.address}`
   throw new KonorError('KONOR_API_LOCKED_OUT', message)
 }
 
-function locksOf(view: StateView, name: string | undefined): Pick<Admitted, 'locks'> {
+function locksOf(view: StateView, name: string | undefined): Pick<AuthenticatedCaller, 'locks'> {
   const record = name === undefined ? undefined : currentRecord(view, name)
   const { locks } = (record && contextOf(record)) ?? {}
   return locks === undefined ? {} : { locks }
 }
 
 function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
-  const first = firstKeys(view).map(({ id, scopes }): ApiKeyView => ({
+  const first = rootKeys(view).map(({ id, scopes }): ApiKeyView => ({
     id,
     state: 'active',
     readOnly: !scopes.includes('admin'),
@@ -119,7 +129,7 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
     const { name, readOnly, teams, person, expiresAtMs, createdAtMs, by } = contextOf(record)
     return {
       id: name,
-      state: isDone(record) ? 'revoked' : isOver(expiresAtMs, wallMs) ? 'expired' : 'active',
+      state: isDone(record) ? 'revoked' : isExpired(expiresAtMs, wallMs) ? 'expired' : 'active',
       readOnly,
       teams,
       ...(person === undefined ? {} : { person }),
@@ -139,11 +149,11 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
   return [...first, ...others, ...lockedOut].sort((a, b) => (a.id < b.id ? -1 : 1))
 }
 
-function firstKeys(view: StateView): ClusterContext['keys'] {
+function rootKeys(view: StateView): ClusterContext['keys'] {
   return contextAt(view, CLUSTER)?.keys ?? []
 }
 
-function isOver(expiresAtMs: number | null, wallMs: number): boolean {
+function isExpired(expiresAtMs: number | null, wallMs: number): boolean {
   return expiresAtMs !== null && wallMs >= expiresAtMs
 }
 

@@ -1,5 +1,5 @@
 import { FOLD_VERSION } from '../../../../actors/vocabulary/fold-version.ts'
-import type { Audit, Input, Route } from '../../../core/kernel/input.ts'
+import type { Audit, Input, CommandHandler } from '../../../core/kernel/input.ts'
 import { derivedRing } from '../../../lib/sealing/key-ring.ts'
 import { Seals } from '../../../lib/sealing/seals.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -9,19 +9,16 @@ import type { Instruction, InputRefusal } from '../../../../actors/vocabulary/in
 import type { Folded, Leader, Preparation, Prepared, Recorded } from '../../../core/leader/leader.ts'
 import { type Blob, type Journal, RECORD_ID_CHARS_MAX } from '../../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
-import { createChartRegistry } from '../../../core/kernel/machine.ts'
-import { timerDueRoute } from '../../../core/kernel/fold.ts'
+import { createStatechartRegistry } from '../../../core/kernel/machine.ts'
+import { timerDueCommand } from '../../../core/kernel/fold.ts'
 import { Kernel } from '../../../core/kernel/kernel.ts'
 import { encodeInputs, encodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import { REGISTRY } from '../../../modules.ts'
 
-/**
- * What an input of the route `do` asks for: the instructions as they are, so that a test tells actors
- * anything.
- */
-export interface Doing {
+/** The body of a `do` command. It holds raw instructions, so that a test can send any event to any actor. */
+export interface DoCommandBody {
   readonly instructions?: readonly Instruction[]
   readonly audit?: Audit
   readonly refuse?: InputRefusal
@@ -30,8 +27,8 @@ export interface Doing {
   readonly blobs?: readonly Blob[]
 }
 
-const doRoute: Route = (_, input) => {
-  const { instructions, audit, refuse } = input.body as unknown as Doing
+const doCommand: CommandHandler = (_, input) => {
+  const { instructions, audit, refuse } = input.body as unknown as DoCommandBody
   if (refuse !== undefined) return audit === undefined ? { refuse } : { refuse, audit }
   return audit === undefined
     ? { instructions: instructions ?? [] }
@@ -39,8 +36,8 @@ const doRoute: Route = (_, input) => {
 }
 
 /**
- * A leader for the tests of what reads it: the real kernel with the real charts over a memory journal, one
- * record an input, on a virtual clock.
+ * A leader for read tests. Runs the real kernel and statecharts on a memory journal and a virtual clock, with one
+ * record per input.
  */
 export class TestLeader implements Leader {
   readonly registry = REGISTRY
@@ -48,9 +45,9 @@ export class TestLeader implements Leader {
   readonly clock = new VirtualClock()
   readonly disk: MemoryDisk
   readonly journal: Journal
-  readonly #kernel = new Kernel(createChartRegistry(REGISTRY.statecharts), {
-    do: doRoute,
-    timer: timerDueRoute,
+  readonly #kernel = new Kernel(createStatechartRegistry(REGISTRY.statecharts), {
+    do: doCommand,
+    timer: timerDueCommand,
   })
   readonly #listeners = new Set<(folded: Folded) => void>()
   #turn: Promise<unknown> = Promise.resolve()
@@ -65,15 +62,13 @@ export class TestLeader implements Leader {
     return this.#kernel.state
   }
 
-  /**
-   * After a restore from a backup the next record begins another timeline, and the position is there already.
-   */
+  /** After a restore, the position already has the new timeline that the next record will start. */
   get position() {
     return { ...this.#kernel.position, timeline: this.disk.head().timeline }
   }
 
-  do(doing: Doing): Promise<Recorded> {
-    const { by = 'key/admin', trace, blobs = [], audit, instructions = [], refuse } = doing
+  do(request: DoCommandBody): Promise<Recorded> {
+    const { by = 'key/admin', trace, blobs = [], audit, instructions = [], refuse } = request
     const body = {
       instructions,
       ...(audit === undefined ? {} : { audit }),

@@ -1,69 +1,76 @@
 import { nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { NodeContext } from '../../../../actors/node/chart.ts'
-import type { NodeMapPart, NodeMapQuery, NodeMapView } from '../../../core/contract/course-views.ts'
+import type { NodeContext } from '../../../../actors/node/statechart.ts'
+import type { NodeMapPart, NodeMapQuery, NodeMapView } from '../../../core/contract/timeline-views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { isTrouble, type Standing, standingOf, urgencyOf } from '../../../core/contract/standing.ts'
-import { cohortOf, groupRecord, revisionOf, standingFacts } from './group-reads.ts'
-import { livenessOf } from './look-up.ts'
+import {
+  isTrouble,
+  type NodeRolloutStatus,
+  nodeStatusOf,
+  urgencyOf,
+} from '../../../core/contract/node-status.ts'
+import { cohortOf, groupRecord, revisionOf, statusFacts } from './group-reads.ts'
+import { livenessOf } from './lookup.ts'
 
-/** Names in one map. */
+/** Maximum node names per map. */
 const NAMES_MAX = 50_000
-/** Parts of one map, of which the last takes all further values; and labels that are offered to part it by. */
+/**
+ * Maximum parts per map, where the last part collects all remaining values, and maximum labels offered for grouping.
+ */
 const MAP_PARTS_MAX = 48
 const CHOICES_MAX = 100
 
-/** So few are not parted by zone unless that is asked for. */
+/** Up to this many nodes are not grouped by zone by default. */
 const FEW_NODES = 12
 
 /** One node in one group, or in none. */
 interface Placed {
   readonly node: NodeContext
   readonly group: string | undefined
-  readonly is: Standing
+  readonly is: NodeRolloutStatus
 }
 
-/** `StateReads.nodeMap`: one walk over the nodes, and little more than their names in the answer. */
+/** Implements `StateReads.nodeMap`. Scans the nodes once and returns little more than their names. */
 export function nodeMap(
-  standing: PositionedState,
-  { group, by: asked }: NodeMapQuery,
+  positioned: PositionedState,
+  { group, by: requested }: NodeMapQuery,
   keep: (address: string) => boolean = () => true,
 ): NodeMapView {
-  const { view } = standing
+  const { view } = positioned
   const groups =
     group === undefined
       ? view.list('group').filter(one => !isDone(one) && keep(one.address))
-      : [groupRecord(standing, group)]
+      : [groupRecord(positioned, group)]
   const inGroups = groups.flatMap(record => placedIn(view, record))
   const worst = new Map<string, Placed>()
   for (const one of inGroups) {
     const before = worst.get(one.node.name)
     if (before === undefined || urgencyOf(one.is) < urgencyOf(before.is)) worst.set(one.node.name, one)
   }
-  const alone = (group === undefined ? view.list('node') : [])
+  const ungrouped = (group === undefined ? view.list('node') : [])
     .filter(record => !isDone(record) && !worst.has(contextOf(record).name) && keep(record.address))
     .map(record => ({ node: contextOf(record), group: undefined, is: livenessOf(record) }))
-  const nodes: readonly Placed[] = [...worst.values(), ...alone]
+  const nodes: readonly Placed[] = [...worst.values(), ...ungrouped]
   const labels = new Set(nodes.flatMap(({ node }) => Object.keys(node.labels)))
   const by =
-    asked ??
+    requested ??
     (labels.has('zone') && nodes.length > FEW_NODES ? 'zone' : group === undefined ? 'group' : 'nothing')
   const titleOf = ({ node, group: own }: Placed): string => {
     if (by === 'group') return own ?? 'no group'
-    // A label of the fleet's own is meant, where it has one of these names.
+    // A node label takes precedence over a built-in grouping of the same name.
     if (labels.has(by)) return Object.hasOwn(node.labels, by) ? (node.labels[by] ?? '') : `no ${by}`
     if (by === 'version') return node.version === '' ? 'unknown version' : node.version
     if (by !== 'revision' || group === undefined) return by === 'nothing' ? 'all nodes' : `no ${by}`
     const active = contextAt(view, subscriptionAddress(group, node.name))?.active ?? null
     return active === null ? 'no revision' : `revision ${active}`
   }
-  const cells = (by === 'group' ? [...inGroups, ...alone] : nodes).toSorted(
+  const cells = (by === 'group' ? [...inGroups, ...ungrouped] : nodes).toSorted(
     (a, b) => urgencyOf(a.is) - urgencyOf(b.is),
   )
-  const counts: Partial<Record<Standing, number>> = {}
+  const counts: Partial<Record<NodeRolloutStatus, number>> = {}
   for (const { is } of nodes) counts[is] = (counts[is] ?? 0) + 1
-  const revision = group === undefined ? undefined : revisionOf(groupRecord(standing, group))
+  const revision = group === undefined ? undefined : revisionOf(groupRecord(positioned, group))
   const own = [group === undefined ? 'group' : 'revision', 'version']
   return {
     by,
@@ -82,18 +89,18 @@ function placedIn(view: StateView, record: ActorRecord<'group'>): readonly Place
   return view.listBelow(`sub/${group.name}/`).flatMap(sub => {
     const node = contextAt(view, nodeAddress(contextOf(sub).node))
     if (isDone(sub) || node === undefined) return []
-    const facts = standingFacts(view, sub, cohort)
-    const is = standingOf(facts, revision)
+    const facts = statusFacts(view, sub, cohort)
+    const is = nodeStatusOf(facts, revision)
     return { node, group: group.name, is: facts.liveness === 'suspect' && !isTrouble(is) ? 'suspect' : is }
   })
 }
 
 const BY_NAME = new Intl.Collator('en', { numeric: true })
 
-/** The cells come in the order of their urgency, so the values with trouble are those that get a part of their own. */
+/** Cells are sorted by urgency, so values with troubled nodes get their own parts first. */
 function partsOf(cells: readonly Placed[], titleOf: (cell: Placed) => string): readonly NodeMapPart[] {
-  const parts = new Map<string, Map<Standing, string[]>>()
-  const others = new Map<Standing, string[]>()
+  const parts = new Map<string, Map<NodeRolloutStatus, string[]>>()
+  const others = new Map<NodeRolloutStatus, string[]>()
   for (const cell of cells) {
     const title = titleOf(cell)
     if (!parts.has(title) && parts.size < MAP_PARTS_MAX - 1) parts.set(title, new Map())

@@ -4,19 +4,22 @@ import type { NodeView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextAt, contextOf, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import type { SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
-import { programsThere, type ProgramsThere } from '../../../../actors/vocabulary/counts.ts'
+import { processPresence, type ProcessPresence } from '../../../../actors/vocabulary/counts.ts'
 import type { ProcessView } from '../../../core/contract/process-view.ts'
-import { livenessOf } from './look-up.ts'
+import { livenessOf } from './lookup.ts'
 
-/** A node as readers get it, its groups by name. Its version is compared with `centralVersion`, where that is known. */
+/**
+ * Returns the API view of a node, with its groups sorted by name. Compares its version with `centralVersion`, if
+ * known.
+ */
 export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVersion?: string): NodeView {
   const node = contextOf(record)
   const { lifecycle } = valueOf(record) as { readonly lifecycle: NodeView['lifecycle'] }
   const subscriptions = Object.keys(node.groups)
     .sort()
-    // Of a group that was deleted the node only remembers that it was in it.
+    // A node still lists a deleted group, which has no subscription.
     .flatMap(group => contextAt(view, subscriptionAddress(group, node.name)) ?? [])
   const skew = centralVersion === undefined ? undefined : versionSkew(node.version, centralVersion)
   return {
@@ -40,16 +43,13 @@ export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVe
   }
 }
 
-/** The newest revision that the node holds ready: what it staged last, or else what it serves. */
+/** Returns the newest revision that is ready on the node: the last staged one, or else the active one. */
 export function stagedOf({ active, progress }: SubscriptionContext): Revision | null {
   if (progress === null || progress.phase === 'staging' || progress.phase === 'rejected') return active
   return progress.revision
 }
 
-/**
- * Served although central cannot reach the node, or although the group neither committed nor offers it any
- * more.
- */
+/** Whether the node serves a revision while offline, or one that is neither committed nor the candidate. */
 export function isStale(view: StateView, { group, active, offline }: SubscriptionContext): boolean {
   if (active === null) return false
   const wanted = contextAt(view, groupAddress(group))
@@ -57,12 +57,12 @@ export function isStale(view: StateView, { group, active, offline }: Subscriptio
   return offline || !current
 }
 
-/** Whether programs read the group on the node, also by what an agent of before said: it only counted them. */
-export function programsAt({ processes, known = [] }: SubscriptionContext): ProgramsThere {
-  return programsThere({ processes, programs: known })
+/** Whether processes read the group on this node. Supports older agents, which report only a count. */
+export function programsAt({ processes, known = [] }: SubscriptionContext): ProcessPresence {
+  return processPresence({ processes, programs: known })
 }
 
-/** What is known of each program that reads the group on the node, troubled ones first. */
+/** Returns the processes that read the group on this node, troubled ones first. */
 export function processViews({ known = [] }: SubscriptionContext): readonly ProcessView[] {
   return known.map(({ sinceMs, crashes: _crashes, ...one }) => ({ ...one, since: isoTime(sinceMs) }))
 }

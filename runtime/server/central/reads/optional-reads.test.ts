@@ -3,7 +3,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { OPTIONAL_READ_WAIT_MS, OptionalReads } from './optional-reads.ts'
 
-test('a failed storage read gives no detail, and the next read still runs', async t => {
+test('a failed storage read yields no detail, and the next read still runs', async t => {
   const reads = new OptionalReads<string>(new VirtualClock())
   const down = new KonorError('KONOR_JOURNAL_UNREACHABLE', 'the journal is unreachable')
   t.is(await reads.attempt('a', () => Promise.reject(down)), undefined)

@@ -12,7 +12,7 @@ function source(items: readonly string[], newestFirst: boolean) {
 
 const same = (text: string): string => text
 
-test('what is there all the time is given exactly once, whatever comes and goes between the pages', t => {
+test('stable items are returned exactly once despite inserts and removals between pages', t => {
   fc.assert(
     fc.property(
       keys,
@@ -45,14 +45,14 @@ test('what is there all the time is given exactly once, whatever comes and goes 
   )
 })
 
-test('a cursor that no list gave is refused', t => {
+test('an invalid cursor is rejected', t => {
   for (const cursor of ['***', 'x'.repeat(5_000)]) {
     const thrown = t.throws(() => pageOf(source(['a'], false), { limit: 1, cursor }))
     t.true(isKonorError(thrown, 'KONOR_ENGINE_INVALID'))
   }
 })
 
-test('number keys sort as the numbers do', t => {
+test('number keys sort in numeric order', t => {
   fc.assert(
     fc.property(fc.nat(), fc.nat(), (a, b) => {
       t.is(numberKey(a) < numberKey(b), a < b)

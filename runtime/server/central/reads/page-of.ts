@@ -1,23 +1,21 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Page, PageRequest } from '../../../core/contract/views.ts'
 
-/** Longest text of a cursor. */
 export const CURSOR_CHARS_MAX = 2_048
 
 export interface PageSource<Item, View> {
-  /** All items, sorted by their keys: rising, unless `newestFirst`. */
+  /** All items, sorted by key. Ascending unless `newestFirst` is set. */
   readonly items: readonly Item[]
-  /** Unique per item and lasting: what a cursor remembers. */
+  /** Returns a unique, stable key, which cursors store. */
   keyOf(item: Item): string
   view(item: Item): View
-  /** Items are sorted by falling keys. */
+  /** Items are sorted by descending key. */
   readonly newestFirst?: boolean
 }
 
 /**
- * One page of a sorted list. The cursor is the key of the last item given, so what is added or removed
- * meanwhile moves nothing: every item that is there all the time is given exactly once. Only the page's own
- * items are rendered.
+ * Returns one page of a sorted list, using keyset pagination. The cursor is the last returned key, so every item that
+ * exists throughout is returned exactly once despite inserts and removals. Only the page's items are rendered.
  */
 export function pageOf<Item, View>(
   source: PageSource<Item, View>,
@@ -56,7 +54,7 @@ function keyIn(cursor: string): string {
   throw new KonorError('KONOR_ENGINE_INVALID', 'the cursor is invalid: omit it to start from the first page')
 }
 
-/** A number as a key that sorts as text the way the numbers do. */
+/** Pads a number so that text order matches numeric order. */
 export function numberKey(value: number): string {
   return String(value).padStart(16, '0')
 }

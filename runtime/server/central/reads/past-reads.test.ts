@@ -2,7 +2,7 @@ import test from 'ava'
 import { createApi } from '../../api/create-api.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import type { Control } from '../../../core/contract/control.ts'
-import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import type { RecordsView } from '../../../core/contract/record-views.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
@@ -31,10 +31,10 @@ const ROUTES = [
   'requests',
 ] as const
 
-test('every read with ?at= answers as it answered then', async t => {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  const { leader, journal, clock } = engine
+test('every read with ?at= returns the response from that point in time', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const { leader, journal, clock } = core
   const reads = createReads({ registry: REGISTRY, leader, journal, clock, clusterId: 'c1', version: '0.0.0' })
   const principalOf: Control['principalOf'] = () => ({ principal: 'key/test', scopes: ['read'] })
   const api = await createApi({
@@ -53,7 +53,7 @@ test('every read with ?at= answers as it answered then', async t => {
 
   const moments: { readonly seq: number; readonly answers: readonly unknown[] }[] = []
   const remember = async () => {
-    // Which version central had at an earlier record is not known, so the past compares no node with it.
+    // Central's version at an earlier record is unknown, so past reads omit version skew.
     const timeless = (key: string, value: unknown) => (key === 'versionSkew' ? undefined : value)
     const answers = await Promise.all(
       ROUTES.map(async route => JSON.parse(await (await ask(route)).text(), timeless) as unknown),
@@ -64,18 +64,18 @@ test('every read with ?at= answers as it answered then', async t => {
       answers: [...answers, await (await ask(`jobs/${job?.id}`)).json()],
     })
   }
-  await engine.apply(declare('a'))
-  await engine.join('web', 'n1', 'n2')
+  await core.apply(declare('a'))
+  await core.join('web', 'n1', 'n2')
   await remember()
-  await engine.applied('web', 1, 'n1', 'n2')
-  await engine.quiet()
+  await core.applied('web', 1, 'n1', 'n2')
+  await core.quiet()
   await remember()
-  await engine.apply(declare('b'))
-  await engine.staged('web', 2, 'n1')
+  await core.apply(declare('b'))
+  await core.staged('web', 2, 'n1')
   await remember()
-  await engine.staged('web', 2, 'n2')
-  await engine.applied('web', 2, 'n1', 'n2')
-  await engine.quiet()
+  await core.staged('web', 2, 'n2')
+  await core.applied('web', 2, 'n1', 'n2')
+  await core.quiet()
 
   for (const { seq, answers } of moments.toReversed()) {
     const again = await Promise.all(ROUTES.map(async route => (await at(route, seq)).json()))

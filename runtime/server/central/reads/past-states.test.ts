@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { declare, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
 import { Kernel, Trail } from '../../../core/kernel/kernel.ts'
 import { encodeState } from '../../../core/kernel/state-codec.ts'
@@ -8,26 +8,26 @@ import type { ReplayedJournal } from '../../../core/replay/replay.ts'
 import { PAST_STATES_MAX, PAST_WAITING_MAX, PastStates, REPLAYS_MAX } from './past-states.ts'
 import { REGISTRY } from '../../../modules.ts'
 
-/** As a central does, but leaves a state behind every few records. */
+/** Replays the journal like central, but retains a state every few records. */
 async function follow(journal: ReplayedJournal): Promise<Kernel> {
   const kernel = REGISTRY.createKernel(new Trail(40, 400))
   for await (const record of journal.read(1, (await journal.head()).seq)) kernel.replay(record)
   return kernel
 }
 
-/** A journal with some history, and from where each replay of it began to read. */
+/** Creates a journal with some history, and records where each replay starts to read. */
 async function watched(t: ExecutionContext) {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
-  for (let n = 0; n < 100; n++) await engine.apply(declare(`v${n}`))
-  await engine.quiet()
-  const begun: number[] = []
-  const { journal, clock } = engine
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  for (let n = 0; n < 100; n++) await core.apply(declare(`v${n}`))
+  await core.quiet()
+  const starts: number[] = []
+  const { journal, clock } = core
   const reading: ReplayedJournal = {
     head: () => journal.head(),
     getCheckpoint: seq => journal.getCheckpoint(seq),
     read(fromSeq, toSeq) {
-      begun.push(fromSeq)
+      starts.push(fromSeq)
       return journal.read(fromSeq, toSeq)
     },
   }
@@ -36,51 +36,51 @@ async function watched(t: ExecutionContext) {
     reading,
     clock,
     journal,
-    begun,
-    last: engine.leader.position.seq,
+    begun: starts,
+    last: core.leader.position.seq,
   }
 }
 
-test('readers that ask for one moment at once share its replay; later ones go on from what is at hand', async t => {
-  const { past, begun, last } = await watched(t)
+test('concurrent readers of one record share a replay, and later readers continue from cached states', async t => {
+  const { past, begun: starts, last } = await watched(t)
   const middle = last - 20
   const [one, other] = await Promise.all([past.at(middle), past.at(middle)])
   t.is(one, other)
   t.is(await past.at(middle), one)
-  t.deepEqual(begun, [1])
+  t.deepEqual(starts, [1])
   await past.at(last)
-  t.deepEqual(begun, [1, middle + 1])
+  t.deepEqual(starts, [1, middle + 1])
   t.is(one.position.seq, middle, 'what was kept stands where it stood')
   await past.at(last - 10)
-  t.true((begun.at(-1) ?? 0) > middle, 'from a state that was left on the way')
+  t.true((starts.at(-1) ?? 0) > middle, 'from a state that was left on the way')
 })
 
-test('a slider that goes back and forth sees what a replay from the start gives', async t => {
-  const { past, journal, begun, last } = await watched(t)
+test('moving back and forth yields the same states as a full replay', async t => {
+  const { past, journal, begun: starts, last } = await watched(t)
   const seqs = Array.from({ length: last }, (_, index) => last - index)
   for (const seq of [...seqs, ...seqs.slice(0, 2 * PAST_STATES_MAX).toReversed()]) {
     const { state } = await past.at(seq)
     if (seq % 7 === 0)
       t.deepEqual(encodeState(state), encodeState((await stateAt(REGISTRY, journal, seq)).state))
   }
-  t.true(begun.filter(from => from === 1).length < last / 10, 'few of them from the start')
+  t.true(starts.filter(from => from === 1).length < last / 10, 'few of them from the start')
 })
 
-test('the first look back goes on from a state that central left on its way, and sees what a replay gives', async t => {
-  const { reading, clock, journal, begun, last } = await watched(t)
+test('the first read of the past starts from a state that the kernel retained and matches a full replay', async t => {
+  const { reading, clock, journal, begun: starts, last } = await watched(t)
   const kernel = await follow(journal)
   const past = new PastStates(REGISTRY, reading, clock, kernel)
   const seq = last - 30
   const { state } = await past.at(seq)
-  t.true((begun[0] ?? 0) > seq - 40, `it began to read at ${begun[0]}`)
+  t.true((starts[0] ?? 0) > seq - 40, `it began to read at ${starts[0]}`)
   t.deepEqual(encodeState(state), encodeState((await stateAt(REGISTRY, journal, seq)).state))
   t.is(kernel.past(1), undefined, 'a trail goes back so far and no further')
   t.is(kernel.position.seq, last)
   await past.at(1)
-  t.is(begun.at(-1), 1)
+  t.is(starts.at(-1), 1)
 })
 
-test('a moment that nobody waits for any more is not replayed; too many are refused', async t => {
+test('an abandoned replay is stopped, and excess replays are rejected', async t => {
   const { past, last } = await watched(t)
   const [first, second] = [new AbortController(), new AbortController()]
   const [left, stayed] = [past.at(last, first.signal), past.at(last, second.signal)]

@@ -5,28 +5,28 @@ import { type Pace, Replay, type ReplayedJournal } from '../../../core/replay/re
 import { openReplay, refuseBeyondHead } from '../../../core/replay/open-replay.ts'
 import { Registry } from '../../../core/leader/registry.ts'
 
-/** States that are kept. They share what did not change between them. */
+/** Maximum cached states. They share unchanged data. */
 export const PAST_STATES_MAX = 16
-/** Moments that may wait for their replay; one more is `KONOR_REPLAY_BUSY`. */
+/** Maximum queued replays. Further ones fail with `KONOR_REPLAY_BUSY`. */
 export const PAST_WAITING_MAX = 16
-/** A kept state this close before a moment is a shorter way to it than a checkpoint. */
+/** A cached state within this many records is a faster starting point than a checkpoint. */
 const NEAR_RECORDS = 5_000
-/** How many records before the one that was asked for states are kept: a reader who steps back needs them. */
-const FOOTHOLDS = [4_096, 1_024, 256, 64, 16] as const
+/** Distances before the requested record at which states are also cached, for readers that step backwards. */
+const WAYPOINT_DISTANCES = [4_096, 1_024, 256, 64, 16] as const
 
 interface Replaying {
   readonly state: Promise<Replay>
   readonly stop: AbortController
-  askers: number
+  readers: number
 }
 
 /**
- * What central knew at moments that people look at. One page asks for the same moment several times, and a slider goes
- * through many: each is replayed once, from the nearest state that is at hand, and stops when nobody waits for it.
+ * Caches past states of central. One page requests the same record several times, and a slider requests many. Each is
+ * replayed once, from the nearest available state, and the replay stops when no reader waits for it.
  */
 export class PastStates {
-  readonly #room: ReplayRoom
-  /** By sequence; the one used last is last. */
+  readonly #pool: ReplayPool
+  /** Keyed by sequence number, in least recently used order. */
   readonly #kept = new Map<number, Replay>()
   readonly #replaying = new Map<number, Replaying>()
   readonly #waiting: (() => void)[] = []
@@ -35,16 +35,16 @@ export class PastStates {
   readonly #journal: ReplayedJournal
   readonly #present: Pick<Kernel, 'past'> | undefined
 
-  /** `present`: a kernel that goes on with the journal, and knows states that it has left. */
+  /** `present` is the live kernel, which retains some of its earlier states. */
   constructor(registry: Registry, journal: ReplayedJournal, clock: Clock, present?: Pick<Kernel, 'past'>) {
     this.#journal = journal
     this.#present = present
-    this.#room = new ReplayRoom(registry, journal, clock)
+    this.#pool = new ReplayPool(registry, journal, clock)
   }
 
   /**
-   * The state after record `seq`: only to be read. Throws as `ReplayRoom.stateAt`; `KONOR_REPLAY_STOPPED` when the
-   * signals of all its readers have aborted.
+   * Returns the read-only state after record `seq`. Throws like `ReplayPool.stateAt`, and `KONOR_REPLAY_STOPPED` once
+   * all its readers have aborted.
    */
   async at(seq: number, signal?: AbortSignal): Promise<Replay> {
     const kept = this.#kept.get(seq)
@@ -52,13 +52,13 @@ export class PastStates {
       this.#keep(kept)
       return kept
     }
-    const replaying = this.#replaying.get(seq) ?? this.#begin(seq)
-    replaying.askers++
+    const replaying = this.#replaying.get(seq) ?? this.#start(seq)
+    replaying.readers++
     const leave = (): void => {
-      replaying.askers--
-      if (replaying.askers > 0) return
+      replaying.readers--
+      if (replaying.readers > 0) return
       replaying.stop.abort()
-      // A reader who asks from now on must not get the replay that is being stopped.
+      // Later readers must not join the aborted replay.
       if (this.#replaying.get(seq) === replaying) this.#replaying.delete(seq)
     }
     if (signal?.aborted === true) leave()
@@ -70,10 +70,10 @@ export class PastStates {
     }
   }
 
-  #begin(seq: number): Replaying {
+  #start(seq: number): Replaying {
     const stop = new AbortController()
     const state = this.#replay(seq, stop.signal)
-    const replaying = { state, stop, askers: 0 }
+    const replaying = { state, stop, readers: 0 }
     this.#replaying.set(seq, replaying)
     const end = (): void => {
       if (this.#replaying.get(seq) === replaying) this.#replaying.delete(seq)
@@ -83,26 +83,26 @@ export class PastStates {
   }
 
   async #replay(seq: number, signal: AbortSignal): Promise<Replay> {
-    await this.#turn()
+    await this.#acquireSlot()
     try {
       if (signal.aborted) throw new KonorError('KONOR_REPLAY_STOPPED', 'the client cancelled the replay')
-      const footholds = new Set(FOOTHOLDS.map(before => seq - before))
+      const waypoints = new Set(WAYPOINT_DISTANCES.map(before => seq - before))
       const onStep = (replay: Replay): void => {
-        if (footholds.has(replay.position.seq)) this.#keep(replay.fork())
+        if (waypoints.has(replay.position.seq)) this.#keep(replay.fork())
       }
-      const state = await this.#room.stateAt(seq, { signal, from: this.#nearest(seq), onStep })
+      const state = await this.#pool.stateAt(seq, { signal, from: this.#nearest(seq), onStep })
       this.#keep(state)
       return state
     } finally {
-      // A replay that waits takes this place over, so that a new one cannot slip in between.
+      // Hand the slot directly to a queued replay, so that a new one cannot jump the queue.
       const next = this.#waiting.shift()
       if (next === undefined) this.#running--
       else next()
     }
   }
 
-  /** Resolves when there is one of `REPLAYS_MAX` places. */
-  async #turn(): Promise<void> {
+  /** Acquires one of `REPLAYS_MAX` slots. */
+  async #acquireSlot(): Promise<void> {
     if (this.#running >= REPLAYS_MAX) {
       if (this.#waiting.length >= PAST_WAITING_MAX) {
         throw new KonorError('KONOR_REPLAY_BUSY', `${PAST_WAITING_MAX} replays are already queued`, {
@@ -114,7 +114,7 @@ export class PastStates {
     this.#running++
   }
 
-  /** The state at hand from which it is the shortest way, if there is one before the next checkpoint. */
+  /** Returns the nearest available state before `seq`, if one is close enough. */
   #nearest(seq: number): Replay | undefined {
     const kept = this.#nearestKept(seq)
     const past = this.#present?.past(seq)
@@ -123,7 +123,10 @@ export class PastStates {
       : new Replay(past, this.#journal)
   }
 
-  /** The nearest kept state before a moment. Those before it stay: a reader who steps back needs them next. */
+  /**
+   * Returns the nearest cached state before `seq`. Also refreshes earlier ones, which a reader that steps backwards
+   * needs next.
+   */
   #nearestKept(seq: number): Replay | undefined {
     const near = [...this.#kept.values()]
       .filter(({ position }) => position.seq <= seq && seq - position.seq <= NEAR_RECORDS)
@@ -141,26 +144,26 @@ export class PastStates {
   }
 }
 
-/** Replays at once; one more is `KONOR_REPLAY_BUSY`. */
+/** Maximum concurrent replays. Further ones fail with `KONOR_REPLAY_BUSY`. */
 export const REPLAYS_MAX = 2
-/** Records that one replay folds at most: a checkpoint is taken every 10,000, and the newest are kept. */
+/** Maximum records per replay. A checkpoint is created every 10,000 records, and the newest ones are retained. */
 const REPLAY_RECORDS_MAX = 250_000
-/** A replay folds for so long, and then leaves the event loop to the central for as long. */
+/** A replay folds for this long, then yields the event loop for the same time. */
 export const SLICE_MS = 3
 
-export interface ReplayWish {
+export interface ReplayRequest {
   readonly signal?: AbortSignal
-  /** A state before it to go on from; left out: the newest checkpoint before it. It stays as it is. */
+  /** An earlier state to continue from, which is not modified. Defaults to the newest earlier checkpoint. */
   readonly from?: Replay | undefined
   /** Called after each record. */
   readonly onStep?: (replay: Replay) => void
 }
 
 /**
- * Replays beside a central that leads: a few at a time, each in slices, so that the fold of a long history neither
- * stalls appends and links nor takes more than half of the processor.
+ * Runs replays on a live leader with limited concurrency and time slicing. A long replay neither stalls appends and
+ * links nor uses more than half of the CPU.
  */
-export class ReplayRoom {
+export class ReplayPool {
   readonly #registry: Registry
   readonly #journal: ReplayedJournal
   readonly #clock: Clock
@@ -172,8 +175,11 @@ export class ReplayRoom {
     this.#clock = clock
   }
 
-  /** The state after record `seq`. Throws as `openReplay`, and `KONOR_REPLAY_BUSY`, `KONOR_REPLAY_STOPPED`. */
-  async stateAt(seq: number, { signal, from, onStep }: ReplayWish = {}): Promise<Replay> {
+  /**
+   * Returns the state after record `seq`. Throws like `openReplay`, and also `KONOR_REPLAY_BUSY` and
+   * `KONOR_REPLAY_STOPPED`.
+   */
+  async stateAt(seq: number, { signal, from, onStep }: ReplayRequest = {}): Promise<Replay> {
     if (this.#underWay >= REPLAYS_MAX) {
       throw new KonorError('KONOR_REPLAY_BUSY', `${REPLAYS_MAX} replays are already running`, {
         details: { bound: REPLAYS_MAX },
@@ -194,7 +200,7 @@ export class ReplayRoom {
   }
 }
 
-/** Folds for `SLICE_MS`, then rests as long; ends the replay when the signal aborts. */
+/** Alternates `SLICE_MS` of folding with an equal pause. Stops the replay when the signal aborts. */
 export function slicedPace(clock: Clock, signal?: AbortSignal): Pace {
   let since = clock.monotonicMs()
   const rest = async (): Promise<void> => {

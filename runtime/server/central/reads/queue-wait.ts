@@ -6,13 +6,13 @@ import {
   policyRunAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { JobBlocker } from '../../../core/contract/job-blocker.ts'
-import { awaitsPerson } from '../../../core/leader/awaits-person.ts'
+import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { stateText } from './look-up.ts'
+import { stateText } from './lookup.ts'
 import { frozenJob } from './waits-for.ts'
 
-/** Queued jobs that are followed to find the job at the front. */
+/** Maximum queued jobs followed to find the job at the front. */
 const CHAIN_MAX = 16
 
 interface QueueWait {
@@ -20,15 +20,15 @@ interface QueueWait {
   readonly blockedBy?: JobBlocker
 }
 
-/** The job that holds the next lock that a job needs. */
+/** Returns the job that holds the next lock that this job needs. */
 export function holderOf(view: StateView, { locks, held }: JobContext): string | undefined {
   const resource = locks[held]
   return resource === undefined ? undefined : (contextAt(view, lockAddress(resource))?.holder ?? undefined)
 }
 
 /**
- * What a queued job waits for, and the command that ends the wait. Undefined for any other job. The text quotes no
- * process: the inspector turns commands in it into buttons.
+ * Returns what a queued job waits for and the command that ends the wait, or undefined for any other job. The text
+ * never quotes a process, because the inspector turns commands in it into buttons.
  */
 export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWait | undefined {
   let wait = lockAwaited(view, record)
@@ -86,6 +86,6 @@ function activityOf(
   const { candidate, committed } = contextOf(group)
   const revision = candidate?.revision ?? committed?.revision ?? 0
   const run = view.get(policyRunAddress(name, revision))
-  if (run !== undefined && awaitsPerson(run)) return { activity: 'is waiting for promotion', command }
+  if (run !== undefined && awaitsUser(run)) return { activity: 'is waiting for promotion', command }
   return { activity: `is rolling out revision ${revision}`, command }
 }

@@ -11,7 +11,7 @@ import { SCAN_RECORDS_MAX, SCAN_WINDOW_RECORDS } from './scan-outputs.ts'
 
 const sourcesOf = (leader: TestLeader) => ({ leader, journal: leader.journal })
 
-/** Every page until the last. */
+/** Reads all pages. */
 async function all(leader: TestLeader, limit: number, filter: AuditFilter = {}): Promise<AuditView[]> {
   const entries: AuditView[] = []
   let cursor: string | null = null
@@ -40,7 +40,7 @@ function act(leader: TestLeader, action: string, resource: string, by = 'key/adm
   })
 }
 
-test('an entry tells who did what to what, when, and how it ended', async t => {
+test('an entry has the actor, action, resource, time and outcome', async t => {
   const leader = new TestLeader()
   await leader.do({
     trace: 'abc',
@@ -82,7 +82,7 @@ test('an entry tells who did what to what, when, and how it ended', async t => {
   ])
 })
 
-test('pages hold every matching entry once, newest first, whatever their size', async t => {
+test('pages of any size contain every matching entry once, newest first', async t => {
   const entry = fc.record({
     action: fc.constantFrom('apply', 'rollback'),
     resource: fc.constantFrom('group/a', 'group/ab', 'node/n'),
@@ -126,7 +126,7 @@ test('pages hold every matching entry once, newest first, whatever their size', 
   )
 })
 
-test('times bound what is shown, both included', async t => {
+test('time filters are inclusive at both ends', async t => {
   const leader = new TestLeader()
   for (let index = 0; index < 5; index++) {
     await act(leader, 'apply', `group/g${index}`)
@@ -141,7 +141,7 @@ test('times bound what is shown, both included', async t => {
   t.true(isKonorError(thrown, 'KONOR_ENGINE_INVALID'))
 })
 
-test('one call looks at a bounded part of a long history and says where to go on', async t => {
+test('one call scans a bounded part of a long history and returns a cursor', async t => {
   const leader = new TestLeader()
   await act(leader, 'first', 'group/g')
   const quiet = SCAN_RECORDS_MAX + SCAN_WINDOW_RECORDS
@@ -167,7 +167,7 @@ test('one call looks at a bounded part of a long history and says where to go on
   t.is(next.next, null)
 })
 
-test('what was compacted away ends the list', async t => {
+test('the list ends at compacted records', async t => {
   const disk = new MemoryDisk()
   const leader = new TestLeader(disk)
   for (let index = 1; index <= 6; index++) await act(leader, 'apply', `group/g${index}`)

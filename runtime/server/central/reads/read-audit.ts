@@ -11,8 +11,8 @@ import { outputIdText } from './record-index.ts'
 import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
 
 /**
- * `Control.audit`: the audit entries of the journal, newest first. Times are the wall clock's; since that may be set
- * back, an older record never ends the scan.
+ * Implements `Control.audit`. Returns audit entries, newest first. The wall clock can move backwards, so an older
+ * record never ends the scan.
  */
 export async function readAudit(
   sources: { readonly leader: Pick<Leader, 'position'>; readonly journal: Pick<Journal, 'read'> },

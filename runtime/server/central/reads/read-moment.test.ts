@@ -11,7 +11,7 @@ function momentIn(times: readonly number[], wallMs: number) {
   return readMoment({ position: { seq: times.length } } as never, journal, wallMs, 100)
 }
 
-test('a time lies between the record of its moment and the next, also after a clock was set back', async t => {
+test('a time falls between its record and the next, even after the clock moved backwards', async t => {
   for (const times of [[10], [10, 20, 20, 20, 30], [10, 40, 50, 20, 30, 60]])
     for (let wallMs = 10; wallMs <= 70; wallMs += 5) {
       const { seq, at, until } = await momentIn(times, wallMs)
@@ -21,7 +21,7 @@ test('a time lies between the record of its moment and the next, also after a cl
     }
 })
 
-test('of the future, and of what is not kept, nothing is claimed', async t => {
+test('future times and times before the oldest retained record are rejected', async t => {
   await t.throwsAsync(momentIn([10], 9), { message: /the oldest retained record/ })
   await t.throwsAsync(momentIn([10], 101), { message: /in the future/ })
 })

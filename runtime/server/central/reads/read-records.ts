@@ -11,13 +11,13 @@ import { decodeInputs, decodeOutputs } from '../../../core/kernel/record-codec.t
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { SentMessage } from '../../../core/kernel/fold.ts'
 import { AUDIT_OUTPUT } from './folded-feed.ts'
-import { notFound } from './look-up.ts'
+import { notFound } from './lookup.ts'
 import type { PastStates } from './past-states.ts'
 
-/** Events of one record that are named; the others are counted. */
+/** Maximum events listed per record. The rest are counted. */
 const EVENTS_LISTED_MAX = 10
 
-/** `Control.records`: as many before `around` as after it, or more on one side where the other ends. */
+/** Implements `Control.records`. Centers the window on `around`, and shifts it at either end of the journal. */
 export async function readRecords(
   { position }: Pick<PositionedState, 'position'>,
   journal: Pick<Journal, 'read'>,
@@ -36,8 +36,8 @@ export async function readRecords(
 }
 
 /**
- * `Control.moment`, by halving. Where a clock was set back, a time was there twice: the answer is one of the two, and
- * the time always lies between its `at` and its `until`.
+ * Implements `Control.moment` by binary search. If the clock moved backwards, a time can occur twice and either match
+ * is returned. The time is always between `at` and `until`.
  */
 export async function readMoment(
   { position }: Pick<PositionedState, 'position'>,
@@ -71,7 +71,7 @@ export async function readMoment(
   return { seq: before, at, ...(after <= last && { until: isoTime(await timeOf(after)) }) }
 }
 
-/** The oldest record that is kept. */
+/** Returns the sequence number of the oldest retained record. */
 export async function firstSeq(journal: Pick<Journal, 'read'>, headSeq: number): Promise<number> {
   if (headSeq === 0) return 1
   try {
@@ -96,10 +96,10 @@ function recordView({ seq, wallMs, outputs }: JournalRecord): RecordView {
   }
 }
 
-/** Messages that are listed: a rollout to thousands of nodes causes thousands. */
+/** Maximum messages listed. A rollout to thousands of nodes causes thousands. */
 const MESSAGES_LISTED_MAX = 500
 
-/** `Control.record`: messages are in no journal, so the record is folded once more, on the state before it. */
+/** Implements `Control.record`. Messages are not journaled, so it folds the record again on the preceding state. */
 export async function readRecord(
   journal: Pick<Journal, 'read'>,
   past: PastStates,

@@ -1,12 +1,12 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 
-/** A place in the journal: what `Konor-Index` says. */
+/** A journal position, as in the `Konor-Index` header. */
 export interface RecordIndex {
   readonly timeline: number
   readonly seq: number
 }
 
-/** One output of a record: what an event or audit entry is called. `k` counts the outputs of its record. */
+/** Identifies an event or audit entry. `k` is the index among its record's outputs. */
 export interface OutputId extends RecordIndex {
   readonly k: number
 }
@@ -14,17 +14,17 @@ export interface OutputId extends RecordIndex {
 const INDEX = /^([1-9]\d{0,15})-(0|[1-9]\d{0,15})$/
 const OUTPUT_ID = /^([1-9]\d{0,15})-(0|[1-9]\d{0,15})\.(0|[1-9]\d{0,15})$/
 
-/** `TIMELINE-SEQ`. */
+/** Formats as `TIMELINE-SEQ`. */
 export function indexText({ timeline, seq }: RecordIndex): string {
   return `${timeline}-${seq}`
 }
 
-/** `TIMELINE-SEQ.K`. */
+/** Formats as `TIMELINE-SEQ.K`. */
 export function outputIdText({ timeline, seq, k }: OutputId): string {
   return `${timeline}-${seq}.${k}`
 }
 
-/** The inverse of `indexText`; `KONOR_ENGINE_INVALID` for any other text. */
+/** The inverse of `indexText`. Throws `KONOR_ENGINE_INVALID` for any other text. */
 export function parseIndex(text: string): RecordIndex {
   const [, timeline, seq] = INDEX.exec(text) ?? []
   if (timeline === undefined)
@@ -32,7 +32,7 @@ export function parseIndex(text: string): RecordIndex {
   return { timeline: Number(timeline), seq: Number(seq) }
 }
 
-/** The inverse of `outputIdText`; `KONOR_ENGINE_INVALID` for any other text. */
+/** The inverse of `outputIdText`. Throws `KONOR_ENGINE_INVALID` for any other text. */
 export function parseOutputId(text: string): OutputId {
   const [, timeline, seq, k] = OUTPUT_ID.exec(text) ?? []
   if (timeline === undefined)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewDiff } from '../writes/preview.ts'
 import { rehearsalScene } from './rehearsal-scene.ts'
@@ -24,26 +24,26 @@ metadata: { name: careful }
 spec: { uses: strong, with: { stageTimeout: 3m } }
 `
 
-async function sceneOf(engine: TestEngine, text: string) {
+async function sceneOf(core: TestCore, text: string) {
   const documents = parseManifests([{ file: 'change.yaml', text }], KINDS)
-  return rehearsalScene(engine.leader.view, documents, await previewDiff(engine.leader, documents))
+  return rehearsalScene(core.leader.view, documents, await previewDiff(core.leader, documents))
 }
 
-async function begun(): Promise<TestEngine> {
-  const engine = await TestEngine.start()
+async function startCluster(): Promise<TestCore> {
+  const core = await TestCore.start()
   const sets = set('/base', 'hidden-one') + set('/web', 'hidden-two') + set('/mail', 'hidden-three')
   const groups = group('web', '/base, /web', 'careful') + group('mail', '/mail', 'eventual')
-  await engine.apply(POLICY + sets + groups)
-  await engine.quiet()
-  await engine.join('web', 'n1', 'n7')
-  await engine.join('mail', 'n2')
-  await engine.liveness('offline', 'n7')
-  return engine
+  await core.apply(POLICY + sets + groups)
+  await core.quiet()
+  await core.join('web', 'n1', 'n7')
+  await core.join('mail', 'n2')
+  await core.liveness('offline', 'n7')
+  return core
 }
 
-test('a scene holds the groups that a change moves, their policies and their nodes with journaled health', async t => {
-  const engine = await begun()
-  const scene = await sceneOf(engine, set('/web', 'hidden-four'))
+test('a scene contains the changed groups, their policies, and their nodes with journaled liveness', async t => {
+  const core = await startCluster()
+  const scene = await sceneOf(core, set('/web', 'hidden-four'))
   t.deepEqual(scene, {
     topology: {
       policies: [{ name: 'careful', uses: 'strong', with: { stageTimeout: '3m' } }],
@@ -57,25 +57,25 @@ test('a scene holds the groups that a change moves, their policies and their nod
     notes: [],
   })
   t.false(JSON.stringify(scene).includes('hidden'))
-  await engine.stop()
+  await core.stop()
 })
 
-test('a scene tells a node whose program is gone from one that has none', async t => {
-  const engine = await begun()
-  engine.programs.set('n1', [{ process: 'api', instance: 'a', revision: 1, state: 'gone', sinceMs: 0 }])
-  await engine.applied('web', 1, 'n1')
-  const { topology } = await sceneOf(engine, set('/web', 'hidden-four'))
+test('a scene distinguishes a node with a missing process from a node with none', async t => {
+  const core = await startCluster()
+  core.programs.set('n1', [{ process: 'api', instance: 'a', revision: 1, state: 'gone', sinceMs: 0 }])
+  await core.applied('web', 1, 'n1')
+  const { topology } = await sceneOf(core, set('/web', 'hidden-four'))
   t.deepEqual(
     topology.nodes.map(({ missingIn }) => missingIn),
     [['web'], undefined],
   )
-  await engine.stop()
+  await core.stop()
 })
 
-test('a group that layers more counts what is new to it as moved; what stays the same is left out', async t => {
-  const engine = await begun()
+test('a newly layered path counts as changed, and unchanged groups are omitted', async t => {
+  const core = await startCluster()
   const same = set('/base', 'hidden-one')
-  const scene = await sceneOf(engine, same + group('mail', '/mail, /base', 'eventual'))
+  const scene = await sceneOf(core, same + group('mail', '/mail, /base', 'eventual'))
   t.deepEqual(
     scene.topology.groups.map(({ name }) => name),
     ['mail'],
@@ -85,24 +85,24 @@ test('a group that layers more counts what is new to it as moved; what stays the
     scene.change.groups.map(({ sets }) => sets),
     [['/mail', '/base']],
   )
-  await engine.stop()
+  await core.stop()
 })
 
-test('a change that no node would notice is nothing to rehearse', async t => {
-  const engine = await begun()
+test('a change that affects no node cannot be rehearsed', async t => {
+  const core = await startCluster()
   const nothing = { code: 'KONOR_REHEARSAL_NOTHING' }
-  await t.throwsAsync(sceneOf(engine, set('/web', 'hidden-two')), nothing)
-  await t.throwsAsync(sceneOf(engine, set('/new', 'a') + group('new', '/new', 'eventual')), nothing)
-  await engine.stop()
+  await t.throwsAsync(sceneOf(core, set('/web', 'hidden-two')), nothing)
+  await t.throwsAsync(sceneOf(core, set('/new', 'a') + group('new', '/new', 'eventual')), nothing)
+  await core.stop()
 })
 
-test('a frozen cluster and a rollout under way are noted', async t => {
-  const engine = await begun()
-  await engine.apply(set('/web', 'hidden-five'))
-  await engine.quiet()
-  await engine.submit({ principal: 'key/admin', scopes: ['admin'] }, 'freeze', {})
-  const { notes } = await sceneOf(engine, set('/web', 'hidden-six'))
+test('a scene notes a freeze and a rollout in progress', async t => {
+  const core = await startCluster()
+  await core.apply(set('/web', 'hidden-five'))
+  await core.quiet()
+  await core.submit({ principal: 'key/admin', scopes: ['admin'] }, 'freeze', {})
+  const { notes } = await sceneOf(core, set('/web', 'hidden-six'))
   t.is(notes.length, 2)
   t.regex(notes.join('\n'), /frozen[^]*web has a rollout in progress/)
-  await engine.stop()
+  await core.stop()
 })

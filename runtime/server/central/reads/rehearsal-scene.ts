@@ -2,7 +2,7 @@ import type { GroupContext } from '../../../../actors/group/context.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../../core/contract/reads.ts'
-import { freezeOf } from '../../../core/leader/lookups.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
@@ -13,13 +13,13 @@ import {
   shapesOf,
 } from '../../../core/rehearsals/rehearsal-spec.ts'
 import type { RehearsalScene } from '../../../core/rehearsals/rehearsals.ts'
-import { namedBy } from '../../../../policies/resolve-policy.ts'
-import { livenessOf } from './look-up.ts'
+import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
+import { livenessOf } from './lookup.ts'
 
 /**
- * What of the cluster a change concerns, without its values: the groups whose content it moves, with their
- * policies as declared now, and the nodes that they count, as the journal knows them. `diff` is of these
- * documents. Throws `KONOR_REHEARSAL_NOTHING` when no node would notice.
+ * Returns the part of the cluster that a change affects, without values: the changed groups, their current policies
+ * and their journaled nodes. `diff` must be the diff of `documents`. Throws `KONOR_REHEARSAL_NOTHING` if no node is
+ * affected.
  */
 export function rehearsalScene(
   view: StateView,
@@ -40,7 +40,7 @@ export function rehearsalScene(
   const layered = new Set(groups.flatMap(({ sets }) => sets))
   const changed = diff.sets.flatMap(({ path, changes }) => (changes.length > 0 ? [path] : []))
   const regrouped = declared.groups.filter(({ name }) => moved.has(name))
-  // What a group begins to layer is new to it, whether or not it was declared before.
+  // A newly layered path counts as changed, even if it was already declared.
   const added = regrouped.flatMap(({ sets }) => sets).filter(path => !layered.has(path))
   const paths = changed.filter(path => layered.has(path))
   return {
@@ -54,22 +54,22 @@ export function rehearsalScene(
   }
 }
 
-/** The policies of these groups, and those that they hand over to; what follows comes before what names it. */
+/** Returns the groups' policies and the policies that they hand over to. A referenced policy precedes its referrer. */
 function policiesOf(view: StateView, groups: readonly { readonly policy: string }[]): readonly PolicyShape[] {
   const names = new Set(groups.map(({ policy }) => policy))
   const shapes: PolicyShape[] = []
-  // A set is read on to what is added meanwhile.
+  // Set iteration also visits names that are added during the loop.
   for (const name of names) {
     const record = view.get(policyAddress(name))
     if (record === undefined || isDone(record)) continue
     const shape = policyShape(contextOf(record))
-    for (const next of namedBy(shape.with)) names.add(next)
+    for (const next of referencedPolicies(shape.with)) names.add(next)
     shapes.unshift(shape)
   }
   return shapes
 }
 
-/** The nodes that the groups count: none that drains or is absent. */
+/** Returns the nodes that the groups count, which excludes draining and absent nodes. */
 function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeShape[] {
   const processes = new Map<string, Record<string, number>>()
   const missing = new Map<string, readonly string[]>()

@@ -1,12 +1,12 @@
 import test from 'ava'
-import { ADMIN, TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { ADMIN, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { writesOf } from '../writes/writes.test.kit.ts'
 import { DecodedBlobs } from './decoded-blobs.ts'
 import { createRequestReads } from './request-reads.ts'
 
-test('a list of requests loads their manifests one after the other', async t => {
-  const engine = await TestEngine.start()
-  const writes = writesOf(engine)
+test('listing requests loads their manifests sequentially', async t => {
+  const core = await TestCore.start()
+  const writes = writesOf(core)
   for (const title of ['one', 'two', 'three'])
     await writes.createRequest(
       { title, changes: [{ path: '/a', set: { title }, remove: [] }], sources: [] },
@@ -15,11 +15,11 @@ test('a list of requests loads their manifests one after the other', async t => 
   let [open, most] = [0, 0]
   const blobs = new DecodedBlobs(async digest => {
     most = Math.max(most, ++open)
-    const bytes = await engine.leader.getBlob(digest)
+    const bytes = await core.leader.getBlob(digest)
     open--
     return bytes
   })
-  const { items } = await createRequestReads(engine.leader, blobs).requests({ limit: 10 }, {})
+  const { items } = await createRequestReads(core.leader, blobs).requests({ limit: 10 }, {})
   t.deepEqual([items.length, most], [3, 1])
-  await engine.stop()
+  await core.stop()
 })

@@ -7,13 +7,13 @@ import type { RequestView } from '../../../core/contract/request-views.ts'
 import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { notFound, stateText } from './look-up.ts'
+import { notFound, stateText } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 
-/** Longer manifests are told of a single request only: a page would be as long as all of them. */
+/** Lists omit longer manifests to bound the page size. Reading a single request returns them. */
 const LISTED_LENGTH_MAX = 1024 * 1024
 
-/** Requests to change configuration, the newest first: their ids rise with time. */
+/** Reads change requests, newest first. Their IDs increase with time. */
 export function createRequestReads(
   { view }: Pick<PositionedState, 'view'>,
   blobs: DecodedBlobs,
@@ -33,7 +33,7 @@ export function createRequestReads(
       const keyOf = (record: ActorRecord<'proposal'>): string => contextOf(record).id
       const found = pageOf({ items, newestFirst: true, keyOf, view: record => record }, page)
       const views: RequestView[] = []
-      // One after the other: the manifests of a whole page may be larger than the memory.
+      // Load sequentially, because the manifests of a whole page may not fit in memory.
       for (const record of found.items) views.push(listed(await requestView(record, blobs)))
       return { ...found, items: views }
     },
@@ -69,7 +69,7 @@ async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs)
   }
 }
 
-/** A ConfigSet is known by its path, anything else by its address. */
+/** Names a ConfigSet by its path and any other resource by its address. */
 function nameIn(address: string): string {
   return address.startsWith('configset/') ? `/${restOf(address as Address)}` : address
 }

@@ -1,13 +1,13 @@
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
-import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
-import type { ProgramReport } from '../../../../actors/vocabulary/report.ts'
+import type { ProcessReport } from '../../../../actors/vocabulary/report.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 
-/** Blockers that one sentence names. The rest are counted. */
+/** Maximum blockers named in one sentence. The rest are counted. */
 const NAMED_MAX = 3
 
 interface Blocker {
@@ -19,10 +19,9 @@ interface Blocker {
 }
 
 /**
- * The nodes and processes that have the candidate and hold up its rollout, with the command that ends the wait:
- * `billing on n3 is gone since 2026-12-21 02:38 UTC (if it will not return: konor node forget n3 billing --group web)`.
- *
- * @param isBakeOver the bake time has passed, so every process that is still baking holds up the rollout.
+ * Describes the nodes and processes that have the candidate and block its rollout, with the command that ends the
+ * wait.
+ * @param isBakeOver The bake time has passed, so every process that is still baking blocks the rollout.
  */
 export function rolloutBlockers(
   view: StateView,
@@ -91,23 +90,23 @@ function blockersOn(
   return [...blockers, { text: `node ${node} is baking again because a process was forgotten` }]
 }
 
-function hasCrashed({ state, revision, baking, crashes = 0 }: ProgramReport, candidate: Revision): boolean {
+function hasCrashed({ state, revision, baking, crashes = 0 }: ProcessReport, candidate: Revision): boolean {
   if (state !== 'gone') return false
   // Agents count crashes only during a bake. Outside one, a process that stops cleanly is not listed with a revision.
   return baking === true ? crashes > 0 : revision === candidate
 }
 
-function absenceOf(one: ProgramReport, node: string): string {
+function absenceOf(one: ProcessReport, node: string): string {
   const { process, state, instance } = one
   if (instance === '') return `${process} is not running on ${node}`
   return `${process} on ${node} has been ${state === 'gone' ? 'down' : 'unable to receive changes'} since ${timeOf(one)}`
 }
 
-function timeOf({ sinceMs }: ProgramReport): string {
+function timeOf({ sinceMs }: ProcessReport): string {
   return `${isoTime(sinceMs).slice(0, 16).replace('T', ' ')} UTC`
 }
 
-/** A process chooses its own name, and people paste the command into a shell. */
+/** A process chooses its own name, and users paste the command into a shell. */
 function forgetCommand(node: string, process: string, group: string): string {
   if (/^\w[\w.@:/-]*$/.test(process)) return `konor node forget ${node} ${process} --group ${group}`
   return `konor node forget ${node} --group ${group} -- '${process.replaceAll("'", `'\\''`)}'`

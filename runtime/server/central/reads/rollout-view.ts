@@ -3,28 +3,27 @@ import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Cohort, Reach } from '../../../../actors/vocabulary/cohort.ts'
 import { appliedOf, type Counts, failedOf, NO_COUNTS } from '../../../../actors/vocabulary/counts.ts'
-import { ownChartName } from '../../../../policies/kit/policy-chart.ts'
+import { customStatechartName } from '../../../../policies/kit/policy-statechart.ts'
 import { decidingOf } from '../../../../policies/vocabulary/guards.ts'
-import { awaitsPerson } from '../../../core/leader/awaits-person.ts'
-import { freezeOf } from '../../../core/leader/lookups.ts'
+import { awaitsUser } from '../../../core/leader/awaits-user.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
 import type { RolloutView, WaveView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { frozenGroup, waitsFor } from './waits-for.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { stateText } from './look-up.ts'
+import { stateText } from './lookup.ts'
 
-/** A moment in journal time and on the wall: what turns a journaled deadline into a time of day. */
+/** One instant in both journal time and wall clock time. Converts journaled deadlines to timestamps. */
 export interface TimeReference {
   readonly timeMs: number
   readonly wallMs: number
 }
 
 /**
- * The rollout under way in a group: of its candidate, or of what just committed until that has settled.
- * `until` is an estimate: journal time stands still while nobody leads.
- *
- * @param absent nodes of the group that no counter has.
+ * Returns a group's current rollout: the candidate's, or that of a committed revision that has not settled. `until` is
+ * an estimate, because journal time pauses while there is no leader.
+ * @param absent Number of the group's absent nodes, which no counter includes.
  */
 export function rolloutView(
   view: StateView,
@@ -50,7 +49,7 @@ export function rolloutView(
     state: rollout.paused ? 'paused' : stateText(record),
     policy: rollout.policy?.name ?? group.policy,
     by: (rollout.programs?.known ?? 0) > 0 ? 'programs' : 'agents',
-    ...doubtOf(view, rollout),
+    ...unprovedField(view, rollout),
     phase: stateText(run ?? record),
     job: rollout.job,
     counts: {
@@ -62,7 +61,7 @@ export function rolloutView(
     ...(rollout.reason === null ? {} : { reason: rollout.reason }),
     ...(rollout.cohort === undefined ? {} : { wave: waveView(rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting }),
-    ...(group.candidate !== null && (freezeOf(view) !== null || (run !== undefined && awaitsPerson(run)))
+    ...(group.candidate !== null && (freezeOf(view) !== null || (run !== undefined && awaitsUser(run)))
       ? { needsPerson: true as const }
       : {}),
     startedAt: isoTime(rollout.startedAtMs),
@@ -70,16 +69,16 @@ export function rolloutView(
   }
 }
 
-/** Of the policy as it is declared now, and only while that is the machine which this rollout runs. */
-function doubtOf(view: StateView, { policy }: RolloutContext): Pick<RolloutView, 'unproved'> {
+/** Reports an incomplete policy check, if the currently declared statechart is the one that this rollout runs. */
+function unprovedField(view: StateView, { policy }: RolloutContext): Pick<RolloutView, 'unproved'> {
   const { machine, unverified, bounded } = (policy && contextAt(view, policyAddress(policy.name))) ?? {}
   const unproved = unverified === undefined ? bounded : `unverified: ${unverified}`
-  return unproved === undefined || machine === undefined || ownChartName(machine) !== policy?.chart
+  return unproved === undefined || machine === undefined || customStatechartName(machine) !== policy?.chart
     ? {}
     : { unproved }
 }
 
-/** How far the nodes have come that may have the candidate so far. */
+/** Returns the progress of the nodes that have been offered the candidate so far. */
 function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
   const { wave, of, to, members, counts } = cohort
   const offered = members === null ? rollout.counts : (counts ?? NO_COUNTS)
@@ -96,12 +95,12 @@ function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
   }
 }
 
-/** Nodes that are there, and whose agents serve it. */
+/** Counts the online nodes whose agents serve the revision. */
 function servedOf({ activated, activatedOffline, applied, appliedOffline }: Counts): number {
   return activated - activatedOffline + applied - appliedOffline
 }
 
-/** `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
+/** Formats a wave target, such as `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
 export function reachText(to: Reach, noun = 'node'): string {
   if (typeof to === 'number') return to === 1 ? `1 ${noun}` : `${to} ${noun}s`
   if (typeof to === 'string') return to
@@ -111,13 +110,13 @@ export function reachText(to: Reach, noun = 'node'): string {
     .join(',')
 }
 
-/** Deadlines by which a policy only looks again: at its canaries, or at the calendar. */
-const LOOKS = /^xstate\.after\.(checkEvery|calendar)\./
+/** Timers that only poll canary checks or the calendar. They are not rollout deadlines. */
+const POLL_TIMERS = /^xstate\.after\.(checkEvery|calendar)\./
 
 function firstDueMs(records: readonly ActorRecord[]): number | undefined {
   const due = records
     .filter(record => !isDone(record))
     .flatMap(({ deadlines }) => Object.entries(deadlines))
-    .flatMap(([timer, { dueMs }]) => (LOOKS.test(timer) ? [] : [dueMs]))
+    .flatMap(([timer, { dueMs }]) => (POLL_TIMERS.test(timer) ? [] : [dueMs]))
   return due.length === 0 ? undefined : Math.min(...due)
 }

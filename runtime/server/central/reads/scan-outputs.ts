@@ -6,12 +6,12 @@ import type { Output } from '../../../core/kernel/input.ts'
 import { decodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { type OutputId, outputIdText, parseOutputId } from './record-index.ts'
 
-/** Records read at once: the journal reads forward, so going backward is done window by window. */
+/** Records per read. The journal reads only forward, so a backward scan proceeds in windows. */
 export const SCAN_WINDOW_RECORDS = 512
-/** Records that one call looks at: past it the page ends, with a cursor to go on from. */
+/** Maximum records scanned per call. The page then ends with a cursor. */
 export const SCAN_RECORDS_MAX = 8_192
 
-/** An output of a record that was looked for. */
+/** An output that matched the filter. */
 export interface FoundOutput {
   readonly id: OutputId
   readonly epoch: number
@@ -19,15 +19,15 @@ export interface FoundOutput {
   readonly output: Output
 }
 
-/** Which outputs are wanted; a record that `record` turns down is not decoded. */
+/** Selects outputs. A record that `record` rejects is not decoded. */
 export interface OutputFilter {
   record?(record: { readonly wallMs: number; readonly outputs: Uint8Array }): boolean
   output(output: Output, seq: number): boolean
 }
 
 /**
- * The wanted outputs of the journal, newest first. The cursor is the id of the last one given, or where a scan that
- * found too little stopped: a page may hold fewer than `limit`, also none, and still have a next one.
+ * Returns matching journal outputs, newest first. The cursor is the last returned ID, or the position at which the
+ * scan reached its limit. A short or empty page can therefore have a next page.
  */
 export async function scanOutputs(
   { leader, journal }: { readonly leader: Pick<Leader, 'position'>; readonly journal: Pick<Journal, 'read'> },
@@ -35,7 +35,7 @@ export async function scanOutputs(
   wanted: OutputFilter,
 ): Promise<Page<FoundOutput>> {
   const { position } = leader
-  // Everything strictly older than this is still to be looked at.
+  // Exclusive upper bound of the outputs that remain to be scanned.
   let before: OutputId =
     cursor === undefined
       ? { ...position, seq: Math.min(atSeq, position.seq) + 1, k: 0 }
@@ -56,7 +56,7 @@ export async function scanOutputs(
   return { items, next: isBeginning(before, oldestSeq) ? null : outputIdText(before) }
 }
 
-/** Nothing is older than the first output of the oldest record that is kept. */
+/** Whether the ID is at or before the first output of the oldest retained record. */
 function isBeginning({ seq, k }: OutputId, oldestSeq: number): boolean {
   return seq < oldestSeq || (seq === oldestSeq && k === 0)
 }
@@ -65,18 +65,18 @@ interface OutputWindow {
   /** Newest first. */
   readonly entries: readonly FoundOutput[]
   readonly fromSeq: number
-  /** Sequence of the oldest record that the journal still holds, as far as is known. */
+  /** Sequence number of the oldest retained record, as far as is known. */
   readonly oldestSeq: number
 }
 
-/** What a window is read for: outputs older than `before`, at most `count` of them, the newest ones. */
+/** Selects the newest `count` matching outputs that are older than `before`. */
 interface Search {
   readonly before: OutputId
   readonly wanted: OutputFilter
   readonly count: number
 }
 
-/** The outputs at and below `before`, in at most a window of records, as the journal still holds them. */
+/** Reads at most one window of retained records and returns the matching outputs older than `before`. */
 async function readWindow(
   journal: Pick<Journal, 'read'>,
   search: Search,
@@ -110,7 +110,7 @@ async function outputsIn(
       const isOlder = seq < before.seq || k < before.k
       if (!isOlder || !wanted.output(output, seq)) continue
       entries.push({ id: { timeline, seq, k }, epoch, wallMs, output })
-      // Older ones than are wanted wait for the next page: a window never holds more than a page.
+      // Drop the oldest match, which belongs to the next page. This bounds a window to one page.
       if (entries.length > count) entries.shift()
     }
   }

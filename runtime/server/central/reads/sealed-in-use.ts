@@ -5,20 +5,22 @@ import { notifyIn } from '../../../core/governance/notify.ts'
 import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import { mendLost } from '../../../lib/sealing/key-ring.ts'
+import { lostKeyAdvice } from '../../../lib/sealing/key-ring.ts'
 import { isSealedAddress, secretOfAddress } from '../../../lib/sealing/sealed-address.ts'
 import { keyIdsIn } from '../../../lib/sealing/sealed-value.ts'
 import { type Seals, stateScope } from '../../../lib/sealing/seals.ts'
 
-/** Values that the keys of the ring sealed, by the id of the key; under `lost` those that none of them opens. */
+/** Counts sealed values by the ID of their encryption key. `lost` counts values that no key in the ring decrypts. */
 export interface SealedInUse {
   readonly byKey: ReadonlyMap<string, number>
-  /** The open requests among what holds them, by the id of the key. */
+  /** Open change requests that contain sealed values, by key ID. */
   readonly requests: ReadonlyMap<string, ReadonlySet<string>>
   readonly lost: number
 }
 
-/** What is declared or runs, and what open requests ask for. What a group had before is history, and not in use. */
+/**
+ * Counts sealed values that are declared, running or in open change requests. A group's past revisions do not count.
+ */
 export async function sealedInUse(
   leader: Pick<Leader, 'view' | 'getBlob'>,
   seals: Seals,
@@ -35,9 +37,9 @@ export async function sealedInUse(
     const keys = seals.keysOf(stateScope(path))
     for (const copy of [state, kept, ...[order, next].map(one => one?.to === 'push' && one.state)])
       if (copy) count(keys.find(({ id }) => id === copy.keyId)?.from.id)
-    // A plan that waits may hold unmasked addresses, which rules read again before the apply.
+    // A pending plan may hold unmasked addresses, which rules read again before the apply.
     if (order !== null && plan?.keyId) count(keys.find(({ id }) => id === plan.keyId)?.from.id)
-    // A runner seals with the key that was the newest when it got its task.
+    // A runner encrypts with the key that was the newest when it received its task.
     if (task?.isAssigned === true) for (const { from } of keys.slice(0, -1)) count(from.id)
   }
   for (const { digest, paths, requests: holding } of blobsInUse(leader.view).values()) {
@@ -56,7 +58,7 @@ export async function sealedInUse(
   return { byKey, requests, lost }
 }
 
-/** The sealed addresses of webhooks that namespaces name. */
+/** Returns the sealed webhook URLs of all Namespaces. */
 function addressesIn(view: StateView): readonly string[] {
   return view
     .list('namespace')
@@ -107,8 +109,8 @@ function blobsInUse(view: StateView): ReadonlyMap<Digest, BlobInUse> {
   return found
 }
 
-/** Says how many sealed values in use no key here opens. It reads them all: nobody waits for it. */
-export async function warnOfLost(
+/** Logs how many sealed values in use cannot be decrypted. It reads all of them, so callers do not await it. */
+export async function warnOfUndecryptable(
   leader: Pick<Leader, 'view' | 'getBlob'>,
   seals: Seals,
   logger: Logger,
@@ -117,7 +119,10 @@ export async function warnOfLost(
     const { lost } = await sealedInUse(leader, seals)
     const { file } = seals.ring
     if (lost > 0)
-      logger.warn({ lost, file }, `sealed values that cannot be decrypted: ${lost}; ${mendLost(seals.ring)}`)
+      logger.warn(
+        { lost, file },
+        `sealed values that cannot be decrypted: ${lost}; ${lostKeyAdvice(seals.ring)}`,
+      )
   } catch (err) {
     logger.debug({ err }, 'could not count sealed values')
   }

@@ -1,5 +1,5 @@
-import type { DocumentContext } from '../../../../actors/document/chart.ts'
-import type { DeclaredPolicyContext } from '../../../../actors/policy/chart.ts'
+import type { DocumentContext } from '../../../../actors/document/statechart.ts'
+import type { DeclaredPolicyContext } from '../../../../actors/policy/statechart.ts'
 import { documentAddress, documentKind } from '../../../../actors/vocabulary/address.ts'
 import { nodeAddress, policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -23,7 +23,7 @@ import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
 import { createJobReads } from './job-reads.ts'
 import type { JobSummaries } from './job-summaries.ts'
-import { livenessOf, notFound } from './look-up.ts'
+import { livenessOf, notFound } from './lookup.ts'
 import { nodeMap } from './node-map.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
@@ -34,52 +34,52 @@ import type { Evaluator } from '../../../core/manifest/evaluation.ts'
 import { type ServerRegistry, mergeParts } from '../module.ts'
 
 export interface StateSources {
-  readonly standing: PositionedState
+  readonly state: PositionedState
   readonly blobs: DecodedBlobs
   readonly summaries: JobSummaries
-  /** Pairs journal time with the wall, for deadlines. */
+  /** Maps journal time to wall clock time, for deadlines. */
   now(): TimeReference
-  /** The wall now: a quiet cluster may have written nothing for weeks. */
+  /** The current wall clock time. An idle cluster may have written no record for weeks. */
   wallMs(): number
   readonly registry: ServerRegistry
   readonly evaluator: Evaluator
-  /** Of this central; left out for a past state, when it may have had another. */
+  /** Central's version. Omitted for a past state, when the version may have differed. */
   readonly version?: string
 }
 
-/** All reads that need a state and nothing else: the same for the present one and for one that was. */
+/** Creates the reads that depend only on a state. They work on both current and past states. */
 export function createStateReads(sources: StateSources): StateReads {
-  const { standing, blobs, summaries, now, wallMs, registry, evaluator, version } = sources
+  const { state: positioned, blobs, summaries, now, wallMs, registry, evaluator, version } = sources
   return {
-    ...createJobReads(standing, blobs),
-    jobSummary: (id, keep) => summaries.of(standing.view, id, keep),
-    ...createConfigReads(standing, blobs, wallMs, evaluator),
-    ...createGroupReads(standing, now),
-    ...createEffectiveReads(blobs, name => contextOf(groupRecord(standing, name))),
-    ...nodeReads(standing, version),
-    ...policyReads(standing),
-    ...createDocumentReads(standing),
+    ...createJobReads(positioned, blobs),
+    jobSummary: (id, keep) => summaries.of(positioned.view, id, keep),
+    ...createConfigReads(positioned, blobs, wallMs, evaluator),
+    ...createGroupReads(positioned, now),
+    ...createEffectiveReads(blobs, name => contextOf(groupRecord(positioned, name))),
+    ...nodeReads(positioned, version),
+    ...policyReads(positioned),
+    ...createDocumentReads(positioned),
     ...mergeParts<ModuleReads>(registry.modules.map(module => module.reads?.(sources))),
-    ...createRequestReads(standing, blobs),
-    findKeys: (words, limit, keep = () => true) => findKeys(standing.view, blobs, { words, limit, keep }),
-    actors: (page, filter) => listActors(standing, page, filter),
+    ...createRequestReads(positioned, blobs),
+    findKeys: (words, limit, keep = () => true) => findKeys(positioned.view, blobs, { words, limit, keep }),
+    actors: (page, filter) => listActors(positioned, page, filter),
   }
 }
 
-/** A removed node can still be asked for by its name, for a while; lists show those that are there. */
+/** A removed node stays readable by name for a while, but lists omit it. */
 function nodeReads(
-  standing: PositionedState,
+  positioned: PositionedState,
   version: string | undefined,
 ): Pick<StateReads, 'node' | 'nodes' | 'nodeMap' | 'nodeBriefs'> {
   return {
-    nodeMap: (query, keep) => nodeMap(standing, query, keep),
+    nodeMap: (query, keep) => nodeMap(positioned, query, keep),
     node(name) {
-      const record = standing.view.get(nodeAddress(name))
+      const record = positioned.view.get(nodeAddress(name))
       if (record === undefined) throw notFound('node', name)
-      return nodeView(standing.view, record, version)
+      return nodeView(positioned.view, record, version)
     },
     nodeBriefs: () =>
-      standing.view
+      positioned.view
         .list('node')
         .filter(record => !isDone(record))
         .map(record => {
@@ -89,29 +89,31 @@ function nodeReads(
     nodes: (page, keep = () => true) =>
       pageOf(
         {
-          items: standing.view.list('node').filter(record => !isDone(record) && keep(contextOf(record).name)),
+          items: positioned.view
+            .list('node')
+            .filter(record => !isDone(record) && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
-          view: record => nodeView(standing.view, record, version),
+          view: record => nodeView(positioned.view, record, version),
         },
         page,
       ),
   }
 }
 
-function policyReads(standing: PositionedState): Pick<StateReads, 'policy' | 'policies'> {
+function policyReads(positioned: PositionedState): Pick<StateReads, 'policy' | 'policies'> {
   const policy = (name: string): PolicyView => {
-    const found = policyView(standing.view, name)
+    const found = policyView(positioned.view, name)
     if (found === undefined) throw notFound('policy', name)
     return found
   }
   return {
     policy,
     policies: (page, keep = () => true) =>
-      pageOf({ items: policyNames(standing.view).filter(keep), keyOf: name => name, view: policy }, page),
+      pageOf({ items: policyNames(positioned.view).filter(keep), keyOf: name => name, view: policy }, page),
   }
 }
 
-/** Reads of plain documents, of any kind: a deleted one is not there. */
+/** Reads plain documents of any kind. Deleted documents are not found. */
 function createDocumentReads(leader: PositionedState): Pick<Control, 'document' | 'documents'> {
   return {
     document(kind, name) {
@@ -150,8 +152,8 @@ function documentView(
 }
 
 /**
- * The policy of a name: a declared one with the options it was declared with, or a built-in one with its
- * defaults. The digest is the one that plans pin: over the chart and all options.
+ * Returns a declared policy with its options, or a built-in policy with its defaults. The digest covers the statechart
+ * and all options, and plans pin it.
  */
 export function policyView(view: StateView, name: string): PolicyView | undefined {
   const declared = contextAt(view, policyAddress(name))
@@ -164,7 +166,7 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
     uses,
     with: declared?.with ?? builtIn?.defaults ?? {},
     digest: digestOf(view, name, declared),
-    // A statechart as data holds nothing but JSON; its interface has no index signature to say so.
+    // A statechart definition is plain JSON, but its interface has no index signature.
     machine: machine as unknown as CborValue,
     builtIn: declared === undefined,
     ...(declared === undefined && builtIn && { summary: builtIn.summary, options: builtIn.options }),
@@ -175,7 +177,10 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
   }
 }
 
-/** As the next plan pins it; what was declared where a policy that it goes on with is gone. */
+/**
+ * Returns the digest that the next plan would pin. Falls back to the declared digest if a referenced policy was
+ * deleted.
+ */
 function digestOf(view: StateView, name: string, declared: DeclaredPolicyContext | undefined): Digest {
   try {
     return policyNamed(view, name)?.digest ?? (declared?.digest as Digest)
@@ -184,7 +189,7 @@ function digestOf(view: StateView, name: string, declared: DeclaredPolicyContext
   }
 }
 
-/** The names of all policies, declared and built in, in order. */
+/** Returns the sorted names of all declared and built-in policies. */
 function policyNames(view: StateView): readonly string[] {
   const declared = view.list('policy').map(record => contextOf(record).name)
   return [...new Set([...builtInPolicies.keys(), ...declared])].sort()

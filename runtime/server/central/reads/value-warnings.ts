@@ -8,10 +8,10 @@ import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1_000
 
-/** Key → what its schema has against the value that is there. */
+/** Schema warnings by key. */
 export type Warnings = Readonly<Record<string, string>>
 
-/** The wall time of the version in which a key got its value. */
+/** Returns the wall clock time of the version that last changed a key. */
 export type ChangedAtMs = (key: string) => number
 
 export interface SchemaReading {
@@ -27,7 +27,7 @@ type Cache<Kind extends TaskKind> = WeakMap<
 const cachedNotes: Cache<'notes'> = new WeakMap()
 const cachedMisfits: Cache<'misfits'> = new WeakMap()
 
-/** Entries that are too old for their schema, or that should be sealed and are plain: a person has to change them. */
+/** Warns about entries that are overdue for rotation, or stored as plaintext although the schema requires sealing. */
 export async function valueWarnings(
   { view, evaluator }: SchemaReading,
   path: string,
@@ -59,8 +59,8 @@ export async function valueWarnings(
 }
 
 /**
- * All entries of a path that do not fit its schema, since it became stricter after they were declared. What is missing
- * stands under the path of the schema.
+ * Warns about entries that violate a schema that became stricter after they were declared. Missing entries are
+ * reported under the schema's path.
  */
 export async function misfitWarnings(
   { view, evaluator }: SchemaReading,
@@ -80,7 +80,7 @@ export async function misfitWarnings(
   )
 }
 
-/** Entries are evaluated once for each schema, however often they are read. Reads share a turn by top-level path. */
+/** Caches one evaluation per entries and schema. Reads under one top-level path share a sandbox queue. */
 function evaluateOnce<Kind extends 'notes' | 'misfits'>(
   evaluator: Evaluator,
   cache: Cache<Kind>,

@@ -1,22 +1,21 @@
-import { type Need, needOf } from '../../../../policies/vocabulary/guards.ts'
+import { type NodeRequirement, requirementOf } from '../../../../policies/vocabulary/guards.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
-import type { StateConfig } from '../../../../actors/vocabulary/chart.ts'
-import { activeStates, guardsOf } from '../../../core/leader/awaits-person.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
+import { activeStates, guardsOf } from '../../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { CLUSTER, groupAddress, jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { offeredOffline } from '../../../../actors/vocabulary/counts.ts'
-import { freezeOf } from '../../../core/leader/lookups.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { rolloutBlockers } from './rollout-blockers.ts'
 
 /**
- * What a rollout waits for, as a sentence: told from the guards of the state that its policy is in, or else by what the
- * chart says of that state, so that it is true of every policy. Undefined when there is nothing to say.
- *
- * @param absent nodes of the group that no counter has.
+ * Describes in one sentence what a rollout waits for, or returns undefined. Uses the guards of the policy's current
+ * state, or else that state's description, so it works for every policy.
+ * @param absent Number of the group's absent nodes, which no counter includes.
  */
 export function waitsFor(
   view: StateView,
@@ -26,7 +25,7 @@ export function waitsFor(
   const context = contextOf(run)
   const states = activeStates(run)
   const guards = states.flatMap(guardsOf)
-  const need = guards.map(guard => needOf(guard, context)).find(one => one !== undefined)
+  const need = guards.map(guard => requirementOf(guard, context)).find(one => one !== undefined)
   const isBakeOver = guards.includes('offered-baked') || context.pauseReason === 'progress-timeout'
   const blockers = blockersOf(view, context, isBakeOver)
   if (need === undefined || (need.done >= need.nodes && isBakeOver)) {
@@ -38,11 +37,11 @@ export function waitsFor(
     return context.counts.nodes === 0
       ? 'the group has no nodes: the rollout continues when a node joins'
       : `no node matched the labels of this wave when it started (to abort, run konor rollout abort ${context.group})`
-  if (blockers !== undefined) return `${shortOf(need)}: ${blockers}`
-  return need.able < need.nodes ? outOfReach(need, context, absent) : shortOf(need)
+  if (blockers !== undefined) return `${progressText(need)}: ${blockers}`
+  return need.able < need.nodes ? unreachableQuorumText(need, context, absent) : progressText(need)
 }
 
-/** The counters show whether the nodes have to be searched at all. */
+/** Checks the counters first, to avoid scanning the nodes. */
 function blockersOf(
   view: StateView,
   { group, revision, counts }: PolicyContext,
@@ -55,38 +54,45 @@ function blockersOf(
 
 function described(states: readonly StateConfig[], context: PolicyContext): string | undefined {
   const { group, calendar, verdict, findings = [] } = context
-  const said = states.find(({ description }) => description !== undefined)?.description
-  if (said === undefined) return undefined
+  const stateDescription = states.find(({ description }) => description !== undefined)?.description
+  if (stateDescription === undefined) return undefined
   const why = calendar?.open === false ? calendar.reason : null
   const found =
     verdict === undefined || verdict === null || findings.length === 0 ? [] : [findings.join('; ')]
-  const text = said.replaceAll(/`(konor rollout [a-z]+)`/g, (_, command: string) => `${command} ${group}`)
+  const text = stateDescription.replaceAll(
+    /`(konor rollout [a-z]+)`/g,
+    (_, command: string) => `${command} ${group}`,
+  )
   return [text, ...(why === null ? [] : [why]), ...found].join(': ')
 }
 
-function shortOf({ phase, nodes, done }: Need): string {
+function progressText({ phase, nodes, done }: NodeRequirement): string {
   return `${phase} on ${done} of ${nodes} required ${nodes === 1 ? 'node' : 'nodes'}`
 }
 
-function outOfReach({ nodes }: Need, { group, counts }: PolicyContext, absent: number): string {
+function unreachableQuorumText(
+  { nodes }: NodeRequirement,
+  { group, counts }: PolicyContext,
+  absent: number,
+): string {
   const live = counts.nodes - counts.offline
   const gone = counts.offline + absent
   const refused = counts.rejected === 0 ? '' : `, ${counts.rejected} rejected the revision`
   const abort = `run konor rollout abort ${group}`
-  // Policies do without absent nodes, so only one that names a number can ask for more nodes than there are.
-  const way =
+  // Policies ignore absent nodes, so only a policy with a fixed count can require more nodes than exist.
+  const remedy =
     counts.offline > 0
       ? `Start the missing nodes, remove those that will not return (konor node remove NAME), or ${abort}`
       : `Start more nodes, or ${abort} and lower the policy's node count`
   const status = `${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} offline${refused}`
-  return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${status}. ${way}`
+  return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${status}. ${remedy}`
 }
 
 function areOrIs(count: number): string {
   return count === 1 ? 'is' : 'are'
 }
 
-/** Since when a freeze holds things up, and what ends it, as a sentence; undefined when there is none. */
+/** Describes when the freeze started and how to end it. Returns undefined if there is no freeze. */
 function freezeText(view: StateView): string | undefined {
   const freeze = freezeOf(view)
   if (freeze === null) return undefined
@@ -94,7 +100,9 @@ function freezeText(view: StateView): string | undefined {
   return `frozen since ${since} UTC by ${freeze.by} (to continue, run konor thaw)`
 }
 
-/** What a freeze holds up in a group: its candidate, or a job at the gate. What goes back is not held up. */
+/**
+ * Describes what a freeze blocks in a group: its candidate, or a job that awaits admission. Rollbacks are not blocked.
+ */
 export function frozenGroup(view: StateView, { name, candidate }: GroupContext): string | undefined {
   const text = freezeText(view)
   if (text === undefined || candidate !== null) return text
@@ -103,14 +111,14 @@ export function frozenGroup(view: StateView, { name, candidate }: GroupContext):
   return job === undefined ? undefined : `job ${job} is waiting: ${text}`
 }
 
-/** Why a job stands still in a freeze: it waits at the gate, or some group has its candidate. */
+/** Describes the freeze if it blocks the job's admission or one of its candidates. */
 export function frozenJob(view: StateView, { id, outcomes }: JobContext): string | undefined {
   const text = freezeText(view)
   if (text === undefined) return undefined
-  const isAtGate = contextAt(view, CLUSTER)?.waiting.includes(id) === true
+  const awaitsAdmission = contextAt(view, CLUSTER)?.waiting.includes(id) === true
   const isHeld = outcomes.some(
     ({ group, outcome }) =>
       outcome === 'pending' && contextAt(view, groupAddress(group))?.candidate?.job === id,
   )
-  return isAtGate || isHeld ? text : undefined
+  return awaitsAdmission || isHeld ? text : undefined
 }

@@ -1,10 +1,10 @@
 import type { Task } from '../../../core/manifest/evaluation.ts'
 
-/** The time that one task may take. A rule, an example or a validation has a shorter limit of its own. */
+/** Time limit of one task. Each rule, example or validation also has a shorter limit. */
 export const TASK_MS_MAX = 10_000
-/** The time that all tasks of one request may take together. */
+/** Total time limit of all tasks in one request. */
 export const REQUEST_MS_MAX = 30_000
-/** The resident memory of a sandbox process. */
+/** Resident memory limit of a sandbox process. */
 export const MEMORY_MB_MAX = 512
 
 export interface SandboxRequest {

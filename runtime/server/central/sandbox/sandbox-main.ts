@@ -1,4 +1,4 @@
-// The program of a sandbox process. It evaluates one task at a time, and exits when central closes the channel.
+// Entry point of a sandbox process. It evaluates one task at a time, and exits when central closes the channel.
 
 import process from 'node:process'
 import { Worker } from 'node:worker_threads'

@@ -14,14 +14,14 @@ import {
 const START_MS_MAX = 60_000
 /** A process stops a slow task itself. Central kills it only if it stays silent for this much longer. */
 const GRACE_MS = 30_000
-/** What a task costs its request when it kills its process. */
+/** Time charged to a request when its task crashes the process. */
 const CRASH_COST_MS = 2_000
 /** A terminal or a service manager sends these to all processes of central. The task did not cause them. */
 const STOP_SIGNALS: ReadonlySet<string | null> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP'])
 
 /**
- * One child process that evaluates tasks. A worker thread is not enough: V8 aborts the whole process when a thread
- * allocates an array that is too large.
+ * One child process that evaluates tasks. A worker thread is not enough, because V8 aborts the whole process when a
+ * thread allocates an array that is too large.
  */
 export class SandboxProcess {
   readonly #child: ChildProcess
@@ -33,7 +33,7 @@ export class SandboxProcess {
   constructor(clock: Clock) {
     this.#clock = clock
     this.#child = fork(fileURLToPath(new URL('sandbox-main.js', import.meta.url)), {
-      // The environment of central may hold secrets, and its output must not get what a crash prints.
+      // Central's environment may hold secrets, and crash output must not reach central's log.
       env: {},
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       execArgv: [`--max-old-space-size=${MEMORY_MB_MAX}`],
@@ -60,7 +60,7 @@ export class SandboxProcess {
     if (!('ready' in (await this.#started))) throw unavailable()
   }
 
-  /** Throws a retryable error if the process ends for a reason other than the task. */
+  /** Throws a retryable error if the process exits for a reason other than the task. */
   async run({ kind, input }: Task, limitMs: number): Promise<Outcome> {
     if (this.#hasEnded) throw unavailable()
     this.#child.send({ task: { kind, input }, limitMs } satisfies SandboxRequest)

@@ -14,7 +14,7 @@ function ruleTask(expression: string) {
   return { kind: 'rule', input: { expression, message: 'no', examples } } as const
 }
 
-test.serial('an expression that exhausts memory is refused, and the next task runs', async t => {
+test.serial('an expression that exhausts memory is rejected, and the next task runs', async t => {
   const evaluate = open(t).forRequest('key/ana')
   const huge = [doubling("'x'", 27, "size(LAST.split('')) > 0"), doubling("b'x'", 31, 'size(LAST) > 0')]
   for (const expression of huge) {
@@ -24,14 +24,17 @@ test.serial('an expression that exhausts memory is refused, and the next task ru
   }
 })
 
-test.serial('a request that has used up its time accepts nothing more, and other requests go on', async t => {
-  const sandbox = open(t, { taskMs: 60_000, requestMs: 100 })
-  const evaluate = sandbox.forRequest('key/ana')
-  await evaluate(ruleTask(ENDLESS))
-  await evaluate(ruleTask(ENDLESS))
-  t.regex((await evaluate(ruleTask('true')))[0]?.message ?? '', /of this request exceeded 100 ms/)
-  t.deepEqual(await sandbox.forRequest('system')(ruleTask('true')), [])
-})
+test.serial(
+  'a request that exceeds its time budget runs no more tasks, and other requests continue',
+  async t => {
+    const sandbox = open(t, { taskMs: 60_000, requestMs: 100 })
+    const evaluate = sandbox.forRequest('key/ana')
+    await evaluate(ruleTask(ENDLESS))
+    await evaluate(ruleTask(ENDLESS))
+    t.regex((await evaluate(ruleTask('true')))[0]?.message ?? '', /of this request exceeded 100 ms/)
+    t.deepEqual(await sandbox.forRequest('system')(ruleTask('true')), [])
+  },
+)
 
 test.serial('the waiting tasks of one owner do not delay another owner', async t => {
   const sandbox = open(t)

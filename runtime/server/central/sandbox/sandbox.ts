@@ -14,7 +14,7 @@ import { SandboxProcess, unavailable } from './sandbox-process.ts'
 
 /** An owner uses one process at a time, so a second process keeps serving the other owners. */
 const PROCESSES_MAX = 2
-/** Requests of one owner that may wait for a process. */
+/** Maximum queued requests per owner. */
 export const WAITING_PER_OWNER_MAX = 1_000
 const IDLE_MS_MAX = 5 * 60_000
 
@@ -29,11 +29,11 @@ export function openSandbox(clock: Clock, closers: Closers): Sandbox {
   return sandbox
 }
 
-/** Evaluates rules and schemas in child processes. They start on demand, and end when they are idle. */
+/** Evaluates rules and schemas in child processes, which start on demand and exit when idle. */
 export class Sandbox implements Evaluator {
   readonly #clock: Clock
   readonly #limits: SandboxLimits
-  /** The owners in the order of their turns, each with its waiting tasks. */
+  /** Queued tasks by owner, in round-robin order. */
   readonly #waiting = new Map<string, (() => void)[]>()
   readonly #runningOwners = new Set<string>()
   readonly #busy = new Set<SandboxProcess>()
@@ -114,7 +114,7 @@ export class Sandbox implements Evaluator {
 
   #endTurn(owner: string): void {
     this.#runningOwners.delete(owner)
-    // The owner moves to the end of the line.
+    // Move the owner to the end of the queue.
     const queue = this.#waiting.get(owner) ?? []
     this.#waiting.delete(owner)
     if (queue.length > 0) this.#waiting.set(owner, queue)

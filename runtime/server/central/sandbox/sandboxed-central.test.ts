@@ -7,28 +7,25 @@ const rule = (path: string, expression: string, more: object = {}) =>
   `Rule ${path} ${JSON.stringify({ expression, message: 'Not so.', ...more })}`
 const namespace = (more: string) => `Namespace /shop { approvals: 0, roles: { admin: [shop] }, ${more} }`
 
-test.serial(
-  'a rule that exhausts memory on an order denies that order, and only that rule is named',
-  async t => {
-    const { first } = await governed(t)
-    const declared = manifests(
-      'Offer thing { engines: [{ script: /thing }], form: { properties: { big: { type: boolean } } } }',
-      rule('/shop/fine', 'true'),
-      rule('/shop/huge', `!deployment.with.big || ${HUGE}`),
-      namespace('rules: [/shop/fine, /shop/huge]'),
-    )
-    t.is((await first('POST', 'apply', declared)).body.code, undefined)
-    const order = (big: boolean) =>
-      first('POST', 'apply', manifests(`Deployment /shop/a { uses: thing, with: { big: ${big} } }`))
-    const { body } = await order(true)
-    t.is(body.code, 'KONOR_ENGINE_RULE_DENIED')
-    t.regex(
-      body.detail,
-      /^\/shop\/a: denied because rule \/shop\/huge cannot be evaluated \(evaluation exceeded/,
-    )
-    t.is((await order(false)).status, 202)
-  },
-)
+test.serial('a rule that exhausts memory denies that deployment, and only that rule is named', async t => {
+  const { first } = await governed(t)
+  const declared = manifests(
+    'Offer thing { engines: [{ script: /thing }], form: { properties: { big: { type: boolean } } } }',
+    rule('/shop/fine', 'true'),
+    rule('/shop/huge', `!deployment.with.big || ${HUGE}`),
+    namespace('rules: [/shop/fine, /shop/huge]'),
+  )
+  t.is((await first('POST', 'apply', declared)).body.code, undefined)
+  const order = (big: boolean) =>
+    first('POST', 'apply', manifests(`Deployment /shop/a { uses: thing, with: { big: ${big} } }`))
+  const { body } = await order(true)
+  t.is(body.code, 'KONOR_ENGINE_RULE_DENIED')
+  t.regex(
+    body.detail,
+    /^\/shop\/a: denied because rule \/shop\/huge cannot be evaluated \(evaluation exceeded/,
+  )
+  t.is((await order(false)).status, 202)
+})
 
 test.serial('the examples of a rule run only for a caller who may declare it', async t => {
   const { first, person } = await governed(t)
@@ -62,7 +59,7 @@ test.serial('concurrent writes to one path with a schema are all validated and n
   t.is((await first('GET', 'config/shop/app/?limit=100')).body.items.length, 72)
 })
 
-test.serial('a slow pattern in a schema does not hang a read of the keys that were there before', async t => {
+test.serial('a slow pattern in a schema does not hang a read of existing keys', async t => {
   const { first } = await governed(t)
   const key = `${'a'.repeat(60)}b`
   await first('POST', 'apply', manifests(`ConfigSet /shop/app { entries: { ${key}: 1 } }`))

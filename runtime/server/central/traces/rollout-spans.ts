@@ -1,36 +1,36 @@
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
-import type { SubscriptionContext } from '../../../../actors/subscription/chart.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import { reportedBy, type SpanEvent, type SpanSink } from '../../../lib/tracing/tracer.ts'
 
-/** Of one rollout, so many nodes have a span in each of these: the first to answer, the last, refusing, silent. */
+/** Maximum node spans per rollout in each category: first to respond, last to respond, rejecting and silent. */
 export const NODE_SPANS_MAX = 50
 const PROCESS_SPANS_MAX = 4
 const EVENTS_MAX = 16
 
 export const SEEN_BY_CENTRAL = { 'konor.clock': 'central', ...reportedBy('central') } as const
 
-/** Ids follow from what they name, so that the next leader goes on with the same ones. */
+/** IDs are deterministic, so that the next leader continues with the same ones. */
 export function idOf(kind: 'trace' | 'span', ...names: readonly (string | number)[]): string {
   return digestOf([kind, ...names]).slice(0, kind === 'trace' ? 32 : 16)
 }
 
-/** Whether its policy has decided all that it will. */
+/** Whether the rollout's policy has made its final decision. */
 export function hasEnded(record: ActorRecord<'rollout'>): boolean {
   return isDone(record) || isIn(record, 'tracked')
 }
 
-/** What a node said last of this rollout, and the phases that it reported before. */
-interface Heard {
-  readonly said: SubscriptionContext
+/** A node's last report on this rollout, and its earlier phases. */
+interface NodeProgress {
+  readonly sub: SubscriptionContext
   readonly events: readonly SpanEvent[]
 }
 
 /**
- * The spans of one rollout, its nodes and their processes. Every time is that of a record in the journal: agents say
- * how far they are, and not when they got there.
+ * Emits the spans of one rollout, its nodes and their processes. All timestamps come from journal records, because
+ * agents report progress without times.
  */
 export class RolloutSpans {
   readonly #rollout: RolloutContext
@@ -38,16 +38,16 @@ export class RolloutSpans {
   readonly #spanId: string
   readonly #sink: SpanSink
   readonly #events: SpanEvent[] = []
-  /** Nodes report their whole state again and again, and only the first answer has the right time. */
+  /** Nodes repeatedly report their whole state, and only the first response has the right time. */
   readonly #answered = new Set<string>()
   /** At most one entry for each node of the group, as in `#answered`. */
-  readonly #underWay = new Map<string, Heard>()
-  /** The slowest nodes so far. They are told when it is known that none comes after them. */
-  readonly #last: Heard[] = []
-  readonly #told = { first: 0, rejected: 0 }
+  readonly #underWay = new Map<string, NodeProgress>()
+  /** The slowest nodes so far. Their spans are emitted once no later node can follow. */
+  readonly #last: NodeProgress[] = []
+  readonly #emitted = { first: 0, rejected: 0 }
   #leftOut = 0
   #before: Pick<RolloutContext, 'committed' | 'paused'>
-  #isTold = false
+  #isEmitted = false
 
   constructor(rollout: RolloutContext, traceId: string, sink: SpanSink) {
     this.#rollout = rollout
@@ -57,23 +57,24 @@ export class RolloutSpans {
     this.#before = rollout
   }
 
-  /** Makes no span for a node that has answered already. */
-  passOver(said: SubscriptionContext): void {
-    const phase = phaseFor(said, this.#rollout)
-    if (phase === 'applied' || phase === 'rejected') this.#answered.add(said.node)
+  /** Suppresses the span of a node that has already responded. */
+  skipIfAnswered(sub: SubscriptionContext): void {
+    const phase = phaseFor(sub, this.#rollout)
+    if (phase === 'applied' || phase === 'rejected') this.#answered.add(sub.node)
   }
 
-  heard(said: SubscriptionContext): void {
-    const { node, sinceMs } = said
-    const phase = phaseFor(said, this.#rollout)
-    // A node may refuse what it had applied, as when its program dies of it: that is a second answer.
+  nodeReported(sub: SubscriptionContext): void {
+    const { node, sinceMs } = sub
+    const phase = phaseFor(sub, this.#rollout)
+    // A node can reject a revision after applying it, for example when its process crashes. That counts as a second
+    // response.
     const answer = phase === 'rejected' ? `${node} rejected` : node
     if (phase === 'pending' || this.#answered.has(answer)) return
     const events = this.#underWay.get(node)?.events ?? []
     if (phase !== 'applied' && phase !== 'rejected') {
       const isKnown = events.some(({ name }) => name === phase)
       this.#underWay.set(node, {
-        said,
+        sub,
         events: isKnown ? events : [...events, { name: phase, atMs: sinceMs }],
       })
       return
@@ -81,14 +82,14 @@ export class RolloutSpans {
     this.#underWay.delete(node)
     this.#answered.add(answer)
     const share = phase === 'rejected' ? 'rejected' : 'first'
-    if (this.#told[share]++ < NODE_SPANS_MAX) return this.#tellNode({ said, events })
-    if (share === 'first' && this.#last.push({ said, events }) <= NODE_SPANS_MAX) return
+    if (this.#emitted[share]++ < NODE_SPANS_MAX) return this.#emitNode({ sub, events })
+    if (share === 'first' && this.#last.push({ sub: sub, events }) <= NODE_SPANS_MAX) return
     if (share === 'first') this.#last.shift()
     this.#leftOut++
   }
 
-  /** `over`: nothing more will be told of this rollout. */
-  moved(record: ActorRecord<'rollout'>, wallMs: number): 'over' | 'open' {
+  /** Returns `over` when the rollout will emit no more spans. */
+  rolloutChanged(record: ActorRecord<'rollout'>, wallMs: number): 'over' | 'open' {
     const now = contextOf(record)
     if (now.committed && !this.#before.committed) this.#note('committed', wallMs)
     if (now.paused !== this.#before.paused) this.#note(now.paused ? 'paused' : 'resumed', wallMs)
@@ -96,16 +97,16 @@ export class RolloutSpans {
     if (!hasEnded(record)) return 'open'
     const { nodes, applied, rejected } = now.counts
     const isOver = isDone(record) || applied + rejected >= nodes
-    if (!this.#isTold || isOver) for (const heard of this.#last.splice(0)) this.#tellNode(heard)
-    if (this.#isTold) return isOver ? 'over' : 'open'
-    this.#isTold = true
+    if (!this.#isEmitted || isOver) for (const progress of this.#last.splice(0)) this.#emitNode(progress)
+    if (this.#isEmitted) return isOver ? 'over' : 'open'
+    this.#isEmitted = true
     const isUndone = isIn(record, 'undone')
     if (isUndone) {
       const silent = [...this.#underWay.values()]
-      for (const heard of silent.slice(0, NODE_SPANS_MAX)) this.#tellNode(heard, wallMs)
+      for (const progress of silent.slice(0, NODE_SPANS_MAX)) this.#emitNode(progress, wallMs)
       this.#leftOut += Math.max(0, silent.length - NODE_SPANS_MAX)
     }
-    this.#tellRollout(now, isUndone, wallMs)
+    this.#emitRollout(now, isUndone, wallMs)
     return isOver ? 'over' : 'open'
   }
 
@@ -113,9 +114,9 @@ export class RolloutSpans {
     if (this.#events.length < EVENTS_MAX) this.#events.push({ name, atMs })
   }
 
-  #tellRollout(now: RolloutContext, isUndone: boolean, endMs: number): void {
+  #emitRollout(now: RolloutContext, isUndone: boolean, endMs: number): void {
     const { group, revision, job, policy, counts, programs, reason, startedAtMs } = now
-    // Anything longer than the word of a policy may be the words of a program or a person.
+    // Only the policy's short reason code is exported. The rest may be text from a process or user.
     const cause = /^[a-z-]{1,40}(?=:|$)/.exec(reason ?? '')?.[0] ?? 'undone'
     this.#sink.record({
       traceId: this.#traceId,
@@ -142,30 +143,30 @@ export class RolloutSpans {
     })
   }
 
-  /** @param givenUpMs When the rollout ended without an answer of this node. */
-  #tellNode({ said, events }: Heard, givenUpMs?: number): void {
+  /** @param givenUpMs When the rollout ended without a response from this node. */
+  #emitNode({ sub, events }: NodeProgress, givenUpMs?: number): void {
     const { group, revision, startedAtMs } = this.#rollout
-    const outcome = givenUpMs === undefined ? outcomeOf(said) : 'unanswered'
-    const spanId = idOf('span', this.#spanId, said.node, outcome)
-    const place = { 'konor.group': group, 'konor.revision': revision, 'konor.node': said.node }
+    const outcome = givenUpMs === undefined ? outcomeOf(sub) : 'unanswered'
+    const spanId = idOf('span', this.#spanId, sub.node, outcome)
+    const place = { 'konor.group': group, 'konor.revision': revision, 'konor.node': sub.node }
     this.#sink.record({
       traceId: this.#traceId,
       spanId,
       parentId: this.#spanId,
       name: `node ${outcome}`,
       startMs: startedAtMs,
-      endMs: givenUpMs ?? said.sinceMs,
+      endMs: givenUpMs ?? sub.sinceMs,
       attributes: {
         ...place,
         'konor.outcome': outcome,
-        'konor.processes': said.processes,
+        'konor.processes': sub.processes,
         ...SEEN_BY_CENTRAL,
         ...(givenUpMs === undefined ? reportedBy('agent') : {}),
       },
       events,
       error: outcome === 'rejected' ? outcome : undefined,
     })
-    const answers = (said.known ?? []).filter(one =>
+    const answers = (sub.known ?? []).filter(one =>
       one.state === 'refused' ? outcome === 'rejected' : one.state === 'running' && one.revision === revision,
     )
     for (const { process: name, instance, state } of answers.slice(0, PROCESS_SPANS_MAX)) {
@@ -175,9 +176,9 @@ export class RolloutSpans {
         spanId: idOf('span', spanId, name, instance),
         parentId: spanId,
         name: `process ${answer}`,
-        // How long the process took is not known here, so its span is the moment at which central heard of it.
-        startMs: said.sinceMs,
-        endMs: said.sinceMs,
+        // The process's duration is unknown, so its span is the instant at which central received the report.
+        startMs: sub.sinceMs,
+        endMs: sub.sinceMs,
         attributes: {
           ...place,
           'konor.process': name,
@@ -192,7 +193,7 @@ export class RolloutSpans {
   }
 }
 
-/** Where no process reads the group the agent has the revision, and nobody has applied it. */
+/** If no process reads the group, the revision is delivered but not applied. */
 function outcomeOf({ progress, programs }: SubscriptionContext): string {
   if (progress?.phase === 'rejected') return 'rejected'
   return programs === 'none' ? 'has' : 'applied'

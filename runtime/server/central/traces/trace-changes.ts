@@ -8,13 +8,13 @@ import { hasEnded, idOf, RolloutSpans, SEEN_BY_CENTRAL } from './rollout-spans.t
 
 type Folding = Pick<Leader, 'view' | 'position' | 'onFolded'>
 
-/** Makes the spans of jobs, rollouts, nodes and processes from what the leader folds. Answers how to stop. */
+/** Emits spans for jobs, rollouts, nodes and processes from folded records. Returns an unsubscribe function. */
 export function traceChanges(leader: Folding, tracer: Tracer): () => void {
   const spans = new ChangeSpans(leader, tracer)
   let batch: Folded[] = []
   return leader.onFolded(folded => {
     batch.push(folded)
-    // Records become durable in batches, and the state that can be read is the one after the last of them.
+    // Records become durable in batches (group commit), and the readable state reflects the whole batch.
     if (folded.seq < leader.position.seq) return
     const whole = batch
     batch = []
@@ -25,11 +25,11 @@ export function traceChanges(leader: Folding, tracer: Tracer): () => void {
 class ChangeSpans {
   readonly #leader: Folding
   readonly #tracer: Tracer
-  /** By job, until it ends: the requests that were open in its trace when it was accepted. */
-  readonly #askedBy = new Map<string, readonly RequestSpan[]>()
-  /** Until a rollout is undone or superseded, or all its nodes have answered: at most two for each group. */
+  /** For each open job, the requests that were open in its trace when it was accepted. */
+  readonly #requestsByJob = new Map<string, readonly RequestSpan[]>()
+  /** Tracked until a rollout is undone, superseded or acknowledged by all nodes, so at most two per group. */
   readonly #followed = new Map<Address, RolloutSpans>()
-  /** By group: the newest revision that was seen. Older rollouts change too, as when a node returns. */
+  /** The newest revision seen per group. Older rollouts also change, for example when a node reconnects. */
   readonly #newest = new Map<string, number>()
 
   constructor(leader: Folding, tracer: Tracer) {
@@ -38,8 +38,8 @@ class ChangeSpans {
     const rollouts = leader.view.list('rollout')
     for (const record of rollouts) if (!hasEnded(record)) this.#follow(record)
     for (const record of rollouts) this.#isNew(record)
-    // The leader before has told of the nodes that answered under it.
-    for (const record of leader.view.list('sub')) this.#rolloutAt(record)?.passOver(contextOf(record))
+    // The previous leader already emitted spans for the nodes that responded to it.
+    for (const record of leader.view.list('sub')) this.#rolloutAt(record)?.skipIfAnswered(contextOf(record))
   }
 
   take(batch: readonly Folded[], wallMs: number): void {
@@ -56,10 +56,10 @@ class ChangeSpans {
     const rollouts = recordsOf('rollout')
     const oldestFirst = rollouts.toSorted((a, b) => contextOf(a).revision - contextOf(b).revision)
     for (const record of oldestFirst) if (this.#isNew(record)) this.#follow(record)
-    for (const record of recordsOf('sub')) this.#rolloutAt(record)?.heard(contextOf(record))
+    for (const record of recordsOf('sub')) this.#rolloutAt(record)?.nodeReported(contextOf(record))
     for (const address of changed) {
       const record = this.#followed.has(address) ? view.get(address as Address<'rollout'>) : undefined
-      if (record === undefined || this.#followed.get(address)?.moved(record, wallMs) === 'over')
+      if (record === undefined || this.#followed.get(address)?.rolloutChanged(record, wallMs) === 'over')
         this.#followed.delete(address)
     }
     for (const data of dataOf('job.ended')) this.#ended(data)
@@ -68,18 +68,18 @@ class ChangeSpans {
 
   #accepted(id: string): void {
     const trace = this.#traceOf(id)
-    if (trace !== undefined) this.#askedBy.set(id, this.#tracer.requestsOf(trace))
+    if (trace !== undefined) this.#requestsByJob.set(id, this.#tracer.requestsOf(trace))
   }
 
-  /** Undefined for a job that is forgotten, or whose caller wants no trace. A job that nobody asked for has its own. */
+  /** Returns undefined for an evicted or unsampled job. A job without a caller's trace gets its own. */
   #traceOf(id: string): string | undefined {
     const record = this.#leader.view.get(jobAddress(id))
-    const requests = this.#askedBy.get(id) ?? []
+    const requests = this.#requestsByJob.get(id) ?? []
     const isUnwanted = requests.length > 0 && requests.every(({ isSampled }) => !isSampled)
     return record === undefined || isUnwanted ? undefined : (contextOf(record).trace ?? idOf('trace', id))
   }
 
-  /** Notes the rollout as seen. */
+  /** Also marks the rollout as seen. */
   #isNew(record: ActorRecord<'rollout'>): boolean {
     const { group, revision } = contextOf(record)
     if (revision <= (this.#newest.get(group) ?? 0)) return false
@@ -104,8 +104,8 @@ class ChangeSpans {
   #ended(data: Output['data']): void {
     const { job: id, state } = data as { readonly job: string; readonly state: string }
     const traceId = this.#traceOf(id)
-    const [request, ...others] = this.#askedBy.get(id) ?? []
-    this.#askedBy.delete(id)
+    const [request, ...others] = this.#requestsByJob.get(id) ?? []
+    this.#requestsByJob.delete(id)
     const record = this.#leader.view.get(jobAddress(id))
     if (traceId === undefined || record === undefined) return
     const { kind, by, groups, error, createdAtMs, finishedAtMs } = contextOf(record)
@@ -113,7 +113,7 @@ class ChangeSpans {
     this.#tracer.sink.record({
       traceId,
       spanId: idOf('span', traceId, id),
-      // Of several writes at once in one trace it is not known which one this job came from.
+      // With concurrent writes in one trace, the job's parent request is unknown.
       parentId: others.length === 0 ? request?.spanId : undefined,
       name: `job ${kind}`,
       startMs: createdAtMs,

@@ -11,7 +11,7 @@ import { type WritesContext, submitPlain } from './writes-context.ts'
 import { mergeParts } from '../module.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
 
-/** The writing half of `Control`: every method is one input, and resolves when its record is durable. */
+/** Implements the write side of `Control`. Each method submits one input and resolves when its record is durable. */
 export function createWrites(context: WritesContext): ControlWrites {
   return {
     ...declarationWrites(context),

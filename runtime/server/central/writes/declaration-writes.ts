@@ -15,16 +15,16 @@ import {
   prepareEntries,
 } from '../../../core/leader/prepare-apply.ts'
 import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
-import { idleSelectors, lossesOf, movesOf } from '../../../core/leader/selection.ts'
+import { idleSelectors, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
-import { checkDocuments } from '../../../core/model-checker/prove-documents.ts'
+import { checkDocuments } from '../../../core/model-checker/check-documents.ts'
 import { layerWarnings } from './layer-warnings.ts'
-import { refuseUnfit, refuseUsed } from './refusals.ts'
-import { breathe, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
+import { refuseInvalidEntries, refuseUsed } from './refusals.ts'
+import { yieldToEventLoop, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { versionBefore } from './version-before.ts'
-import { plainSecretsLeft, rulesChanged, valuesThatBreak, moduleWarnings } from './warnings.ts'
+import { plainSecretsLeft, rulesChanged, existingValueWarnings, moduleWarnings } from './warnings.ts'
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
 import { type CheckSources, previewWrites } from './preview-writes.ts'
 import { withAttachedFiles } from './read-ahead.ts'
@@ -34,14 +34,14 @@ type DeclarationWrites = Pick<
   'apply' | 'checkPolicies' | 'dryRun' | 'preview' | 'changeEntries' | 'remove'
 >
 
-/** What declares: manifests, single keys, deletions; and the previews of them. */
+/** Writes and previews for manifests, single keys and deletions. */
 export function declarationWrites(context: WritesContext): DeclarationWrites {
   const { leader } = context
   const documentsOf: ReadManifests =
     context.readManifests ?? (async sources => parseManifests(sources, leader.registry.kinds))
   const checked: CheckSources = async (sources, { scopes }) => {
     const documents = withAttachedFiles(leader.registry, await documentsOf(sources), sources)
-    // The fold refuses a caller that may write nothing: no policy is played through for them before.
+    // Skip model checking for a caller without write access. The fold rejects that caller.
     if (!scopes.includes('admin')) return documents
     refuseUndeclaredChecks(leader.view, documents)
     return refuseRefuted(documents)
@@ -50,16 +50,16 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     ...previewWrites(context, checked),
     async apply(sources, options, caller) {
       const documents = await checked(sources, caller)
-      const asked = jobRequest(context, caller, 'apply', options)
+      const submission = jobRequest(context, caller, 'apply', options)
       const rules = rulesChanged(leader.view, documents)
       let losses: readonly string[] = []
       let prepared: PreparedApply | undefined
-      const job = await submitJob(context, asked, preparation => {
-        losses = lossesOf(movesOf(preparation.view, declaredGroups(documents)))
-        prepared = prepareApply(preparation, asked, documents)
+      const job = await submitJob(context, submission, preparation => {
+        losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
+        prepared = prepareApply(preparation, submission, documents)
         return prepared
       })
-      const broken = await valuesThatBreak(context, caller.principal, documents, rules)
+      const broken = await existingValueWarnings(context, caller.principal, documents, rules)
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return warned(job, [
@@ -72,17 +72,18 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...(await plainSecretsLeft(leader, sets)),
       ])
     },
-    checkPolicies: async sources => checkDocuments(policiesAmong(await documentsOf(sources)), breathe),
+    checkPolicies: async sources =>
+      checkDocuments(policiesAmong(await documentsOf(sources)), yieldToEventLoop),
     async changeEntries(change, caller) {
-      refuseUnfit(change.set)
+      refuseInvalidEntries(change.set)
       const { supersede = false, isRollback } = change
       const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
-      const asked = jobRequest(context, caller, action, { supersede })
+      const submission = jobRequest(context, caller, action, { supersede })
       let prepared: PreparedApply | undefined
-      const job = await submitJob(context, asked, preparation => {
+      const job = await submitJob(context, submission, preparation => {
         const isUndo = isRollback === true && change.from === undefined
         const from = isUndo ? { from: versionBefore(preparation.view, change.path) } : {}
-        prepared = prepareEntries(preparation, asked, { ...change, ...from })
+        prepared = prepareEntries(preparation, submission, { ...change, ...from })
         return prepared
       })
       return warned(job, [
@@ -91,16 +92,20 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       ])
     },
     async remove(kind, name, ifMatchVersion, caller, { force = false } = {}) {
-      const asked = jobRequest(context, caller, `${kind}.delete`)
-      return submitJob(context, asked, prepareRemoval(context, asked, kind, name, ifMatchVersion, force))
+      const submission = jobRequest(context, caller, `${kind}.delete`)
+      return submitJob(
+        context,
+        submission,
+        prepareRemoval(context, submission, kind, name, ifMatchVersion, force),
+      )
     },
   }
 }
 
-/** The deletion of anything that is declared; it is refused while a document refers to it. */
+/** Prepares the deletion of a declared resource. Rejects it while a document references the resource. */
 export function prepareRemoval(
   { leader: { registry } }: WritesContext,
-  asked: JobRequest,
+  submission: JobRequest,
   kind: string,
   name: string,
   ifVersion?: number,
@@ -109,10 +114,10 @@ export function prepareRemoval(
   const own = registry.applyHooks.find(({ deletions = {} }) => Object.hasOwn(deletions, kind))?.deletions?.[
     kind
   ]
-  const prepare = deletionOf(asked, kind, name, ifVersion, force)
+  const prepare = deletionOf(submission, kind, name, ifVersion, force)
   return preparation => {
-    refuseUsed(preparation.view, addressNamed(kind, name), registry.kinds, asked.caller.principal)
-    return own === undefined ? prepare(preparation) : own(preparation, asked, name, ifVersion)
+    refuseUsed(preparation.view, addressNamed(kind, name), registry.kinds, submission.caller.principal)
+    return own === undefined ? prepare(preparation) : own(preparation, submission, name, ifVersion)
   }
 }
 
@@ -120,22 +125,26 @@ function warned(job: JobView, warnings: readonly string[]): JobView {
   return warnings.length === 0 ? job : { ...job, warnings }
 }
 
-/** ConfigSets and plain documents become a version that says so; a group waits for its lock, under no rollout. */
+/**
+ * ConfigSets and plain documents get a tombstone version. A group deletion waits for the group's lock, so that no
+ * rollout is running.
+ */
 function deletionOf(
-  asked: JobRequest,
+  submission: JobRequest,
   kind: string,
   name: string,
   ifVersion: number | undefined,
   force: boolean,
 ): (preparation: Preparation) => Prepared {
-  if (kind === 'configset') return preparation => prepareDeleteSet(preparation, asked, name, ifVersion, force)
+  if (kind === 'configset')
+    return preparation => prepareDeleteSet(preparation, submission, name, ifVersion, force)
   if (kind !== 'group' && kind !== 'policy')
-    return preparation => prepareDeleteDocument(preparation, asked, { kind, name }, ifVersion, force)
+    return preparation => prepareDeleteDocument(preparation, submission, { kind, name }, ifVersion, force)
   const job =
     kind === 'group'
-      ? plainJob(asked, 'delete-group', [name], [`group/${name}`])
-      : plainJob(asked, 'apply', [], [])
+      ? plainJob(submission, 'delete-group', [name], [`group/${name}`])
+      : plainJob(submission, 'apply', [], [])
   const guard = kind === 'group' && !force ? { onlyUnused: true } : {}
-  const body = { job, [kind]: name, idempotency: idempotencyOf(asked.caller), ...guard }
-  return () => ({ input: inputOf(asked.caller, `delete-${kind}`, body) })
+  const body = { job, [kind]: name, idempotency: idempotencyOf(submission.caller), ...guard }
+  return () => ({ input: inputOf(submission.caller, `delete-${kind}`, body) })
 }

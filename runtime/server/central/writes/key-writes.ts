@@ -2,24 +2,24 @@ import { keyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { isName, isPersonName } from '../../../../actors/vocabulary/names.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import { gate } from '../../../core/leader/commands/gate.ts'
+import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { currentRecord, isLockedOut } from '../../../core/governance/person.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
-import type { KeyContext } from '../../../../actors/key/chart.ts'
+import type { KeyContext } from '../../../../actors/key/statechart.ts'
 import type { Preparation } from '../../../core/leader/leader.ts'
 import { KEYS_MAX } from '../../../core/leader/commands/keys.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { newId, submitPlain, type WritesContext } from './writes-context.ts'
 
-/** Teams that one key may name. */
+/** Maximum teams per key. */
 const TEAMS_MAX = 100
 
-/** API keys of people and services. */
+/** Manages the API keys of users and services. */
 export function keyWrites(
   context: WritesContext,
-): Pick<ControlWrites, 'createApiKey' | 'revokeApiKey' | 'allowPerson' | 'rotateFirstKey'> {
+): Pick<ControlWrites, 'createApiKey' | 'revokeApiKey' | 'allowPerson' | 'rotateRootKey'> {
   const { leader, clock, random, tokens } = context
   return {
     async createApiKey({ name, readOnly = false, teams = [], person, expiresInMs }, caller) {
@@ -36,8 +36,9 @@ export function keyWrites(
           'KONOR_ENGINE_INVALID',
           `${JSON.stringify(person)} is not a valid user name: ${PERSON_RULE}`,
         )
-      const isAllowed = caller.scopes.includes('admin') && !gate(leader, inputOf(caller, 'create-key', {}))
-      if (isAllowed) await endExpiredKeys(context, name)
+      const isAllowed =
+        caller.scopes.includes('admin') && !authorizeCommand(leader, inputOf(caller, 'create-key', {}))
+      if (isAllowed) await revokeExpiredKeys(context, name)
       const fresh = newId(clock, random)
       const { body } = await submitPlain(context, caller, 'create-key', {
         name,
@@ -49,7 +50,7 @@ export function keyWrites(
         expiresAtMs: expiresInMs === undefined ? null : clock.wallMs() + expiresInMs,
         idempotency: idempotencyOf(caller),
       })
-      // An older serial when the request repeats an earlier one: the key is derived from it, so it is the same.
+      // A retried request returns the original serial, which derives the same key.
       const { serial } = body as { readonly serial: string }
       const record = leader.view.get(keyAddress(name))
       const made = record === undefined ? undefined : contextOf(record)
@@ -68,8 +69,8 @@ export function keyWrites(
         ...expires,
       }
     },
-    ...endings(context),
-    async rotateFirstKey(caller) {
+    ...revocationWrites(context),
+    async rotateRootKey(caller) {
       const fresh = newId(clock, random)
       const { body } = await submitPlain(context, caller, 'rotate-first-key', {
         serial: fresh,
@@ -82,13 +83,13 @@ export function keyWrites(
   }
 }
 
-function endings(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | 'allowPerson'> {
+function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | 'allowPerson'> {
   const { leader } = context
   return {
     async revokeApiKey(id, caller) {
       const name = nameOfPerson(id)
       const record = name === undefined ? leader.view.get(keyAddress(id)) : undefined
-      // Said again, it is done already: no second record, no refusal.
+      // Revoking is idempotent. A repeat writes no record and does not fail.
       if (name === undefined ? record !== undefined && isDone(record) : isLockedOut(leader.view, name)) return
       if (name !== undefined) return void (await submitPlain(context, caller, 'revoke-person', { name }))
       if (record === undefined && currentRecord(leader.view, id) !== undefined)
@@ -110,7 +111,7 @@ function endings(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | '
   }
 }
 
-/** The name in `person/NAME`; undefined for the name of a key. */
+/** Returns the name in `person/NAME`, or undefined for a key name. */
 function nameOfPerson(id: string): string | undefined {
   if (!id.startsWith('person/')) return undefined
   const name = id.slice('person/'.length)
@@ -125,28 +126,28 @@ const PERSON_RULE =
   "use the name from the identity provider or from the user's other keys, without spaces or slashes"
 const NAME_RULE = 'use at most 128 lower-case letters, digits, -, . and _'
 
-/** Expired keys that one request ends: enough to make room for a while, and few enough not to delay others. */
-const ENDED_AT_ONCE_MAX = 100
+/** Maximum expired keys revoked per request. Frees enough slots for a while without delaying other writes. */
+const REVOKED_AT_ONCE_MAX = 100
 
 /**
- * Revokes expired keys that are in the way of a new one: the one that has its name, and those that expired first when
- * no more may be in force. The fold counts keys until they are revoked.
+ * Revokes expired keys that block a new key: one with the same name, and the oldest ones if the limit is reached. The
+ * fold counts keys until they are revoked.
  */
-async function endExpiredKeys({ leader, clock }: WritesContext, name: string): Promise<void> {
-  const inForce = keysInForce(leader.view)
-  const expired = inForce.filter(key => isExpired(key, clock.wallMs()))
-  const approvers = inForce.length < KEYS_MAX ? undefined : approversOf(leader.view)
+async function revokeExpiredKeys({ leader, clock }: WritesContext, name: string): Promise<void> {
+  const unrevoked = unrevokedKeys(leader.view)
+  const expired = unrevoked.filter(key => isExpired(key, clock.wallMs()))
+  const approvers = unrevoked.length < KEYS_MAX ? undefined : approversOf(leader.view)
   const oldest = expired
     .filter(key => approvers?.has(keyAddress(key.name)) === false)
     .sort((one, other) => Number(one.expiresAtMs) - Number(other.expiresAtMs))
-    .slice(0, ENDED_AT_ONCE_MAX)
+    .slice(0, REVOKED_AT_ONCE_MAX)
   const ended = new Set([...expired.filter(key => key.name === name), ...oldest])
   await Promise.all(
     [...ended].map(key => leader.submit(state => revocation(state, key)).catch(unlessReplaced)),
   )
 }
 
-function keysInForce(view: StateView): readonly KeyContext[] {
+function unrevokedKeys(view: StateView): readonly KeyContext[] {
   return view
     .list('key')
     .filter(record => !isDone(record))
@@ -157,7 +158,7 @@ function isExpired({ expiresAtMs }: KeyContext, wallMs: number): boolean {
   return expiresAtMs !== null && expiresAtMs <= wallMs
 }
 
-/** What somebody approved with a key that was revoked since counts no more: these keys stay. */
+/** Returns the approvers of open change requests. Revoking their keys would invalidate the approvals. */
 function approversOf(view: StateView): ReadonlySet<string> {
   const open = view.list('proposal').filter(record => !isDone(record))
   return new Set(open.flatMap(record => contextOf(record).approvals.map(({ by }) => by)))
@@ -165,7 +166,7 @@ function approversOf(view: StateView): ReadonlySet<string> {
 
 function revocation({ view }: Preparation, { name, serial }: KeyContext) {
   const record = view.get(keyAddress(name))
-  // Somebody else may have ended it meanwhile, and made a new one of its name.
+  // Another request may have revoked the key and reused its name in the meantime.
   if (record === undefined || isDone(record) || contextOf(record).serial !== serial)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `the expired key ${name} no longer exists`)
   return { input: { route: 'revoke-key', by: 'system', scopes: ['admin'], body: { name } } }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { type Ask, governed } from '../../../core/governance/central.test.kit.ts'
+import { type ApiCall, governed } from '../../../core/governance/central.test.kit.ts'
 
 const document = (kind: string, metadata: object, spec: object): string =>
   `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
@@ -9,7 +9,7 @@ const group = (name: string, ...sets: string[]): string =>
 
 const BASE = set('/base', { db: { url: 'base-url', user: 'keeper', pool: { min: 1, max: 9 } } })
 
-async function edit(ask: Ask, path: string, entries: object): Promise<readonly string[]> {
+async function edit(ask: ApiCall, path: string, entries: object): Promise<readonly string[]> {
   const { status, body } = await ask('PATCH', `config${path}/`, { set: entries })
   if (status >= 300) throw new Error(JSON.stringify(body))
   return body.warnings ?? []
@@ -37,7 +37,7 @@ test('diff and apply name the keys that a later layer hides, once for all groups
   t.deepEqual(await edit(first, '/prod', { db: { user: 'prod' } }), [])
 })
 
-test('a dotted key beside a map of that name is reported, in another layer and in the same one', async t => {
+test('a dotted key that conflicts with a map is reported, across layers and within one', async t => {
   const { first } = await governed(t)
   await first('POST', 'apply', BASE + set('/prod', { a: 1 }) + group('a', '/base', '/prod'))
   t.regex((await edit(first, '/prod', { 'db.url': 'x' })).join(), /^db.url in \/prod .* the map db in \/base/)

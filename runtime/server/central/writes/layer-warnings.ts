@@ -10,7 +10,7 @@ import { named } from './warnings.ts'
 
 const WARNINGS_MAX = 20
 const KEYS_NAMED_MAX = 10
-/** Entries that one change examines, over all its groups. */
+/** Maximum entries examined per change, across all its groups. */
 const ENTRIES_EXAMINED_MAX = 200_000
 
 type Stack = Pick<GroupExplanation, 'before' | 'after'> & { readonly group?: string }
@@ -23,9 +23,9 @@ interface Entry {
 }
 
 /**
- * Warns where a change expects maps to merge: a later layer replaces a map and drops some of its keys, or a dotted
- * key is set beside a map of that name. Only conflicts in which the change takes part are reported. Warnings contain no
- * values, and layers that the reader may not view are ignored.
+ * Warns where a change expects maps to merge. Either a later layer replaces a map and drops some of its keys, or a
+ * dotted key coexists with a map of that name. Reports only conflicts that involve the change. Warnings contain no
+ * values and ignore layers that the reader may not view.
  */
 export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 'may'>): readonly string[] {
   // Keyed by the entries in conflict, so that groups with the same layers share one warning.

@@ -2,11 +2,11 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
-import type { ThreadAnswer, ThreadRequest } from './read-in-thread.ts'
+import type { ThreadResult, ThreadRequest } from './read-in-thread.ts'
 import type { Kind } from '../../../core/kinds/kind.ts'
 
-/** A thread that reads the manifests of one request, and ends. */
-async function read({ kindsUrl, sources }: ThreadRequest): Promise<ThreadAnswer> {
+/** A worker thread that parses the manifests of one request and exits. */
+async function read({ kindsUrl, sources }: ThreadRequest): Promise<ThreadResult> {
   const { KINDS } = (await import(kindsUrl)) as { readonly KINDS: readonly Kind[] }
   try {
     const documents = parseManifests(sources, KINDS, { deferChecks: true })

@@ -1,6 +1,6 @@
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { hindranceAt } from '../../../core/leader/hindrances.ts'
+import { blockerAt } from '../../../core/leader/blockers.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import { contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
@@ -14,23 +14,24 @@ type NodeWrites = Pick<
 
 const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
 
-/** Nodes, and the cluster as a whole. */
+/** Writes for nodes and for the whole cluster. */
 export function nodeWrites(context: WritesContext): NodeWrites {
-  // A caller without the right gets the refusal of the gate, also when nothing would change.
-  const maySteer = (name: string, { principal }: Caller): boolean =>
-    hindranceAt(context.leader, principal, nodeAddress(name)) === undefined
+  // An unauthorized caller must be denied even if nothing would change.
+  const mayControl = (name: string, { principal }: Caller): boolean =>
+    blockerAt(context.leader, principal, nodeAddress(name)) === undefined
   return {
     async drainNode(name, caller) {
-      // Said again, it is done already: no second record, no refusal.
-      if (lifecycleOf(context, name) === 'draining' && maySteer(name, caller)) return context.reads.node(name)
+      // Draining is idempotent. A repeat writes no record and does not fail.
+      if (lifecycleOf(context, name) === 'draining' && mayControl(name, caller))
+        return context.reads.node(name)
       await submitPlain(context, caller, 'drain-node', { node: name })
       return context.reads.node(name)
     },
     async undrainNode(name, caller) {
       const lifecycle = lifecycleOf(context, name)
-      // One that is in service needs nothing; one that has left, or never was, the fold refuses by name.
+      // A node in service needs no change. The fold rejects an unknown or removed node.
       const isServing = lifecycle !== undefined && lifecycle !== 'draining' && lifecycle !== 'left'
-      if (!isServing || !maySteer(name, caller))
+      if (!isServing || !mayControl(name, caller))
         await submitPlain(context, caller, 'undrain-node', { node: name })
       return context.reads.node(name)
     },
@@ -43,7 +44,7 @@ export function nodeWrites(context: WritesContext): NodeWrites {
       return context.reads.node(name)
     },
     async removeNode(name, caller) {
-      // Sent again under its key, it is done already; without one, a node that has left is not found.
+      // A retry with an idempotency key succeeds. Without a key, a removed node is not found.
       const mayRepeat = caller.idempotencyKey !== undefined && caller.scopes.includes('admin')
       if (mayRepeat && lifecycleOf(context, name) === 'left') return
       await submitPlain(context, caller, 'remove-node', { node: name, rotate: true })

@@ -6,17 +6,17 @@ import type { Preparation, SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { syncedOf } from '../../../core/governance/synced.ts'
-import { hiddenFrom, kept, readerOf } from '../../../core/governance/reader.ts'
+import { hiddenFrom, viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { previewOf, withBlobs } from './preview.ts'
 import { policyWarnings } from './refuse-refuted.ts'
-import { rulesChanged, valuesThatBreak, withPlainSecrets, moduleWarnings } from './warnings.ts'
+import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import { firstOf } from '../../../core/leader/commands/role-checks.ts'
 
-/** Reads manifests, and refuses those that an apply by this caller refuses before it is prepared. */
+/** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
   sources: readonly ManifestSource[],
   caller: Pick<Caller, 'scopes'>,
@@ -31,24 +31,24 @@ export function previewWrites(
 ): Pick<ControlWrites, 'dryRun' | 'preview'> {
   const { leader } = context
   const preparing = (documents: readonly ManifestDocument[], caller: Caller, options: ApplyOptions = {}) => {
-    // Without the idempotency key: the apply itself may follow under that key.
-    const asked = jobRequest(
+    // Omits the idempotency key, because the real apply may follow with that key.
+    const submission = jobRequest(
       context,
       { principal: caller.principal, scopes: caller.scopes },
       'apply',
       options,
     )
     const prepare = (preparation: Preparation): Previewed => {
-      const prepared = prepareApply(preparation, asked, documents)
+      const prepared = prepareApply(preparation, submission, documents)
       return { ...prepared, preview: prepared.from && previewOf(preparation, documents, prepared.from) }
     }
-    return { asked, prepare }
+    return { asked: submission, prepare }
   }
   // The input is also folded, so a dry run fails wherever the apply would fail, with the same message.
   const dryRun: ControlWrites['dryRun'] = async (sources, options, caller) => {
     const documents = await check(sources, caller)
-    const { asked, prepare } = preparing(documents, caller, options)
-    const made = await dryRunJob(context, asked, prepare)
+    const { asked: submission, prepare } = preparing(documents, caller, options)
+    const made = await dryRunJob(context, submission, prepare)
     return completePreview(context, caller, documents, made)
   }
   return {
@@ -67,7 +67,7 @@ export function previewWrites(
   }
 }
 
-/** The fold denies every input of a read-only key, so the key's right to read decides instead. */
+/** The fold denies every input from a read-only key, so this checks read access instead. */
 async function readOnlyPreview(
   leader: SealingLeader,
   principal: string,
@@ -85,24 +85,24 @@ async function readOnlyPreview(
     throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
   }
   const made = await withBlobs(leader, compute, principal)
-  // A refusal of the fold may describe any part of the state. Only a key that reads everything gets one.
+  // A rejection by the fold may reveal any part of the state, so only a key that reads everything gets one.
   if (readerOf(leader.view, principal).seesAll)
     await leader.dryRun(() => ({ ...made, input: { ...made.input, by: 'system', scopes: ['admin'] } }))
   return made
 }
 
-/** Refuses before anything is compared: even "no change" would confirm a guess about a hidden document. */
+/** Rejects before any comparison, because even "no change" would confirm a guess about a hidden document. */
 function refuseUnreadable(view: StateView, principal: string, documents: readonly ManifestDocument[]): void {
   const hidden = hiddenFrom(view, principal, documents)
-  if (hidden !== undefined) throw kept(hidden.path)
+  if (hidden !== undefined) throw viewDenied(hidden.path)
   const reader = readerOf(view, principal)
   for (const document of documents) {
     if (document.kind === 'ConfigSet') continue
     const { name } = document
     const kind = document.kind === 'Plain' ? document.of : document.kind.toLowerCase()
     const synced = kind === 'source' ? Object.keys(syncedOf(view, name).documents) : []
-    if (!reader.sees(addressNamed(kind, name)) || reader.isKept(synced))
-      throw kept(name.startsWith('/') ? name : `${kind}/${name}`)
+    if (!reader.sees(addressNamed(kind, name)) || reader.mentionsHidden(synced))
+      throw viewDenied(name.startsWith('/') ? name : `${kind}/${name}`)
   }
 }
 
@@ -126,11 +126,11 @@ async function withWarnings(
   documents: readonly ManifestDocument[],
   { preview, from }: Previewed,
 ): Promise<DryRunView> {
-  if (preview === undefined) throw kept('some of the affected resources')
+  if (preview === undefined) throw viewDenied('some of the affected resources')
   const { view } = context.leader
   const warnings = [
     ...(preview.diff.warnings ?? []),
-    ...(await valuesThatBreak(context, principal, documents, rulesChanged(view, documents))),
+    ...(await existingValueWarnings(context, principal, documents, rulesChanged(view, documents))),
     ...layerWarnings(from, readerOf(view, principal)),
     ...policyWarnings(view, documents),
     ...moduleWarnings(context.leader, principal, documents),

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { renderPlan } from '../../../cli/output/plan-text.ts'
-import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewOf, withBlobs } from './preview.ts'
@@ -22,13 +22,13 @@ function manifests({ group = {}, bake = '1m', machine = MACHINE as object, label
   return JSON.stringify(documents.map(one => ({ apiVersion: 'konorkestra/v1', ...one })))
 }
 
-test('diff and plan tell every change of a policy or a group, and the digest of the plan stays', async t => {
-  const engine = await TestEngine.start()
-  t.teardown(() => engine.stop())
+test('diff and plan report every policy or group change, and the plan digest is unchanged', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
   const preview = (text: string) =>
-    withBlobs(engine.leader, preparation => {
+    withBlobs(core.leader, preparation => {
       const documents = parseManifests([{ file: 'all.json', text }], KINDS)
-      const { from } = prepareApply(preparation, engine.request('apply'), documents)
+      const { from } = prepareApply(preparation, core.request('apply'), documents)
       if (from === undefined) throw new TypeError('nothing is hidden here')
       const { plan, diff } = previewOf(preparation, documents, from)
       return { changed: diff.changed, digest: plan.digest, text: renderPlan(plan, diff) }
@@ -37,7 +37,7 @@ test('diff and plan tell every change of a policy or a group, and the digest of 
     (await preview(manifests())).text,
     /\npolicy\/careful is new\npolicy\/own is new\ngroup\/web starts at/,
   )
-  await engine.apply(manifests())
+  await core.apply(manifests())
   const same = await preview(manifests())
   t.false(same.changed)
   const saidOtherwise = {
@@ -53,12 +53,12 @@ test('diff and plan tell every change of a policy or a group, and the digest of 
     [{ group: { processes: ['billing'] } }, /group\/web changes:\n.*processes/],
     [{ labels: { tier: 'one' } }, /group\/web changes:\n.*labels/],
   ] as const
-  for (const [change, told] of changes) {
+  for (const [change, expected] of changes) {
     const found = await preview(manifests(change))
     t.like(found, { changed: true, digest: same.digest })
-    t.regex(found.text, told)
-    await engine.apply(manifests(change))
+    t.regex(found.text, expected)
+    await core.apply(manifests(change))
     t.false((await preview(manifests(change))).changed)
-    await engine.apply(manifests())
+    await core.apply(manifests())
   }
 })

@@ -1,5 +1,5 @@
 import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/context.ts'
-import type { DeclaredPolicyContext } from '../../../../actors/policy/chart.ts'
+import type { DeclaredPolicyContext } from '../../../../actors/policy/statechart.ts'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -20,7 +20,7 @@ import {
   sealedDocuments,
 } from '../../../core/leader/documents-to-changes.ts'
 import { BlobsNeeded, type Preparation, type SealingLeader } from '../../../core/leader/leader.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
 import { idleSelectors, movesOf, specOfSelector } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
@@ -42,8 +42,8 @@ import { Evaluations } from '../../../core/leader/evaluations.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 
 /**
- * What an apply of these documents would change, whether or not it would be accepted: a draft may be wrong, and people
- * look at it all the same.
+ * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
+ * drafts.
  */
 export function previewDiff(leader: SealingLeader, given: readonly ManifestDocument[]): Promise<DiffView> {
   return withBlobs(leader, preparation => {
@@ -52,7 +52,7 @@ export function previewDiff(leader: SealingLeader, given: readonly ManifestDocum
   })
 }
 
-/** The plan of a prepared apply, and what it changes: declared entries, and what is effective in each group. */
+/** Returns a prepared apply's plan and its changes to declared entries and to each group's effective configuration. */
 export function previewOf(
   preparation: Preparation,
   given: readonly ManifestDocument[],
@@ -86,7 +86,7 @@ function diffOf(
       changes: [...changesIn(address, sorted(before), sorted(after)), ...files],
     }
   })
-  const documents = [...plain, ...declared.flatMap(document => respecified(preparation, document))]
+  const documents = [...plain, ...declared.flatMap(document => specChanges(preparation, document))]
   const groups = compiled.explanations.map(({ group, diff }) => ({ group, changes: diff }))
   const changed =
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
@@ -124,14 +124,16 @@ function changedFiles(
   return changesIn(addressNamed(kind, name), marks(before?.files), marks(after))
 }
 
-/** How a policy or a group differs from the one that is declared. A plan has no step for that, and an apply does it. */
-function respecified({ view }: Preparation, document: ManifestDocument): NonNullable<DiffView['documents']> {
+/**
+ * Diffs a policy or group against its declared spec. An apply makes these changes, but the plan has no step for them.
+ */
+function specChanges({ view }: Preparation, document: ManifestDocument): NonNullable<DiffView['documents']> {
   const differing = (address: string, before: Entries, after: Entries) => {
     const changes = changesIn(address, before, after)
     return changes.length === 0 ? [] : [{ address, changes }]
   }
   if (document.kind === 'Group') {
-    // In the state of a group, `nodes` is how many it has.
+    // In a group's context, `nodes` is the node count.
     const { nodes: _, selector, ...before } = groupNamed(view, document.name) ?? {}
     const spec = groupSpec({ ...before, ...specOfSelector(selector) })
     return differing(groupAddress(document.name), spec, groupSpec(document))
@@ -145,15 +147,24 @@ function groupSpec(
   group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
 ): Entries {
   const { namespace, sets, policy, labels, absentAfter, processes, nodes, nodesOf } = group
-  const patience = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
-  return saidOf({ namespace, sets, policy, labels, absentAfter: patience, processes, nodes, nodesOf })
+  const customAbsentAfter = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
+  return nonEmptyFields({
+    namespace,
+    sets,
+    policy,
+    labels,
+    absentAfter: customAbsentAfter,
+    processes,
+    nodes,
+    nodesOf,
+  })
 }
 
 function policySpec(
   policy: Partial<Pick<DeclaredPolicyContext, 'namespace' | 'uses' | 'with' | 'machine' | 'unverified'>> = {},
 ): Entries {
   const { namespace, uses, with: options, machine, unverified } = policy
-  return saidOf({
+  return nonEmptyFields({
     namespace,
     uses: machine === undefined ? uses : undefined,
     with: options,
@@ -162,10 +173,10 @@ function policySpec(
   })
 }
 
-/** A field that is empty says the same as one that is left out. */
-function saidOf(fields: Readonly<Record<string, string | object | undefined>>): Entries {
-  const said = Object.entries(fields).filter(([, value = {}]) => Object.keys(value).length > 0)
-  return sorted(Object.fromEntries(said) as Entries)
+/** Omits empty fields, which are equivalent to missing ones. */
+function nonEmptyFields(fields: Readonly<Record<string, string | object | undefined>>): Entries {
+  const nonEmpty = Object.entries(fields).filter(([, value = {}]) => Object.keys(value).length > 0)
+  return sorted(Object.fromEntries(nonEmpty) as Entries)
 }
 
 function compileDocuments(preparation: Preparation, documents: readonly ManifestDocument[]): Compiled {
@@ -175,16 +186,16 @@ function compileDocuments(preparation: Preparation, documents: readonly Manifest
     return changeOf(document.path, head, document.entries, document.labels) !== undefined
   })
   const planned = plannedDocuments(preparation.view, documentChanges(preparation.view, documents), documents)
-  const wish = { documents: moving, touched: [], removed: [], relayered: [], planned }
-  return compileJob(preparation, wish).compiled
+  const request = { documents: moving, touched: [], removed: [], relayered: [], planned }
+  return compileJob(preparation, request).compiled
 }
 
-/** As the state holds it: the maps of plain documents have no order of their own. */
+/** Sorts keys canonically, as the state does. Maps in plain documents are unordered. */
 function sorted(spec: Entries): Entries {
   return decodeCanonical(encodeCanonical(spec)) as Entries
 }
 
-/** What was written down before addresses of webhooks were sealed holds them in plain. */
+/** Documents stored before webhook URLs were sealed contain them in plaintext. */
 function shownSpec(kind: string, spec: Entries): Entries {
   const notify = notifyIn(kind, spec).map(one => ({ ...one, url: shownAddress(one.url) }))
   return notify.length === 0 ? spec : { ...spec, notify: notify as unknown as CborValue }

@@ -5,12 +5,12 @@ import { refuseRefuted } from './refuse-refuted.ts'
 import type { WritesContext } from './writes-context.ts'
 import { Registry } from '../../../core/leader/registry.ts'
 
-/** What manifests declare. Throws what is wrong with them. */
+/** Parses manifests. Throws if they are invalid. */
 export type ReadSources = (sources: readonly ManifestSource[]) => readonly ManifestDocument[]
 
 /**
- * Reads manifests before an input is made of them: nobody else writes while that is done, and large ones take seconds.
- * The answer tells what came of it for the same texts, and reads any other one there and then.
+ * Parses manifests before their input is prepared, because preparation blocks all other writes and large manifests
+ * take seconds. The returned function replays the result for the same texts and parses any other text synchronously.
  */
 export async function readAhead(
   { leader: { registry }, readManifests }: Pick<WritesContext, 'leader' | 'readManifests'>,
@@ -29,7 +29,7 @@ export async function readAhead(
   return given => (isSame(given, sources) ? outcome() : readNow(given))
 }
 
-/** An error in the text is thrown only when the documents are asked for: a draft may be wrong. */
+/** Defers a parse error until the documents are requested, because a draft may be invalid. */
 async function outcomeOf(
   read: () => Promise<readonly ManifestDocument[]>,
 ): Promise<() => readonly ManifestDocument[]> {

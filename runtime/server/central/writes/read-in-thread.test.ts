@@ -2,7 +2,7 @@ import test from 'ava'
 import { createThreadReader, READS_WAITING_MAX } from './read-in-thread.ts'
 import { KINDS } from '../../../kinds.ts'
 
-test('large manifests wait for one another, and past a few they are refused', async t => {
+test('large manifests are parsed one at a time, and rejected when the queue is full', async t => {
   const begun: (() => void)[] = []
   const read = createThreadReader(KINDS, () => new Promise(resolve => begun.push(() => resolve([]))))
   const large = [{ file: 'large.yaml', text: '#'.repeat(300_000) }]

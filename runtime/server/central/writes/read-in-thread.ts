@@ -8,16 +8,16 @@ import { parseManifests, type ReadManifests } from '../../../core/manifest/parse
 import type { Kind } from '../../../core/kinds/kind.ts'
 import { Registry } from '../../../core/leader/registry.ts'
 
-/** Longer texts are read in a thread: a shorter one is read before a thread has started. */
+/** Longer texts are parsed in a worker thread. A shorter text parses faster than a thread starts. */
 const THREAD_LENGTH_MIN = 256 * 1024
-/** Memory of the thread: what a million tokens take, which is the bound of a file. */
+/** Thread memory limit. Fits a million tokens, which is the limit per file. */
 const THREAD_MEMORY_MB_MAX = 1_536
 
-/** Large manifests that may wait for the thread, each of up to 20 MiB. */
+/** Maximum large manifests queued for the thread, each up to 20 MiB. */
 export const READS_WAITING_MAX = 8
 
-/** What a thread says before it ends. `forms` are those of the entries of each ConfigSet. */
-export type ThreadAnswer =
+/** The thread's result. `forms` holds the canonical form of each ConfigSet's entries. */
+export type ThreadResult =
   | {
       readonly documents: readonly ManifestDocument[]
       readonly forms: readonly (CanonicalForm | undefined)[]
@@ -38,9 +38,9 @@ interface ThreadError {
 }
 
 /**
- * Reads large manifests beside central's own work, one after the other: reading 20 MiB of YAML takes seconds and a
- * gigabyte, in which everybody else would wait, and which would end a central with less. `KONOR_ENGINE_QUEUE_FULL` when
- * `READS_WAITING_MAX` wait already.
+ * Parses large manifests in a worker thread, one at a time. 20 MiB of YAML takes seconds and a gigabyte, which would
+ * block all other work or crash a small central. Throws `KONOR_ENGINE_QUEUE_FULL` if `READS_WAITING_MAX` are already
+ * queued.
  */
 export function createThreadReader(kinds: readonly Kind[], read: ReadManifests): ReadManifests {
   let last: Promise<unknown> = Promise.resolve()
@@ -68,7 +68,7 @@ async function readInThread(
   kindsUrl: URL,
   sources: readonly ManifestSource[],
 ): Promise<readonly ManifestDocument[]> {
-  const answer = await answerOf({ kindsUrl: kindsUrl.href, sources })
+  const answer = await runThread({ kindsUrl: kindsUrl.href, sources })
   if ('refused' in answer) {
     const { code, message, errors, details } = answer.refused
     throw new KonorError(code, message, { errors, details })
@@ -80,11 +80,11 @@ async function readInThread(
   return answer.documents
 }
 
-function answerOf(request: ThreadRequest): Promise<ThreadAnswer> {
+function runThread(request: ThreadRequest): Promise<ThreadResult> {
   const worker = new Worker(new URL('manifest-thread.js', import.meta.url), {
     workerData: request,
     resourceLimits: { maxOldGenerationSizeMb: THREAD_MEMORY_MB_MAX },
-    // Flags of the program are its own: some may not be set in a thread.
+    // Some of the parent's flags are not allowed in a worker thread.
     execArgv: [],
   })
   return new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { refuseUsed } from './refusals.ts'
 
 const POLICIES = `
@@ -15,11 +15,11 @@ metadata: { name: hours }
 spec: { uses: constrained, with: { then: rest } }
 `
 
-test('a policy that another hands over to is not deleted under it', async t => {
-  const engine = await TestEngine.start()
-  await engine.apply(POLICIES)
-  const remove = (name: string) => () => refuseUsed(engine.leader.view, policyAddress(name), [], 'system')
+test('a policy that another policy hands over to cannot be deleted', async t => {
+  const core = await TestCore.start()
+  await core.apply(POLICIES)
+  const remove = (name: string) => () => refuseUsed(core.leader.view, policyAddress(name), [], 'system')
   t.throws(remove('rest'), { code: 'KONOR_ENGINE_IN_USE', message: /policy\/rest is used by policy\/hours/ })
   t.notThrows(remove('hours'))
-  await engine.stop()
+  await core.stop()
 })

@@ -6,17 +6,20 @@ import { referencesOf } from '../../../core/manifest/references.ts'
 import { type Address, documentKind } from '../../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
-import { namedBy } from '../../../../policies/resolve-policy.ts'
-import { kept, readerOf } from '../../../core/governance/reader.ts'
+import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
+import { viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Kind } from '../../../core/kinds/kind.ts'
 
 /**
- * Refuses (`KONOR_ENGINE_INVALID`) single keys that a manifest could not hold either: they would stand in every export,
- * and no file with them could be applied again. Pointers begin at `at`.
+ * Throws `KONOR_ENGINE_INVALID` for entries that a manifest could not hold. They would appear in every export and make
+ * it impossible to apply. Error pointers start at `at`.
  */
-export function refuseUnfit(set: Readonly<Record<string, CborValue>>, at: readonly Step[] = ['set']): void {
+export function refuseInvalidEntries(
+  set: Readonly<Record<string, CborValue>>,
+  at: readonly Step[] = ['set'],
+): void {
   const errors = checkEntries(set, at)
   const [first] = errors
   if (first === undefined) return
@@ -30,8 +33,8 @@ export function refuseUnfit(set: Readonly<Record<string, CborValue>>, at: readon
 }
 
 /**
- * Refuses to delete what a plain document refers to, or a policy or Check that a policy names (`KONOR_ENGINE_IN_USE`).
- * What is deleted refers to nothing. The refusal names only what `by` may see.
+ * Throws `KONOR_ENGINE_IN_USE` if a plain document references the address, or if a policy names it as a policy or
+ * Check. Deleted documents do not count. The error names only what `by` may see.
  */
 export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[], by: string): void {
   const documents = kinds.flatMap(({ singular, references = [] }) =>
@@ -51,14 +54,14 @@ export function refuseUsed(view: StateView, address: Address, kinds: readonly Ki
     .filter(record => {
       const { with: options } = contextOf(record)
       const isCheck = checksNamedBy(options).some(name => `check/${name}` === address)
-      return isCheck || namedBy(options).some(next => policyAddress(next) === address)
+      return isCheck || referencedPolicies(options).some(next => policyAddress(next) === address)
     })
     .map(record => record.address)
   const all = [...documents, ...policies]
   if (all.length === 0) return
   const reader = readerOf(view, by)
-  if (reader.isKept(address)) throw kept(address)
-  const users = all.filter(user => !reader.isKept(user))
+  if (reader.mentionsHidden(address)) throw viewDenied(address)
+  const users = all.filter(user => !reader.mentionsHidden(user))
   const others = users.length === all.length ? [] : ['resources of other teams']
   throw new KonorError(
     'KONOR_ENGINE_IN_USE',

@@ -4,26 +4,26 @@ import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../../core/manifest/manifest-document.ts'
-import { playScenarios, proveDocuments } from '../../../core/model-checker/prove-documents.ts'
+import { runScenarios, modelCheckDocuments } from '../../../core/model-checker/check-documents.ts'
 
-/** A central that verifies a policy goes on with everything else. */
-export const breathe = (): Promise<void> => setImmediate()
+/** Yields to the event loop, so that central keeps serving while it checks a policy. */
+export const yieldToEventLoop = (): Promise<void> => setImmediate()
 
 export function policiesAmong(documents: readonly ManifestDocument[]): readonly PolicyDocument[] {
   return documents.filter(document => document.kind === 'Policy')
 }
 
 /**
- * Machines of authors are verified before anything is rolled out by them (`KONOR_POLICY_REFUTED`), and the stories
- * beside a policy must come true. The built-in ones are verified with the product. Answers the documents with what the
- * verification has to say of each machine.
+ * Model-checks custom statecharts and runs each policy's scenarios before any rollout uses them. Throws
+ * `KONOR_POLICY_REFUTED` on failure. Built-in policies are checked with the product. Returns the documents with the
+ * checker's remarks.
  */
 export async function refuseRefuted(
   documents: readonly ManifestDocument[],
 ): Promise<readonly ManifestDocument[]> {
   const policies = policiesAmong(documents).filter(({ unverified }) => unverified === undefined)
   const own = policies.filter(({ machine }) => machine !== undefined)
-  const { policies: verdicts } = await proveDocuments(own, breathe)
+  const { policies: verdicts } = await modelCheckDocuments(own, yieldToEventLoop)
   for (const { policy, promises } of verdicts) {
     const errors = promises.flatMap(({ name, counterExample }) =>
       counterExample === undefined
@@ -41,14 +41,14 @@ export async function refuseRefuted(
     const found = document.kind === 'Policy' && verdicts.find(({ policy }) => policy === document.name)
     if (!found) return document
     const { bounded, warnings = [] } = found
-    const remarks = warnings.map(({ message, story }) =>
-      story ? `${message}: ${story.join('; ')}` : message,
+    const remarks = warnings.map(({ message, story: trace }) =>
+      trace ? `${message}: ${trace.join('; ')}` : message,
     )
     return { ...document, ...(bounded === undefined ? {} : { bounded }), remarks }
   })
 }
 
-/** What is doubtful about the policies that these documents declare, or give to a group. */
+/** Returns warnings about the policies that these documents declare or assign to a group. */
 export function policyWarnings(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
   const declared = policiesAmong(documents)
   const used = documents.flatMap(document => (document.kind === 'Group' ? document.policy : []))
@@ -61,7 +61,7 @@ export function policyWarnings(view: StateView, documents: readonly ManifestDocu
 }
 
 async function refuseFailedScenario(policy: PolicyDocument): Promise<void> {
-  const failed = (await playScenarios(policy, breathe)).find(({ passed }) => !passed)
+  const failed = (await runScenarios(policy, yieldToEventLoop)).find(({ passed }) => !passed)
   if (failed === undefined) return
   const message = `policy ${policy.name} failed its scenario "${failed.name}": ${failed.problem}`
   throw new KonorError('KONOR_POLICY_REFUTED', message)

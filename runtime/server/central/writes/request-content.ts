@@ -1,4 +1,4 @@
-import type { DraftProblem, Wording } from '../../../../actors/request/chart.ts'
+import type { DraftProblem, Wording } from '../../../../actors/request/statechart.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -7,10 +7,10 @@ import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
 import { headOf } from '../../../core/leader/compile-job.ts'
-import { editedSet, wishOf } from '../../../core/leader/edited-set.ts'
+import { editedSet, pathRequestOf } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { affectedBy } from '../../../core/leader/commands/approvals.ts'
 import { type DeclareBody, DRAFT_ACTION } from '../../../core/leader/commands/declare-body.ts'
@@ -19,22 +19,22 @@ import { encodeInputs } from '../../../core/kernel/record-codec.ts'
 import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import type { ReadSources } from './read-ahead.ts'
-import { refuseUnfit } from './refusals.ts'
+import { refuseInvalidEntries } from './refusals.ts'
 import { sealedContent } from './sealed-content.ts'
 
-/** Problems of a draft that are kept. */
+/** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20
 
 /**
- * What a request asks for, as documents: keys are changed on what is there now. Kinds that no approval is for are
- * refused, also in an emergency.
+ * Converts a change request to documents, applying key edits to the current entries. Rejects kinds that approvals do
+ * not cover, even for break-glass.
  */
 export function documentsOf(
   preparation: Preparation,
   read: ReadSources,
   { changes, sources }: RequestContent,
 ): readonly ManifestDocument[] {
-  for (const [index, { set }] of changes.entries()) refuseUnfit(set, ['changes', index, 'set'])
+  for (const [index, { set }] of changes.entries()) refuseInvalidEntries(set, ['changes', index, 'set'])
   const documents = sources.length === 0 ? [] : read(sources)
   if (documents.some(one => one.kind === 'Plain' && !['check', 'offer'].includes(one.of)))
     throw new KonorError(
@@ -56,8 +56,8 @@ export function requestNamed({ view }: Pick<Preparation, 'view'>, id: string): A
   throw new KonorError('KONOR_ENGINE_NOT_FOUND', `request ${id} not found`, { details: { request: id } })
 }
 
-/** The content with what an apply of it would do now. A draft may be wrong: then it says what is. */
-export function wordingOf(
+/** Returns the content and what applying it would do now. For an invalid draft, returns its problems. */
+export function compileDraft(
   preparation: Preparation,
   read: ReadSources,
   caller: Caller,
@@ -82,17 +82,21 @@ export function wordingOf(
   }
 }
 
-/** A draft may be wrong, but what has no form cannot be kept: then the place is said as for a direct change. */
+/**
+ * A draft may be invalid, but content without a canonical form cannot be stored. The error points to the entry, as for
+ * a direct change.
+ */
 function formOf(content: RequestContent): ReturnType<typeof canonicalForm> {
   try {
     return canonicalForm(content as unknown as Readonly<Record<string, CborValue>>)
   } catch (thrown) {
-    for (const [index, { set }] of content.changes.entries()) refuseUnfit(set, ['changes', index, 'set'])
+    for (const [index, { set }] of content.changes.entries())
+      refuseInvalidEntries(set, ['changes', index, 'set'])
     throw thrown
   }
 }
 
-/** Refuses (`KONOR_ENGINE_PLAN_MOVED`) a request that would do something else now than when it was submitted. */
+/** Throws `KONOR_ENGINE_PLAN_MOVED` if the request's plan has changed since it was submitted. */
 export function refuseMovedRequest(
   preparation: Preparation,
   read: ReadSources,
@@ -103,8 +107,13 @@ export function refuseMovedRequest(
   const content = contentOf(preparation, request)
   // The plan must not depend on which paths the approver may see.
   const caller = { principal: 'system', scopes: [] }
-  const asked = { id: '', caller, action: 'request.publish', options: { planDigest: plan } }
-  prepareApply(preparation, asked, documentsOf(preparation, read, content), content.changes.map(wishOf))
+  const submission = { id: '', caller, action: 'request.publish', options: { planDigest: plan } }
+  prepareApply(
+    preparation,
+    submission,
+    documentsOf(preparation, read, content),
+    content.changes.map(pathRequestOf),
+  )
 }
 
 function compiled(
@@ -114,8 +123,13 @@ function compiled(
   content: RequestContent,
 ): DeclareBody {
   const documents = documentsOf(preparation, read, content)
-  const asked = { id: '', caller, action: DRAFT_ACTION, options: {} }
-  const { input, blobs = [] } = prepareApply(preparation, asked, documents, content.changes.map(wishOf))
+  const submission = { id: '', caller, action: DRAFT_ACTION, options: {} }
+  const { input, blobs = [] } = prepareApply(
+    preparation,
+    submission,
+    documents,
+    content.changes.map(pathRequestOf),
+  )
   refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, blobs)
   return input.body as unknown as DeclareBody
 }
@@ -127,7 +141,7 @@ interface Named {
   readonly documents?: DeclareBody['documents']
 }
 
-/** What a draft names that cannot be compiled; nothing when its manifests cannot be read. */
+/** Returns the resources named by a draft that does not compile. Returns none if its manifests cannot be parsed. */
 function namedIn(read: ReadSources, { changes, sources }: RequestContent): Named {
   try {
     const documents = sources.length === 0 ? [] : read(sources)
@@ -148,7 +162,7 @@ function basesOf(
   return Object.fromEntries<number>([
     ...sets.map(({ path }) => [configSetAddress(path), headOf(view, path)?.version ?? 0] as const),
     ...groups.map(({ name }) => [groupAddress(name), groupNamed(view, name)?.lastRevision ?? 0] as const),
-    // A policy has no version. Any change to it makes the request stale all the same.
+    // A policy has no version, but any change to it still makes the request stale.
     ...policies.map(({ name }) => [policyAddress(name), 0] as const),
     ...documents.map(({ kind, name, base }) => [addressNamed(kind, name), base] as const),
   ])

@@ -3,28 +3,28 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { RolloutWrites } from '../../../core/contract/writes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
-import { groupNamed } from '../../../core/leader/lookups.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { type JobRequest, plainJob } from '../../../core/leader/prepare-apply.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare-held.ts'
 import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
-import { stateText } from '../reads/look-up.ts'
+import { stateText } from '../reads/lookup.ts'
 import { withBlobs } from './preview.ts'
-import { refuseFirst, refuseForgotten, undoTarget } from './undo-target.ts'
+import { refuseFirstRevisionUndo, refuseUndecryptable, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
-/** What steers rollouts and jobs. None of it waits behind the rollout that it is about. */
+/** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
   const { leader, reads } = context
   return {
     async rollout(group, action, caller, seen, wave) {
       if (action === 'retry') {
-        const asked = jobRequest(context, caller, 'rollout.retry')
-        return submitJob(context, asked, preparation => prepareRetry(preparation, asked, group))
+        const submission = jobRequest(context, caller, 'rollout.retry')
+        return submitJob(context, submission, preparation => prepareRetry(preparation, submission, group))
       }
       const holder = groupNamed(leader.view, group)?.holder
-      // Said again, a pause is done already: no second record, no refusal.
+      // Pausing is idempotent. A repeat writes no record and does not fail.
       const isDone = action === 'pause' && isPaused(context, group)
       const answer = isDone
         ? undefined
@@ -35,14 +35,14 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
             ...(wave === undefined ? {} : { wave }),
             idempotency: idempotencyOf(caller),
           })
-      // Repeated, it is answered with the job that it was about, which may have ended since.
+      // A retry returns the original job, which may have finished since.
       const { job = holder } = (answer?.body ?? {}) as { readonly job?: string }
       if (job === undefined || job === null) throw notFound('rollout of group', group)
       return reads.job(job)
     },
     async keepRunning(group, caller, seen) {
-      const asked = jobRequest(context, caller, ROLLBACK_ACTION)
-      return submitJob(context, asked, preparation => prepareKeep(preparation, asked, group, seen))
+      const submission = jobRequest(context, caller, ROLLBACK_ACTION)
+      return submitJob(context, submission, preparation => prepareKeep(preparation, submission, group, seen))
     },
     undoTarget: group =>
       withBlobs(leader, preparation => {
@@ -51,18 +51,18 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         return undoTarget(preparation, group) ?? previous?.revision ?? null
       }),
     async rollback(group, toRevision, caller, seen) {
-      const asked = jobRequest(context, caller, 'rollout.rollback')
-      const job = plainJob(asked, 'rollback', [group], [])
+      const submission = jobRequest(context, caller, 'rollout.rollback')
+      const job = plainJob(submission, 'rollback', [group], [])
       const body = {
         job,
         group,
         idempotency: idempotencyOf(caller),
         ...(seen === undefined ? {} : { seen }),
       }
-      return submitJob(context, asked, preparation => {
+      return submitJob(context, submission, preparation => {
         const to = toRevision ?? undoTarget(preparation, group) ?? null
-        if (to === null) refuseFirst(preparation.view, group)
-        refuseForgotten(preparation, group, to)
+        if (to === null) refuseFirstRevisionUndo(preparation.view, group)
+        refuseUndecryptable(preparation, group, to)
         return { input: inputOf(caller, 'rollback', { ...body, to }) }
       })
     },
@@ -71,7 +71,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       await submitPlain(context, caller, 'cancel', body)
       const job = reads.job(id)
       if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
-      // Its groups roll side by side: no step follows that could be kept from beginning.
+      // Its groups roll out in parallel, so there is no later step to prevent.
       const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and was not cancelled. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
       return { ...job, warnings: [warning] }
     },
@@ -80,8 +80,8 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         const retried = module.retryJob?.(context, id, caller)
         if (retried !== undefined) return retried
       }
-      const asked = jobRequest(context, caller, 'job.retry')
-      return submitJob(context, asked, preparation => prepareRetryOf(preparation, asked, id))
+      const submission = jobRequest(context, caller, 'job.retry')
+      return submitJob(context, submission, preparation => prepareRetryOf(preparation, submission, id))
     },
   }
 }
@@ -91,8 +91,8 @@ function isPaused({ leader }: WritesContext, group: string): boolean {
   return record !== undefined && stateText(record) === 'rolling.paused'
 }
 
-/** A job that failed is tried again by a new one: its group's held pins go to their heads. */
-function prepareRetryOf(preparation: Preparation, asked: JobRequest, id: string): Prepared {
+/** Retries a failed job with a new job that moves its group's held pins to their heads. */
+function prepareRetryOf(preparation: Preparation, submission: JobRequest, id: string): Prepared {
   const record = preparation.view.get(jobAddress(id))
   if (record === undefined) throw notFound('job', id)
   const { groups } = contextOf(record)
@@ -104,7 +104,7 @@ function prepareRetryOf(preparation: Preparation, asked: JobRequest, id: string)
       { details: { job: id, groups } },
     )
   }
-  return prepareRetry(preparation, asked, group)
+  return prepareRetry(preparation, submission, group)
 }
 
 function notFound(what: string, name: string): KonorError {

@@ -2,7 +2,7 @@ import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/k
 import { declaredDocument, declaredSet, sealedDocuments } from '../../../core/leader/documents-to-changes.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
 import { personOf } from '../../../core/governance/person.ts'
-import { kept } from '../../../core/governance/reader.ts'
+import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { Preparation } from '../../../core/leader/leader.ts'
 import { editedSet } from '../../../core/leader/edited-set.ts'
@@ -18,14 +18,14 @@ import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 
-/** Keys that one record names: a page of entries holds no more. */
+/** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000
-/** Open requests that are named as those that hold a key. */
+/** Maximum open requests named as users of a key. */
 const REQUESTS_NAMED_MAX = 10
-/** Documents that one renewal seals anew: they are in memory together, and one job of their groups. */
+/** Maximum documents re-encrypted per renewal. They are held in memory together and form one job. */
 const RENEWED_AT_ONCE_MAX = 500
 
-/** What concerns sealed values and their keys. */
+/** Writes for sealed values and their keys. */
 export function sealWrites(context: WritesContext): SealWrites {
   const { leader } = context
   const { seals } = leader
@@ -34,7 +34,7 @@ export function sealWrites(context: WritesContext): SealWrites {
     async reveal(path, entries, caller) {
       const keys = Object.keys(entries).filter(key => isSealed(entries[key]))
       if (keys.length === 0) return entries
-      // Nobody sees anything before the record of it is durable.
+      // The audit record must be durable before any value is revealed.
       await submitPlain(context, caller, 'reveal', { path, keys: keys.slice(0, KEYS_NAMED_MAX) })
       return seals.openAll(path, entries)
     },
@@ -48,30 +48,33 @@ export function sealWrites(context: WritesContext): SealWrites {
         isNewest: index === secrets.length - 1,
         values: byKey.get(id) ?? 0,
       }))
-      return { keys, lost, behind: (await behindOf(context)).length }
+      return { keys, lost, behind: (await renewalTargets(context)).length }
     },
     addSealKey: caller =>
       once(caller, async () => {
-        const add = changing(seals.ring, 'add')
+        const add = ringMutator(seals.ring, 'add')
         await submitPlain(context, caller, 'seal-key', { step: 'add', key: null })
         const { id, createdAt } = await add()
         return { id, createdAt, isNewest: true, values: 0 }
       }),
     removeSealKey: (id, caller) => once(caller, () => removeKey(context, id, caller)),
     async renewSeals(caller) {
-      // Without a job the gate is never asked, and the answer names paths and requests of every team.
+      // Authorize here, because without a job the fold never does, and the response names paths and requests of every
+      // team.
       const { view } = leader
       if (isGoverned(view) && !personOf(view, caller.principal).isOperator)
-        throw kept('the sealed values of all teams')
-      const behind = await behindOf(context)
+        throw viewDenied('the sealed values of all teams')
+      const behind = await renewalTargets(context)
       const next = behind.slice(0, RENEWED_AT_ONCE_MAX)
       const skipped = new Map<string, string>()
       const found = (preparation: Preparation): readonly ManifestDocument[] =>
         next.flatMap(one => renewable(preparation, one, reason => skipped.set(one.path, reason)))
       const isAny = (await withBlobs(leader, found)).length > 0
-      const asked = jobRequest(context, caller, SEAL_ACTION)
+      const submission = jobRequest(context, caller, SEAL_ACTION)
       const job = isAny
-        ? await submitJob(context, asked, preparation => prepareApply(preparation, asked, found(preparation)))
+        ? await submitJob(context, submission, preparation =>
+            prepareApply(preparation, submission, found(preparation)),
+          )
         : null
       const reasons = [...skipped].map(([path, reason]) => ({ path, reason }))
       const left = behind.length - next.length
@@ -81,7 +84,9 @@ export function sealWrites(context: WritesContext): SealWrites {
   }
 }
 
-/** Open requests with values that an older key sealed: what was asked for stays as its author wrote it. */
+/**
+ * Returns the open requests with values sealed by an older key. A request is never rewritten, so renewal skips them.
+ */
 async function requestsBehind({ leader }: WritesContext): Promise<readonly string[]> {
   const { seals } = leader
   const newest = seals.ring.secrets().at(-1)?.id
@@ -93,7 +98,7 @@ async function requestsBehind({ leader }: WritesContext): Promise<readonly strin
 async function removeKey(context: WritesContext, id: string, caller: Caller): Promise<void> {
   const { leader } = context
   const { seals } = leader
-  const remove = changing(seals.ring, 'remove')
+  const remove = ringMutator(seals.ring, 'remove')
   const secrets = seals.ring.secrets()
   if (!secrets.some(one => one.id === id))
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `value key ${id} not found`, {
@@ -117,14 +122,14 @@ async function removeKey(context: WritesContext, id: string, caller: Caller): Pr
   await remove(id)
 }
 
-interface Behind {
+interface RenewalTarget {
   readonly path: string
-  /** It, as it is to be sealed anew. */
+  /** Returns the document to re-encrypt. */
   readonly find: (preparation: Preparation, path: string) => readonly ManifestDocument[]
 }
 
-/** What a renewal would change. */
-async function behindOf(context: WritesContext): Promise<readonly Behind[]> {
+/** Returns the documents that a renewal would change. */
+async function renewalTargets(context: WritesContext): Promise<readonly RenewalTarget[]> {
   const [namespaces, sets] = [await namespacesBehind(context), await pathsBehind(context)]
   return [
     ...namespaces.map(path => ({ path, find: namespaceAt })),
@@ -132,7 +137,10 @@ async function behindOf(context: WritesContext): Promise<readonly Behind[]> {
   ]
 }
 
-/** ConfigSets with values that an older key sealed, or that are in plain from before their schema sealed them. */
+/**
+ * Returns the ConfigSets with values that an older key sealed, or that were stored as plaintext before their schema
+ * required sealing.
+ */
 async function pathsBehind({ leader }: WritesContext): Promise<readonly string[]> {
   const heads = leader.view
     .list('configset')
@@ -161,7 +169,10 @@ function isRenewed(preparation: Preparation, document: ManifestDocument, otherwi
   }
 }
 
-/** Namespaces with webhooks whose addresses an older key sealed, or that are in plain from before they were sealed. */
+/**
+ * Returns the Namespaces with webhook URLs that an older key sealed, or that were stored as plaintext before URLs were
+ * sealed.
+ */
 async function namespacesBehind({ leader }: WritesContext): Promise<readonly string[]> {
   const paths = leader.view.list('namespace').map(record => contextOf(record).name)
   return withBlobs(leader, preparation =>
@@ -175,19 +186,19 @@ function namespaceAt({ view }: Preparation, path: string): readonly ManifestDocu
   const found = declaredDocument(view, 'namespace', path)
   if (found === undefined) return []
   const { kind, name, labels, spec } = found
-  // What it refers to is declared, as long as it is.
+  // Its references need no check, because they cannot be deleted while it exists.
   return [{ kind: 'Plain', of: kind, name, labels, spec, references: [], origin: { file: '', line: 1 } }]
 }
 
-/** What a path runs: a value that was taken back does not return by being sealed anew. */
+/** Uses the running values, so that re-encryption does not restore a rolled back value. */
 function runningSet(preparation: Preparation, path: string): readonly ManifestDocument[] {
   return [editedSet(preparation, { path, set: {}, remove: [] })]
 }
 
-/** What can be sealed anew. */
+/** Returns the documents that can be re-encrypted, and reports the others to `skip`. */
 function renewable(
   preparation: Preparation,
-  { path, find }: Behind,
+  { path, find }: RenewalTarget,
   skip: (reason: string) => void,
 ): readonly ManifestDocument[] {
   try {
@@ -205,7 +216,7 @@ function renewable(
   }
 }
 
-function changing<Name extends 'add' | 'remove'>(ring: KeyRing, name: Name): NonNullable<KeyRing[Name]> {
+function ringMutator<Name extends 'add' | 'remove'>(ring: KeyRing, name: Name): NonNullable<KeyRing[Name]> {
   const change = ring[name]
   if (change !== undefined) return change.bind(ring) as NonNullable<KeyRing[Name]>
   throw new KonorError(
@@ -214,15 +225,15 @@ function changing<Name extends 'add' | 'remove'>(ring: KeyRing, name: Name): Non
   )
 }
 
-/** Answers that are kept: a request comes again within seconds. */
+/** Maximum cached results. Retries arrive within seconds. */
 const KEPT_MAX = 100
 
-/** Does what it is given, or answers what came of it when the same request came before. */
+/** Runs an action, or returns its earlier result if the request is a retry. */
 export type Once = <Answer>(caller: Caller, act: () => Promise<Answer>) => Promise<Answer>
 
 /**
- * Does an action once for each idempotency key, where more than the journal changes and the journal cannot tell of a
- * repetition. The answers are in memory: another leader does not know them. An action that failed may be tried again.
+ * Runs an action once per idempotency key. For actions with effects outside the journal, which the journal cannot
+ * deduplicate. Results are in memory and do not survive a failover. A failed action may be retried.
  */
 function createOnce(): Once {
   const kept = new Map<string, Promise<unknown>>()

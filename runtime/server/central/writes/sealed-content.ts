@@ -3,7 +3,7 @@ import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import { withSealed } from '../../../core/leader/edited-set.ts'
 import type { Preparation } from '../../../core/leader/leader.ts'
 import { liveVersions } from '../../../core/leader/baseline.ts'
-import { type SealEntries, sealEntries } from '../../../core/governance/seal-entries.ts'
+import { type SealEntriesOptions, sealEntries } from '../../../core/governance/seal-entries.ts'
 import type { SchemaSpec } from '../../../core/governance/vocabulary.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -15,15 +15,10 @@ import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { ReadSources } from './read-ahead.ts'
 
 /**
- * The content of a request with its values sealed, so that it may be stored: drafts are kept, and others read them.
+ * Seals the values in a change request before it is stored, because others can read drafts.
  *
- * With a schema that wants `password` sealed, of these two files
- *
- *     db.yaml    spec: { entries: { password: hunter2 } }  # was hunter1
- *     web.yaml   spec: { entries: { port: 80 } }           # for now
- *
- * `db.yaml` is written anew with the sealed value, and without its comment, which may give a secret away too.
- * `web.yaml` stays as it was typed.
+ * A file with a value to seal is re-serialized with the sealed value and without comments, which could also leak a
+ * secret. Other files are stored verbatim.
  */
 export function sealedContent(
   preparation: Preparation,
@@ -45,7 +40,7 @@ function sealedSources(
   read: ReadSources,
   sources: readonly ManifestSource[],
 ): readonly ManifestSource[] {
-  // The schemas among these documents count already, beside the declared ones.
+  // Schemas among these documents already apply, in addition to the declared ones.
   const together = readableDocuments(preparation, read, sources)
   const hasValueToSeal = together.some(
     one =>
@@ -54,7 +49,7 @@ function sealedSources(
   return hasValueToSeal ? sources.map(source => sealedSource(preparation, source, together)) : sources
 }
 
-/** One file: written anew when one of its documents has a value to seal, otherwise as it was typed. */
+/** Re-serializes a file if one of its documents has a value to seal. Otherwise returns it unchanged. */
 function sealedSource(
   preparation: Preparation,
   source: ManifestSource,
@@ -68,7 +63,7 @@ function sealedSource(
   return { ...source, text: documents.map(({ typed, sealed }) => yamlText(sealed ?? typed)).join('---\n') }
 }
 
-/** The document with its values sealed; undefined when it has none to seal. */
+/** Returns the document with its values sealed, or undefined if it has none to seal. */
 function sealedDocument(
   preparation: Preparation,
   document: ConfigSetManifest,
@@ -80,7 +75,7 @@ function sealedDocument(
   return entries && { ...document, spec: { ...spec, entries } }
 }
 
-/** The entries after sealing; undefined when that changes none of them. */
+/** Returns the sealed entries, or undefined if sealing changes nothing. */
 function newlySealed(
   preparation: Preparation,
   path: string,
@@ -88,11 +83,11 @@ function newlySealed(
   together: readonly ManifestDocument[],
 ): Entries | undefined {
   const sealed = sealAt(preparation, path, entries, { together })
-  // `sealEntries` promises to return its argument when it changes nothing.
+  // `sealEntries` returns its argument if it changes nothing.
   return sealed === entries ? undefined : sealed
 }
 
-/** A document as it was typed. `read` has accepted it, so a ConfigSet has this shape. */
+/** A raw document. `read` has validated it, so a ConfigSet has this shape. */
 interface ConfigSetManifest {
   readonly kind: string
   readonly metadata: { readonly path: string }
@@ -103,17 +98,17 @@ function sealAt(
   preparation: Preparation,
   path: string,
   entries: Entries,
-  more: Pick<SealEntries, 'together' | 'unseal'>,
+  more: Pick<SealEntriesOptions, 'together' | 'unseal'>,
 ): Entries {
   const { view, seals, evaluate } = preparation
   const before = declaredSet(preparation, path).entries
-  const standing = () => liveVersions(preparation, path)
-  return sealEntries({ view, seals, evaluate, path, before, standing, ...more }, entries)
+  const live = () => liveVersions(preparation, path)
+  return sealEntries({ view, seals, evaluate, path, before, standing: live, ...more }, entries)
 }
 
 /**
- * The documents of the manifests. A draft may be unreadable: then it has none, and is kept for its author to mend. But
- * where it may hold a value to seal, which cannot be found in it, its error is thrown and it is not stored.
+ * Parses the manifests. An unparsable draft yields no documents and is stored for its author to fix. If it might
+ * contain a value to seal, the parse error is thrown instead, so that no secret is stored.
  */
 function readableDocuments(
   preparation: Preparation,
@@ -136,7 +131,7 @@ function sealsSomewhere(view: StateView): boolean {
     .some(({ head, spec }) => !head.deleted && sealsAnything((spec as unknown as SchemaSpec).schema))
 }
 
-/** Whether manifests name a path with sealed values. */
+/** Whether the manifests mention a path that has sealed values. */
 function namesSealed(preparation: Preparation, sources: readonly ManifestSource[]): boolean {
   return preparation.view.list('configset').some(record => {
     const { path } = contextOf(record)

@@ -2,29 +2,28 @@ import { createHmac } from 'node:crypto'
 import { encodeToken } from '../../../../actors/vocabulary/token.ts'
 
 export interface TokenMintOptions {
-  /** Secret of this cluster, 32 bytes; never in the journal. */
+  /** The 32-byte cluster secret. Never journaled. */
   readonly secret: Uint8Array
   readonly cluster: string
   /** Central's public key, which agents pin. */
   readonly publicKey: Uint8Array
-  /** Key of the bundles that members of a group pass on to one another. */
+  /** Returns the key that encrypts the bundles that a group's members share. */
   bundleKey(group: string): Uint8Array
-  /** Where agents reach the link: `host:port`. */
+  /** Returns the link address for agents, as `host:port`. */
   address(): string
 }
 
 /**
- * Makes the texts of subscription tokens and API keys. Each is derived from its id and the cluster's secret, so it is
- * stored nowhere, and a repeated request gets the very same one.
+ * Creates join tokens and API keys. Each is derived from its ID and the cluster secret, so none is stored and a
+ * retried request gets the same one.
  */
 export interface TokenMint {
   secretOf(id: string): string
   textOf(id: string, group: string | undefined, ephemeral?: true): string
-  /** The API key of this serial. */
   apiKeyOf(serial: string): string
 }
 
-/** The API key of a serial in the cluster that has this secret. */
+/** Derives an API key from the cluster secret and a serial. */
 export function apiKeyOf(secret: Uint8Array, serial: string): string {
   return `konor_${derivedFrom(secret, 'api-key', serial)}`
 }

@@ -1,4 +1,4 @@
-import { TOKEN_USES_MAX } from '../../../../actors/token/chart.ts'
+import { TOKEN_USES_MAX } from '../../../../actors/token/statechart.ts'
 import { tokenAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
@@ -8,9 +8,9 @@ import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import { newId, submitPlain, type WritesContext } from './writes-context.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 
-/** How long a token may be redeemed when nothing else is said. */
+/** Default lifetime of a join token. */
 export const TOKEN_EXPIRES_MS = 24 * 60 * 60 * 1_000
-/** Pods join for as long as their workload runs, so an ephemeral token is for many and for long, unless told. */
+/** Pods join for as long as their workload runs, so ephemeral tokens default to many uses and a long lifetime. */
 const EPHEMERAL = { uses: 1_000, expiresInMs: 365 * TOKEN_EXPIRES_MS }
 const ORDINARY = { uses: 1, expiresInMs: TOKEN_EXPIRES_MS }
 const EXPIRES_LEAST_MS = 1_000
@@ -37,7 +37,7 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
         secretDigest: digestOfBytes(Buffer.from(tokens.secretOf(fresh))),
         idempotency: idempotencyOf(caller),
       })
-      // The id is an older one when the request repeats an earlier one: its secret is derived, so it is the same.
+      // A retried request returns the original ID, which derives the same secret.
       const { token: id } = body as { readonly token: string }
       const record = leader.view.get(tokenAddress(id))
       if (record === undefined) {
@@ -53,7 +53,7 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
     },
     async revokeToken(id, caller) {
       const record = leader.view.get(tokenAddress(id))
-      // Said again, it is done already: no second record, no refusal.
+      // Revoking is idempotent. A repeat writes no record and does not fail.
       if (record !== undefined && isIn(record, 'revoked')) return
       await submitPlain(context, caller, 'revoke-token', { id })
     },

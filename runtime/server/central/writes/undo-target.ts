@@ -11,8 +11,8 @@ import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 
 /**
- * What an undo goes back to when the revision before has the same values under another seal: a new key for values is no
- * change that somebody wants undone. Undefined: what the group itself names.
+ * Returns the undo target if the previous revision differs only by re-encryption, which users do not want to undo.
+ * Returns undefined to use the group's default target.
  */
 export function undoTarget(preparation: Preparation, group: string): Revision | undefined {
   const record = preparation.view.get(groupAddress(group))
@@ -30,7 +30,7 @@ export function undoTarget(preparation: Preparation, group: string): Revision | 
 }
 
 function hasSameValues(preparation: Preparation, one: GroupRevision, other: GroupRevision): boolean {
-  // The pins of an adopted bundle say nothing of its values.
+  // An adopted bundle's pins do not reflect its values.
   if (one.adopted !== undefined || other.adopted !== undefined) return one.digest === other.digest
   const isSameList = one.sets.join('\n') === other.sets.join('\n')
   return (
@@ -48,10 +48,10 @@ function openedDigest({ blob, seals }: Preparation, path: string, digest: Digest
 }
 
 /**
- * Refuses a way back to values that nobody could open any more: nodes that join would get nothing. What runs already is
- * no worse for being there, so a lost key file holds up no undo.
+ * Rejects a rollback to values that can no longer be decrypted, because joining nodes would get no configuration.
+ * Values that already run are exempt, so a lost key file does not block an undo.
  */
-export function refuseForgotten(
+export function refuseUndecryptable(
   { view, blob, seals }: Preparation,
   group: string,
   to: Revision | null,
@@ -77,10 +77,10 @@ function isSameSeal(one: CborValue, other: CborValue | undefined): boolean {
 }
 
 /**
- * Refuses to undo the first revision of a group once nodes may run it: there is nothing to put in its place, so they
- * would keep it while the undo says that it is done.
+ * Rejects an undo of a group's first revision once nodes may run it. There is nothing to replace it with, so nodes
+ * would keep running it although the undo succeeded.
  */
-export function refuseFirst(view: StateView, group: string): void {
+export function refuseFirstRevisionUndo(view: StateView, group: string): void {
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return
   const { committed, candidate } = contextOf(record)

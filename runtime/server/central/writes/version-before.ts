@@ -1,20 +1,21 @@
-import type { VersionEntry } from '../../../../actors/configset/chart.ts'
+import type { VersionEntry } from '../../../../actors/configset/statechart.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { groupsThatLayered } from '../../../core/leader/lookups.ts'
+import { groupsThatLayered } from '../../../core/leader/state-queries.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 
 type View = Pick<StateView, 'get' | 'listUnder'>
 
-/** Versions of a path that have the same values, the newest first. */
+/** Versions of a path that have the same values, newest first. */
 type Step = readonly [VersionEntry, ...VersionEntry[]]
 
 /**
- * What an undo of a ConfigSet goes back to: one step before the head. An undo is no step, but takes back those since
- * the version that it brought back, so that a second one goes further. What was taken back is passed over.
+ * Returns the version that an undo of a ConfigSet restores, one step before the head. An undo is not a step. It pops
+ * the steps after the version that it restored, so a second undo reaches further back. Rolled back versions are
+ * skipped.
  */
 export function versionBefore(view: View, path: string): number {
   const record = view.get(configSetAddress(path))
@@ -30,16 +31,18 @@ export function versionBefore(view: View, path: string): number {
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
 }
 
-/** What led to the head, the oldest first. The head is the last step, also where it was taken back. */
+/**
+ * Returns the steps that led to the head, oldest first. The head is always the last step, even if it was rolled back.
+ */
 function stepsTo(view: View, path: string, versions: readonly VersionEntry[]): readonly Step[] {
-  const isTakenBack = takenBack(view, path, versions)
+  const isRolledBack = rolledBackTest(view, path, versions)
   const steps: Step[] = []
   for (const one of versions.toReversed()) {
-    if (isTakenBack(one)) {
+    if (isRolledBack(one)) {
       if (one === versions[0]) steps.push([one])
       continue
     }
-    const from = broughtBackBy(view, path, one)
+    const from = restoredBy(view, path, one)
     const same =
       from === undefined
         ? steps.findIndex((step, at) => at === steps.length - 1 && isSame(step[0], one))
@@ -50,30 +53,30 @@ function stepsTo(view: View, path: string, versions: readonly VersionEntry[]): r
   return steps
 }
 
-/** The version that an undo brought back. One whose job is forgotten is a step like any other. */
-function broughtBackBy(view: View, path: string, { job }: VersionEntry): number | undefined {
+/** Returns the version that an undo restored. If its job was evicted, the undo counts as an ordinary step. */
+function restoredBy(view: View, path: string, { job }: VersionEntry): number | undefined {
   const record = view.get(jobAddress(job))
   if (record === undefined) return undefined
   return contextOf(record).broughtBack?.find(one => one.path === path)?.version
 }
 
-/** Whether only labels changed, or the key that seals values: the versions of keys rise with their values alone. */
+/** Whether only the labels or the encryption key changed. A key's version increases only when its value changes. */
 function isSame(one: VersionEntry, next: VersionEntry): boolean {
   return one.deleted === next.deleted && one.versions === next.versions
 }
 
 /**
- * Tells the versions that are nothing to go back to: a group refused them, or took an older one in their place, and has
- * not come back since; or no group had them before they were cancelled, or declared anew by the job that waited.
+ * Returns a predicate for versions that an undo must skip. Either a group rejected the version or reverted to an older
+ * one and has not committed it since, or no group had it before its job was cancelled or redeclared it.
  */
-function takenBack(
+function rolledBackTest(
   view: View,
   path: string,
   versions: readonly VersionEntry[],
 ): (one: VersionEntry) => boolean {
   const left = new Map<number, boolean>()
   for (const group of groupsThatLayered(view, path)) {
-    for (const [version, isLeft] of leftBy(group, path))
+    for (const [version, isLeft] of abandonedBy(group, path))
       left.set(version, isLeft || left.get(version) === true)
   }
   const newestOf = new Map(versions.toReversed().map(({ job, version }) => [job, version]))
@@ -84,8 +87,8 @@ function takenBack(
   }
 }
 
-/** The versions that a group had, and whether it left them. */
-function leftBy({ revisions }: GroupContext, path: string): ReadonlyMap<number, boolean> {
+/** Maps each version that a group had to whether the group abandoned it. */
+function abandonedBy({ revisions }: GroupContext, path: string): ReadonlyMap<number, boolean> {
   const committed = new Map<number, boolean>()
   const refused = new Map<number, boolean>()
   let oldestSince = Infinity

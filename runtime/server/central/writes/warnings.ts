@@ -1,7 +1,7 @@
 import type { DiffView } from '../../../core/contract/reads.ts'
 import { declaredDocument, declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
-import { looksSecret } from '../../../core/manifest/looks-secret.ts'
+import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
@@ -13,35 +13,35 @@ import type { Entries, ManifestDocument, PlainDocument } from '../../../core/man
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { withBlobs } from './preview.ts'
-import { breathe } from './refuse-refuted.ts'
+import { yieldToEventLoop } from './refuse-refuted.ts'
 import { INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 
-/** Keys that a warning names. */
+/** Maximum keys named per warning. */
 const NAMED_MAX = 20
-/** Entries that are looked at in one go: everything else goes on in between. */
-const LOOKED_AT_ONCE = 500
+/** Entries scanned before yielding to the event loop. */
+const SCAN_BATCH_SIZE = 500
 
 interface SetOf {
   readonly path: string
   readonly entries: Readonly<Record<string, unknown>>
 }
 
-/** Warns of entries that look like secrets and are not sealed, a sentence for each path. */
+/** Returns one warning per path for unsealed entries that look like secrets. */
 export async function plainSecrets(sets: readonly SetOf[]): Promise<readonly string[]> {
   const warnings: string[] = []
-  let looked = 0
+  let scanned = 0
   for (const { path, entries } of sets) {
     const found: string[] = []
     for (const [key, value] of Object.entries(entries)) {
-      if (looksSecret(key, value)) found.push(key)
-      if (++looked % LOOKED_AT_ONCE === 0) await breathe()
+      if (isLikelySecret(key, value)) found.push(key)
+      if (++scanned % SCAN_BATCH_SIZE === 0) await yieldToEventLoop()
     }
     if (found.length > 0) warnings.push(warningOf(path, found))
   }
   return warnings
 }
 
-/** The same of what was written just now: its schema may have had it sealed, or it was sealed before. */
+/** Like `plainSecrets`, for entries that were just written. Skips those that ended up sealed. */
 export async function plainSecretsLeft(
   leader: SealingLeader,
   written: readonly SetOf[],
@@ -56,7 +56,7 @@ export async function plainSecretsLeft(
   return plainSecrets(left)
 }
 
-/** A difference that also warns of what it would leave in plain. */
+/** Adds warnings about plaintext secrets to a diff. */
 export async function withPlainSecrets(diff: DiffView): Promise<DiffView> {
   const found = await plainSecrets(
     diff.sets.map(({ path, changes }) => ({
@@ -69,18 +69,18 @@ export async function withPlainSecrets(diff: DiffView): Promise<DiffView> {
 
 function warningOf(path: string, keys: readonly string[]): string {
   const more = keys.length > NAMED_MAX ? ` and ${keys.length - NAMED_MAX} more` : ''
-  const look = keys.length === 1 ? 'looks like a secret' : 'look like secrets'
+  const phrase = keys.length === 1 ? 'looks like a secret' : 'look like secrets'
   const names = `${keys.slice(0, NAMED_MAX).join(', ')}${more}`
-  return `${names} in ${path} ${look} but ${keys.length === 1 ? 'is' : 'are'} not sealed: use konor config set ${path} KEY=VALUE --seal`
+  return `${names} in ${path} ${phrase} but ${keys.length === 1 ? 'is' : 'are'} not sealed: use konor config set ${path} KEY=VALUE --seal`
 }
 
-/** How long the values that are there may be looked at: somebody waits for the answer. */
-const LOOK_MS_MAX = 1_000
-/** ConfigSets that one warning names, and keys of each; the rest it counts. */
+/** Time limit for validating existing values while the caller waits. */
+const SCAN_MS_MAX = 1_000
+/** Maximum ConfigSets named per warning, and keys per ConfigSet. The rest are counted. */
 const SETS_NAMED_MAX = 10
 const KEYS_NAMED_MAX = 5
 
-/** The Schemas among these documents, and the Namespaces that name schemas, that say something else than before. */
+/** Returns the Schemas and Namespaces among these documents whose validation rules changed. */
 export function rulesChanged(
   view: StateView,
   documents: readonly ManifestDocument[],
@@ -97,32 +97,31 @@ function rulesIn({ schema = null, inherit = true }: Entries): CborValue {
 }
 
 /**
- * Warns of values that are declared already and do not fit what these documents ask of them. They stay as they are, and
- * so somebody has to hear of them: best the person who makes a schema stricter. Of paths that are kept from that person
- * nothing is told, and sealed values stay closed.
+ * Warns the author of a stricter schema about existing values that violate it, because those values stay in use. Skips
+ * paths that the author may not see, and does not decrypt sealed values.
  */
-export async function valuesThatBreak(
-  context: Looking,
+export async function existingValueWarnings(
+  context: ScanContext,
   principal: string,
   documents: readonly ManifestDocument[],
   rules: readonly PlainDocument[],
 ): Promise<readonly string[]> {
   if (rules.length === 0) return []
   try {
-    return await lookThrough(context, principal, documents, rules)
+    return await scanExistingValues(context, principal, documents, rules)
   } catch (thrown) {
-    // The change itself may be written down already: it is answered, whatever became of this look.
+    // The change may already be recorded, so a failed scan must not fail the response.
     return [`could not validate the existing values: ${(thrown as Error).message}`]
   }
 }
 
-interface Looking {
+interface ScanContext {
   readonly leader: SealingLeader
   readonly clock: Clock
 }
 
-async function lookThrough(
-  { leader, clock }: Looking,
+async function scanExistingValues(
+  { leader, clock }: ScanContext,
   principal: string,
   documents: readonly ManifestDocument[],
   rules: readonly PlainDocument[],
@@ -137,7 +136,7 @@ async function lookThrough(
     .map(({ path }) => path)
   const found = new Map<string, string[]>()
   const evaluate = (leader.evaluator ?? INLINE_EVALUATOR).forRequest(principal)
-  const untilMs = clock.monotonicMs() + LOOK_MS_MAX
+  const untilMs = clock.monotonicMs() + SCAN_MS_MAX
   for (const path of paths) {
     const schema = schemaFor(view, path, documents)
     if (schema === undefined || !rules.some(rule => concerns(rule, path, schema.at))) continue
@@ -151,7 +150,7 @@ async function lookThrough(
     const keys = new Set(broken.map(({ pointer, message }) => (pointer === '' ? message : entryOf(pointer))))
     if (keys.size > 0)
       found.set(schema.at, [...(found.get(schema.at) ?? []), `${path} (${named([...keys], KEYS_NAMED_MAX)})`])
-    await breathe()
+    await yieldToEventLoop()
   }
   return texts(found)
 }
@@ -168,7 +167,7 @@ function texts(found: ReadonlyMap<string, readonly string[]>): readonly string[]
   )
 }
 
-/** `a, b and 3 more`. */
+/** Formats a list such as `a, b and 3 more`. */
 export function named(names: readonly string[], most: number): string {
   const more = names.length - most
   return `${names.slice(0, most).join(', ')}${more > 0 ? ` and ${more} more` : ''}`

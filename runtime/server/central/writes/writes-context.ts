@@ -19,16 +19,16 @@ export interface WritesContext {
   readonly clock: Clock
   readonly random: Random
   readonly tokens: TokenMint
-  /** Whether the agent of a node has a link now; left out where no agent can link. */
+  /** Whether a node's agent is connected. Omitted if no agent can connect. */
   readonly isLinked?: (node: string) => boolean
-  /** How large manifests are read; left out: here and now. */
+  /** Parses large manifests. Defaults to parsing inline. */
   readonly readManifests?: ReadManifests
   readonly modules: readonly LeadingModule[]
-  /** Views of what was just written come from the read half. */
+  /** Provides views of the resources that were just written. */
   readonly reads: Pick<Control, 'job' | 'node' | 'request'>
 }
 
-/** A fresh job of a caller. Its id is made once: an input that is prepared again is the same job. */
+/** Creates a job request. The ID is generated once, so preparing the input again yields the same job. */
 export function jobRequest(
   { clock, random }: WritesContext,
   caller: Caller,
@@ -38,52 +38,52 @@ export function jobRequest(
   return { id: newId(clock, random), caller, action, options }
 }
 
-/** Submits an input that accepts a job, and answers the job as it then stands. */
+/** Submits an input that accepts a job, and returns the job's current view. */
 export async function submitJob(
   { leader, reads }: WritesContext,
-  asked: JobRequest,
+  submission: JobRequest,
   prepare: (preparation: Preparation) => Prepared,
 ): Promise<JobView> {
-  const denied = deniedJob(asked)
+  const denied = deniedJob(submission)
   const { body } = await leader.submit(
-    preparation => denied ?? repeated(preparation, asked) ?? prepare(preparation),
-    asked.action === 'rollout.rollback',
+    preparation => denied ?? repeated(preparation, submission) ?? prepare(preparation),
+    submission.action === 'rollout.rollback',
   )
   return reads.job((body as { readonly job: string }).job)
 }
 
-/** As `submitJob`, but nothing is written. Answers what `prepare` made, when nothing would refuse it. */
+/** Like `submitJob`, but writes nothing. Returns the result of `prepare` if the input would be accepted. */
 export async function dryRunJob<Made extends Prepared>(
   { leader }: WritesContext,
-  asked: JobRequest,
+  submission: JobRequest,
   prepare: (preparation: Preparation) => Made,
 ): Promise<Made> {
-  const denied = deniedJob(asked)
-  // It is refused here.
+  const denied = deniedJob(submission)
+  // This call throws the denial.
   if (denied !== undefined) await leader.dryRun(() => denied)
   return leader.dryRun(prepare)
 }
 
 /**
- * The fold refuses a caller that may write nothing before it looks at the body, so none is made: no blob stays behind.
+ * The fold rejects a read-only caller without reading the body. Skipping preparation avoids storing an orphaned blob.
  */
 function deniedJob({ caller, action }: JobRequest): Prepared | undefined {
   return caller.scopes.includes('admin') ? undefined : { input: inputOf(caller, 'declare', { action }) }
 }
 
 /**
- * A request whose idempotency key is remembered is not prepared again: it has moved the very version that it named, so
- * it would be refused for having been done. The fold answers it from what it remembers.
+ * Skips preparation for a known idempotency key. The first attempt already advanced the version that the request
+ * names, so preparing it again would fail. The fold returns the stored result.
  */
 function repeated(preparation: Preparation, { id, caller, action }: JobRequest): Prepared | undefined {
   if (!isRepeated(preparation, caller)) return undefined
-  const idempotency = rememberedAs(preparation.view, caller)
+  const idempotency = storedIdempotencyOf(preparation.view, caller)
   const body = { job: { id }, sets: [], groups: [], policies: [], retry: [], idempotency, action }
   return { input: inputOf(caller, 'declare', body) }
 }
 
-/** The claim of a request to be done once, with its digest as an earlier version remembered it, where it did. */
-export function rememberedAs(view: StateView, caller: Caller): Idempotency | null {
+/** Returns the request's idempotency key and digest. Uses the legacy digest if an earlier release stored that one. */
+export function storedIdempotencyOf(view: StateView, caller: Caller): Idempotency | null {
   const idempotency = idempotencyOf(caller)
   if (idempotency === null || caller.formerDigest === undefined) return idempotency
   const known = receiptOf(view, caller.principal, idempotency.key)
@@ -97,7 +97,7 @@ export function isRepeated({ view }: Pick<Preparation, 'view'>, caller: Caller):
   return idempotency !== null && receiptOf(view, caller.principal, idempotency.key) !== undefined
 }
 
-/** Submits an input that needs nothing of the state to be made. */
+/** Submits an input that does not depend on the state. */
 export function submitPlain<Name extends string = CommandName>(
   { leader }: Pick<WritesContext, 'leader'>,
   caller: Caller,
@@ -112,8 +112,8 @@ export function submitPlain<Name extends string = CommandName>(
 const CROCKFORD = '0123456789abcdefghjkmnpqrstvwxyz'
 
 /**
- * A fresh id: 48 bits of wall time and 80 random ones in Crockford's base 32 (a ULID in lower case). Sorts by
- * time.
+ * Returns a lower-case ULID, which sorts by time: 48 bits of wall clock time and 80 random bits in Crockford's base
+ * 32.
  */
 export function newId(clock: Clock, random: Random): string {
   let time = Math.max(0, Math.floor(clock.wallMs()))

@@ -1,4 +1,4 @@
-import type { TestEngine } from '../../../core/leader/engine.test.kit.ts'
+import type { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { createReads } from '../reads/create-reads.ts'
 import { createTokenMint } from './token-mint.ts'
@@ -7,15 +7,15 @@ import type { PlanPreviews } from '../../../platform/deployments/writes/engine-p
 import { REGISTRY } from '../../../modules.ts'
 import { platformWrites } from '../../../platform/module.ts'
 
-export function readsOf({ leader, journal, clock }: TestEngine) {
+export function readsOf({ leader, journal, clock }: TestCore) {
   return { leader, journal, clock, registry: REGISTRY, clusterId: 'c1', version: '1.0.0' }
 }
 
-/** The writing half of a central over a test's engine. */
-export function writesOf(engine: TestEngine, runners?: PlanPreviews) {
-  const { leader, clock } = engine
+/** Creates central's writes on a test leader. */
+export function writesOf(core: TestCore, runners?: PlanPreviews) {
+  const { leader, clock } = core
   const random = new SeededRandom('writes')
-  const reads = createReads(readsOf(engine))
+  const reads = createReads(readsOf(core))
   const tokens = createTokenMint({
     secret: random.bytes(32),
     cluster: 'c1',

@@ -1,0 +1,61 @@
+import type { Instruction } from '../vocabulary/instruction.ts'
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { receiptsOf } from '../vocabulary/addresses.ts'
+
+/** Maximum number of idempotency keys retained per caller. At least the newest half is always retained. */
+export const RECEIPTS_PER_CALLER_MAX = 10_000
+const PER_GENERATION = RECEIPTS_PER_CALLER_MAX / 2
+/** Minimum retention of an idempotency key, in journal time, unless the caller's newer keys evict it. */
+export const RECEIPT_KEPT_MS = 24 * 60 * 60 * 1_000
+
+export interface CallerContext {
+  /** The owner of the receipts: `key/ID` for an API key. */
+  readonly principal: string
+  /** The generation that stores new receipts. Only this generation and the previous one are retained. */
+  readonly generation: number
+  /** Number of receipts in this generation. */
+  readonly remembered: number
+}
+
+const nextGeneration = { target: 'asking', reenter: true, actions: ['turn', 'forgetOlder'] } as const
+
+/**
+ * Evicts one caller's oldest idempotency keys, so that a busy script cannot lock out other callers. Eviction drops a
+ * whole generation, which costs one scan per thousands of calls and needs no timer per key.
+ */
+export const callerStatechart = defineStatechart<CallerContext>({
+  kind: 'caller',
+  name: 'caller@1',
+  initialContext: input => ({
+    ...(input as { readonly principal: string }),
+    generation: 1,
+    remembered: 0,
+  }),
+  config: {
+    initial: 'asking',
+    states: {
+      asking: {
+        on: { REMEMBERED: [{ guard: 'isFull', ...nextGeneration }, { actions: 'count' }] },
+        after: { kept: [{ guard: 'isSilent', target: 'silent' }, nextGeneration] },
+      },
+      silent: { type: 'final', entry: 'forgetAll' },
+    },
+  },
+  delays: { kept: () => RECEIPT_KEPT_MS },
+  guards: {
+    isFull: ({ remembered }) => remembered + 1 >= PER_GENERATION,
+    isSilent: ({ remembered }) => remembered === 0,
+  },
+  updates: {
+    count: ({ remembered }) => ({ remembered: remembered + 1 }),
+    turn: ({ generation }) => ({ generation: generation + 1, remembered: 0 }),
+  },
+  instructions: {
+    forgetOlder: ({ principal, generation }) => evictReceipts(receiptsOf(principal, generation - 2)),
+    forgetAll: ({ principal }) => evictReceipts(receiptsOf(principal)),
+  },
+})
+
+function evictReceipts(prefix: string): Instruction {
+  return { do: 'stop-below', prefix }
+}

@@ -1,0 +1,142 @@
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { jobAddress } from '../vocabulary/addresses.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { type Claim, CLAIMS_KEPT_MAX, type RecoveryReason } from '../vocabulary/history.ts'
+import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
+
+/** An API key. Central stores only its digest. */
+export interface ApiKey {
+  readonly id: string
+  readonly digest: string
+  readonly scopes: readonly string[]
+  /** The value that the key is derived from. Absent until the first rotation. */
+  readonly serial?: string
+}
+
+/** Emitted after a root key rotation, so that every central writes the new key to disk. */
+export const ROOT_KEY_ROTATED = 'cluster.key-rotated'
+
+export interface Freeze {
+  readonly by: string
+  /** Wall-clock time. */
+  readonly atMs: number
+  /**
+   * Journal time at which rollout deadlines stopped. Absent before fold version 5, when deadlines kept running during
+   * a freeze.
+   */
+  readonly sinceMs?: number
+}
+
+/** The leader's `--strict-access` and `--operators`. */
+export type AccessMode = {
+  readonly strict: boolean
+  /** The team that has the permissions of the root key. */
+  readonly operators: string | null
+}
+
+export interface ClusterContext {
+  readonly id: string
+  readonly keys: readonly ApiKey[]
+  readonly frozen: Freeze | null
+  /** Jobs that wait for the thaw, in arrival order. */
+  readonly waiting: readonly string[]
+  /** The most recent leadership claims, oldest first. Absent before fold version 7. */
+  readonly claims?: readonly Claim[]
+  /** Set in recovery mode, in which centrals accept no nodes and no writes. */
+  readonly looking?: RecoveryReason | undefined
+  /** Sequence number of the last takeover. */
+  readonly takenOverSeq?: number
+  /** Future link addresses of central. Agents receive them in addition to the current ones. */
+  readonly announced?: readonly string[]
+  /** Absent before fold version 12. */
+  readonly access?: AccessMode
+}
+
+/** Starts a leadership term. Without `role`, recovery mode is unchanged. */
+interface LeadershipStarted {
+  readonly role?: RecoveryReason | 'take-over'
+  readonly access?: AccessMode
+  readonly at: Stamp
+}
+
+const ROTATE_KEY = { actions: ['replaceKey', 'announceKey'] }
+
+/**
+ * Cluster-wide state, including the freeze barrier that every job passes just before its rollout. Rollbacks bypass the
+ * barrier.
+ */
+export const clusterStatechart = defineStatechart<ClusterContext>({
+  kind: 'cluster',
+  name: 'cluster@1',
+  initialContext: input => ({
+    ...(input as unknown as Pick<ClusterContext, 'id' | 'keys'>),
+    frozen: null,
+    waiting: [],
+  }),
+  config: {
+    initial: 'open',
+    on: { BEGAN: { actions: ['noteClaim', 'announceRole'] }, ANNOUNCE: { actions: 'noteAddresses' } },
+    states: {
+      open: {
+        on: {
+          ENTER: { actions: 'admit' },
+          ROTATE_KEY,
+          FREEZE: { target: 'frozen', actions: ['noteFreeze', 'announceFreeze'] },
+        },
+      },
+      frozen: {
+        on: {
+          ENTER: { actions: ['keepWaiting', 'tellFrozen'] },
+          WITHDRAW: { actions: 'withdraw' },
+          ROTATE_KEY,
+          CLAIMED: { actions: 'noteStandstill' },
+          THAW: { target: 'open', actions: ['announceThaw', 'admitWaiting', 'forgetFreeze'] },
+        },
+      },
+    },
+  },
+  guards: {},
+  updates: {
+    noteFreeze: (_, { by, at }: { readonly by: string; readonly at: Stamp }) => ({
+      frozen: {
+        by,
+        atMs: at.wallMs,
+        ...((at.fold ?? 0) < SINCE.freezeStopsDeadlines ? {} : { sinceMs: at.timeMs }),
+      },
+    }),
+    // The first record of fold version 5 is a claim. An older freeze stops rollout deadlines from that record on.
+    noteStandstill: ({ frozen }, { at }: { readonly at: Stamp }) =>
+      frozen === null || frozen.sinceMs !== undefined ? {} : { frozen: { ...frozen, sinceMs: at.timeMs } },
+    noteClaim: ({ claims = [] }, { role, access, at }: LeadershipStarted) => ({
+      ...(access && { access }),
+      claims: [...claims, { seq: at.seq, wallMs: Math.floor(at.wallMs) }].slice(-CLAIMS_KEPT_MAX),
+      ...(role === 'take-over' ? { looking: undefined, takenOverSeq: at.seq } : role && { looking: role }),
+    }),
+    replaceKey: ({ keys }, { id, digest, serial }: Pick<Required<ApiKey>, 'id' | 'digest' | 'serial'>) => ({
+      keys: keys.map(key => (key.id === id ? { ...key, digest, serial } : key)),
+    }),
+    noteAddresses: (_, { addresses }: { readonly addresses: readonly string[] }) => ({
+      announced: addresses,
+    }),
+    forgetFreeze: () => ({ frozen: null, waiting: [] }),
+    keepWaiting: ({ waiting }, event: { readonly job: string }) => ({ waiting: [...waiting, event.job] }),
+    withdraw: ({ waiting }, event: { readonly job: string }) => ({
+      waiting: waiting.filter(id => id !== event.job),
+    }),
+  },
+  instructions: {
+    admit: (_, event: { readonly job: string }) => send(jobAddress(event.job), { type: 'ADMITTED' }),
+    tellFrozen: (_, event: { readonly job: string }) => send(jobAddress(event.job), { type: 'FROZEN' }),
+    admitWaiting: ({ waiting }) => waiting.map(job => send(jobAddress(job), { type: 'ADMITTED' })),
+    announceFreeze: (_, event: { readonly by: string }) => [
+      { do: 'reply', body: null },
+      emit('cluster.frozen', { by: event.by }),
+    ],
+    announceRole: (_, { role }: LeadershipStarted) => {
+      if (role === undefined) return []
+      return role === 'take-over' ? emit('cluster.taken-over', {}) : emit('cluster.looking', { why: role })
+    },
+    announceKey: (_, { id }: { readonly id: string }) => emit(ROOT_KEY_ROTATED, { id }),
+    announceThaw: () => [{ do: 'reply', body: null }, emit('cluster.thawed', {})],
+  },
+})

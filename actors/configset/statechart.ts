@@ -1,0 +1,137 @@
+import type { Digest } from '../vocabulary/canonical/digest.ts'
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit, type Stamp } from '../vocabulary/instruction.ts'
+import type { Pin } from '../vocabulary/revision.ts'
+
+/** Maximum number of versions per path that the API can read. Older ones remain only in the journal. */
+export const VERSIONS_KEPT_MAX = 200
+
+/** Maximum number of days for which the time of the day's last version outlives the version itself. */
+export const DAYS_KNOWN_MAX = 400
+
+const DAY_MS = 24 * 60 * 60 * 1_000
+
+/** The declaration time of a version that is no longer retained. */
+export interface VersionTime {
+  readonly version: number
+  readonly atMs: number
+}
+
+export interface VersionEntry extends Pin {
+  /** Blob that maps each key to the version that last changed it. Per-key ETags come from this map. */
+  readonly versions: Digest
+  readonly keys: number
+  readonly sizeBytes: number
+  readonly deleted: boolean
+  readonly atMs: number
+  readonly by: string
+  readonly job: string
+  /** The job's `--message`, copied here because a version outlives its job. */
+  readonly message?: string
+}
+
+export interface ConfigSetContext {
+  readonly path: string
+  readonly labels: Readonly<Record<string, string>>
+  /** The declared head. A deletion is a separate version (a tombstone). */
+  readonly head: VersionEntry
+  /** Newest first, including the head. */
+  readonly versions: readonly VersionEntry[]
+  /** The last evicted version of each day, newest first. Absent until the first eviction. */
+  readonly times?: readonly VersionTime[]
+}
+
+interface Declared {
+  readonly digest: Digest
+  readonly versions: Digest
+  readonly keys: number
+  readonly sizeBytes: number
+  readonly labels: Readonly<Record<string, string>>
+  readonly by: string
+  readonly job: string
+  readonly message?: string
+}
+
+interface At {
+  readonly at: Pick<Stamp, 'wallMs' | 'fold'>
+}
+
+/** The ConfigSet at one path: its head and its append-only history of immutable versions. */
+export const configSetStatechart = defineStatechart<ConfigSetContext>({
+  kind: 'configset',
+  name: 'configset@1',
+  initialContext(input, at) {
+    const { path, ...declared } = input as unknown as Declared & { readonly path: string }
+    const head = entryOf(1, declared, at.wallMs)
+    return { path, labels: declared.labels, head, versions: [head] }
+  },
+  config: {
+    initial: 'declared',
+    entry: 'announce',
+    states: {
+      declared: {
+        on: {
+          DECLARE: { actions: ['advance', 'announce'] },
+          DELETE: { target: 'deleted', actions: ['bury', 'announce'] },
+        },
+      },
+      deleted: {
+        on: { DECLARE: { target: 'declared', actions: ['advance', 'announce'] } },
+      },
+    },
+  },
+  guards: {},
+  updates: {
+    advance: (context, event: Declared & At) => ({
+      labels: event.labels,
+      ...pushVersion(context, entryOf(context.head.version + 1, event, event.at.wallMs), event.at),
+    }),
+    bury(context, event: Pick<Declared, 'by' | 'job' | 'message'> & At) {
+      const { version, digest, versions } = context.head
+      const empty = { ...event, digest, versions, keys: 0, sizeBytes: 0, labels: {} }
+      return pushVersion(
+        context,
+        { ...entryOf(version + 1, empty, event.at.wallMs), deleted: true },
+        event.at,
+      )
+    },
+  },
+  instructions: {
+    announce: ({ path, head }) =>
+      emit(head.deleted ? 'configset.deleted' : 'configset.declared', {
+        path,
+        version: head.version,
+        by: head.by,
+        job: head.job,
+      }),
+  },
+})
+
+function entryOf(
+  version: number,
+  { digest, versions, keys, sizeBytes, by, job, message }: Declared,
+  atMs: number,
+): VersionEntry {
+  const entry = { version, digest, versions, keys, sizeBytes, deleted: false, atMs, by, job }
+  return message === undefined ? entry : { ...entry, message }
+}
+
+function pushVersion(
+  context: ConfigSetContext,
+  head: VersionEntry,
+  { fold = 0 }: At['at'],
+): Pick<ConfigSetContext, 'head' | 'versions' | 'times'> {
+  const versions = [head, ...context.versions]
+  const dropped = versions[VERSIONS_KEPT_MAX]
+  const kept = { head, versions: versions.slice(0, VERSIONS_KEPT_MAX) }
+  return dropped === undefined || fold < SINCE.timesOfDroppedVersions
+    ? kept
+    : { ...kept, times: timesWith(context.times, dropped) }
+}
+
+function timesWith(times: readonly VersionTime[] = [], { version, atMs }: VersionEntry) {
+  const day = (ms: number): number => Math.floor(ms / DAY_MS)
+  const others = times[0] !== undefined && day(times[0].atMs) === day(atMs) ? times.slice(1) : times
+  return [{ version, atMs }, ...others].slice(0, DAYS_KNOWN_MAX)
+}

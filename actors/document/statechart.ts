@@ -1,0 +1,123 @@
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../vocabulary/canonical/digest.ts'
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { creationAt, SINCE } from '../vocabulary/fold-version.ts'
+import { emit, type Stamp } from '../vocabulary/instruction.ts'
+
+/** The statechart for plain documents of every kind. A document's address contains its own kind, not this name. */
+export const DOCUMENT_STATECHART = 'document@1'
+/** Maximum number of versions that stay readable. Older ones remain only in the journal. */
+export const DOCUMENT_VERSIONS_KEPT_MAX = 50
+
+export interface DocumentVersion {
+  readonly version: number
+  /** Covers the owner, labels and spec. */
+  readonly digest: Digest
+  readonly deleted: boolean
+  readonly atMs: number
+  readonly by: string
+  readonly job: string
+  /** The record that declared this version of an offer. Absent before fold version 12. */
+  readonly seq?: number
+}
+
+export interface DocumentContext {
+  /** The kind as it appears in the address, such as `team`. */
+  readonly kind: string
+  /** The name or path. */
+  readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string | undefined
+  readonly labels: Readonly<Record<string, string>>
+  readonly spec: Readonly<Record<string, CborValue>>
+  /**
+   * The record that created the document with an owner, or redeclared it with one after a deletion. Since fold version
+   * 13.
+   */
+  readonly createdSeq?: number
+  /** The declared head. A deletion is a separate version. */
+  readonly head: DocumentVersion
+  /** Newest first, including the head. */
+  readonly versions: readonly DocumentVersion[]
+}
+
+type Declared = Pick<DocumentContext, 'namespace' | 'labels' | 'spec'> &
+  Pick<DocumentVersion, 'digest' | 'by' | 'job'>
+
+interface At {
+  readonly at: Stamp
+}
+
+/** A resource without behaviour. It stores the latest declaration and the version history. */
+export const documentStatechart = defineStatechart<DocumentContext>({
+  kind: 'document',
+  name: DOCUMENT_STATECHART,
+  initialContext(input, at) {
+    const { kind, name, namespace, labels, spec, digest, by, job } = input as unknown as Declared &
+      Pick<DocumentContext, 'kind' | 'name'>
+    const head = { version: 1, digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(kind, at) }
+    return {
+      kind,
+      name,
+      ...(namespace !== undefined && { namespace, ...creationAt(at) }),
+      labels,
+      spec,
+      head,
+      versions: [head],
+    }
+  },
+  config: {
+    initial: 'declared',
+    entry: 'announce',
+    states: {
+      declared: {
+        on: {
+          DECLARE: { actions: ['advance', 'announce'] },
+          DELETE: { target: 'deleted', actions: ['bury', 'announce'] },
+        },
+      },
+      deleted: {
+        on: { DECLARE: { target: 'declared', actions: ['advance', 'announce'] } },
+      },
+    },
+  },
+  guards: {},
+  updates: {
+    advance: (context, { namespace, labels, spec, digest, by, job, at }: Declared & At) => ({
+      namespace,
+      ...(context.head.deleted && namespace !== undefined && creationAt(at)),
+      labels,
+      spec,
+      ...pushVersion(context, {
+        digest,
+        deleted: false,
+        atMs: at.wallMs,
+        by,
+        job,
+        ...seqOf(context.kind, at),
+      }),
+    }),
+    bury: (context, { by, job, at }: Pick<Declared, 'by' | 'job'> & At) => ({
+      labels: {},
+      spec: {},
+      ...pushVersion(context, { digest: context.head.digest, deleted: true, atMs: at.wallMs, by, job }),
+    }),
+  },
+  instructions: {
+    announce: ({ kind, name, head: { version, deleted, by, job } }) =>
+      emit(`${kind}.${deleted ? 'deleted' : 'declared'}`, { name, version, by, job }),
+  },
+})
+
+/** An offer version trusts only the runner groups that existed when it was declared. */
+function seqOf(kind: string, { seq, fold = 0 }: Stamp): Pick<DocumentVersion, 'seq'> {
+  return kind === 'offer' && fold >= SINCE.groupIdentity ? { seq } : {}
+}
+
+function pushVersion(
+  { head, versions }: DocumentContext,
+  next: Omit<DocumentVersion, 'version'>,
+): Pick<DocumentContext, 'head' | 'versions'> {
+  const newest = { version: head.version + 1, ...next }
+  return { head: newest, versions: [newest, ...versions].slice(0, DOCUMENT_VERSIONS_KEPT_MAX) }
+}

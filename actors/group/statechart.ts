@@ -1,0 +1,398 @@
+import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import type { GroupOutcome } from '../vocabulary/group-plan.ts'
+import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
+import {
+  recountNodes,
+  recountProcessNodes,
+  type GroupContext,
+  type GroupEvent,
+  type GroupSpec,
+  specOf,
+} from './context.ts'
+import { startRollout, commitCandidate, dropCandidate, restoreContent } from './revisions.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
+
+/**
+ * Maximum amount by which an agent's report can raise a group's revision counter. It bounds the revisions that a
+ * restored backup can have missed.
+ */
+export const REVISION_JUMP_MAX = 1_000_000
+
+/** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
+export const GROUPS_KEPT_MAX = 1_000
+
+type RollEvent = On<GroupEvent, 'ROLL'>
+type UndoneEvent = On<GroupEvent, 'ROLLOUT_UNDONE'>
+type SubEvent = On<GroupEvent, 'SUB_CHANGED'>
+type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
+
+/**
+ * Tracks a group's committed and candidate revisions. The group numbers revisions, starts rollouts and restores
+ * earlier content as a new revision. Its policy decides whether and when a candidate commits. The group also counts
+ * nodes, so that a rollout starts with the right denominator.
+ *
+ * Up to two rollouts report at once: the candidate's and the committed revision's. Each report therefore names its
+ * revision, and guards match on it. `GroupContext` lists the invariants of each state.
+ */
+export const groupStatechart = defineStatechart<GroupContext>({
+  kind: 'group',
+  name: 'group@1',
+  retain: GROUPS_KEPT_MAX,
+  initialContext(input) {
+    // A recreated group continues the deleted group's numbering, so revision numbers are never reused.
+    const spec = input as unknown as GroupSpec & Pick<GroupContext, 'name' | 'lastRevision'>
+    return {
+      ...spec,
+      retry: 0,
+      committed: null,
+      previous: null,
+      candidate: null,
+      tracked: null,
+      superseded: null,
+      revisions: [],
+      nodes: 0,
+      offline: 0,
+      holder: null,
+      restoreTo: null,
+      waiting: [],
+      attempt: null,
+      reason: null,
+    }
+  },
+  config: {
+    initial: 'steady',
+    entry: 'announceDeclared',
+    on: {
+      RESPEC: { actions: ['respec', 'announceDeclared'] },
+      CLAIM: { actions: 'noteClaim' },
+      REKEY: { actions: 'countRekey' },
+      RETRY: { actions: 'countRetry' },
+      SHOWN: { actions: 'noteShown' },
+      DELETE: { target: '.deleted', actions: 'endEverything' },
+      SUB_CHANGED: { actions: ['countNodes', 'tellRollouts'] },
+    },
+    states: {
+      steady: {
+        description: 'Every node that responded has applied the committed revision.',
+        on: {
+          ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
+          ROLLBACK: [
+            { guard: 'isFirst', actions: 'tellFirst' },
+            { target: 'restoring', actions: ['awaitRestore', 'restore'] },
+          ],
+          ROLLOUT_SETTLED: { guard: 'isSettledRejected', target: 'degraded', actions: 'noteDegraded' },
+          ROLLOUT_TRACKED: { guard: 'isTrackedRejected', target: 'degraded', actions: 'noteDegraded' },
+          SUB_CHANGED: [
+            { guard: 'isAheadOfCommitted', target: 'restoring', actions: ['countNodes', 'raise', 'restore'] },
+            { actions: ['countNodes', 'raise', 'tellRollouts'] },
+          ],
+        },
+      },
+      rolling: {
+        initial: 'advancing',
+        entry: ['spawnRollout', 'tellStarted'],
+        on: {
+          ROLLOUT_COMMITTED: { guard: 'isCandidate', actions: ['commit', 'supersede', 'announceCommitted'] },
+          ROLLOUT_SETTLED: [
+            {
+              guard: 'isOwnRejected',
+              target: 'degraded',
+              actions: ['noteDegraded', 'endHolder', 'clearHolder'],
+            },
+            { guard: 'isOwn', target: 'steady', actions: ['endHolder', 'clearHolder'] },
+          ],
+          ROLLOUT_UNDONE: [
+            { guard: 'mustRestore', target: 'restoring', actions: ['drop', 'awaitUndone', 'restore'] },
+            {
+              guard: 'hasNothingBefore',
+              target: 'degraded',
+              actions: ['drop', 'noteUndone', 'endUndone', 'clearHolder', 'clearWaiting'],
+            },
+            { target: 'steady', actions: ['drop', 'endUndone', 'clearHolder', 'clearWaiting', 'askTracked'] },
+          ],
+          ROLLBACK: { actions: ['awaitRestore', 'undoForRollback'] },
+          UNDO: { actions: 'undo' },
+          SUB_CHANGED: [
+            { guard: 'isAhead', actions: ['countNodes', 'raise', 'tellRollouts', 'undoAsOvertaken'] },
+            { actions: ['countNodes', 'tellRollouts'] },
+          ],
+        },
+        states: {
+          advancing: {
+            on: { ROLLOUT_PAUSED: { target: 'paused', actions: ['noteReason', 'tellPaused'] } },
+          },
+          paused: {
+            exit: 'clearReason',
+            on: { ROLLOUT_RESUMED: { target: 'advancing', actions: 'tellResumed' } },
+          },
+        },
+      },
+      restoring: {
+        description: 'A rollback committed earlier content as a new revision. Live nodes are applying it.',
+        entry: ['supersede', 'spawnRestore', 'announceCommitted'],
+        exit: ['endWaiting', 'clearWaiting'],
+        on: {
+          ROLLOUT_SETTLED: [
+            { guard: 'isTrackedRejected', target: 'degraded', actions: 'noteDegraded' },
+            { guard: 'isTracked', target: 'steady' },
+          ],
+          ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
+          ROLLBACK: [
+            { guard: 'isFirst', actions: 'tellFirst' },
+            { target: 'restoring', reenter: true, actions: ['awaitRestore', 'restore'] },
+          ],
+          SUB_CHANGED: [
+            {
+              guard: 'isAhead',
+              target: 'restoring',
+              reenter: true,
+              actions: ['countNodes', 'raise', 'restore'],
+            },
+            { actions: ['countNodes', 'tellRollouts'] },
+          ],
+        },
+      },
+      degraded: {
+        description: 'A node rejected the committed revision, or no earlier revision exists to roll back to.',
+        exit: 'clearReason',
+        on: {
+          ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
+          ROLLBACK: [
+            { guard: 'isFirst', actions: 'tellFirst' },
+            { target: 'restoring', actions: ['awaitRestore', 'restore'] },
+          ],
+          ROLLOUT_TRACKED: { guard: 'isTrackedApplied', target: 'steady' },
+          SUB_CHANGED: [
+            { guard: 'isAheadOfCommitted', target: 'restoring', actions: ['countNodes', 'raise', 'restore'] },
+            { actions: ['countNodes', 'raise', 'tellRollouts'] },
+          ],
+        },
+      },
+      deleted: { type: 'final' },
+    },
+  },
+  guards: {
+    // The plan was compiled against the currently committed revision.
+    baseHolds: ({ committed }, { plan }: RollEvent) => plan.base === (committed?.revision ?? null),
+    isCandidate: ({ candidate }, { revision }: On<GroupEvent, 'ROLLOUT_COMMITTED'>) =>
+      candidate?.revision === revision,
+    // The rollback has no target, and the committed revision has no predecessor.
+    isFirst: ({ previous }, { to }: RollbackEvent) => to === null && previous === null,
+    // The holder's rollout has committed and is settling. The previous rollout may also settle while a candidate rolls
+    // out.
+    isOwn: ({ candidate, tracked }, { revision }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
+      candidate === null && tracked === revision,
+    isOwnRejected: ({ candidate, tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
+      candidate === null && tracked === revision && rejected > 0,
+    // The report concerns the committed revision.
+    isTracked: ({ tracked }, { revision }: On<GroupEvent, 'ROLLOUT_SETTLED'>) => tracked === revision,
+    isTrackedRejected: ({ tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_TRACKED'>) =>
+      tracked === revision && rejected > 0,
+    // Earlier content may still be reaching nodes when the following change is rolled back.
+    isSettledRejected: ({ tracked }, { revision, rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
+      (at.fold ?? 0) >= SINCE.degradedOutlastsUndo && tracked === revision && rejected > 0,
+    isTrackedApplied: ({ tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_TRACKED'>) =>
+      tracked === revision && rejected === 0,
+    mustRestore: (
+      { restoreTo, committed, previous },
+      { activated, committed: wasCommitted, reason }: UndoneEvent,
+    ) =>
+      restoreTo !== null ||
+      // An agent is ahead. Reissue the committed content above its number, even if no node activated this revision.
+      (reason === 'overtaken' && committed !== null) ||
+      (activated && (wasCommitted ? previous : committed) !== null),
+    // Evaluated after `mustRestore`. Nodes may run the rolled-back revision, and no earlier one exists.
+    hasNothingBefore: (_, { activated }: UndoneEvent) => activated,
+    // A node reports a revision above `lastRevision`, which means that central was restored from a backup.
+    isAhead,
+    isAheadOfCommitted: (context, event: SubEvent) => context.committed !== null && isAhead(context, event),
+  },
+  updates: {
+    respec: (_, event: On<GroupEvent, 'RESPEC'>) => specOf(event),
+    noteClaim: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
+    countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
+    countRetry: ({ retry }) => ({ retry: retry + 1 }),
+    countNodes: (context, { before, after }: SubEvent) => ({
+      ...recountNodes(context, before, after),
+      ...recountProcessNodes(context, before, after),
+    }),
+    raise: (context, event: SubEvent) => (isAhead(context, event) ? { lastRevision: highestAt(event) } : {}),
+    noteShown: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
+      shown,
+      lastRevision: isWithinJump(lastRevision, highest) ? highest : lastRevision,
+    }),
+    begin: startRollout,
+    commit: commitCandidate,
+    drop: dropCandidate,
+    restore: restoreContent,
+    awaitRestore: ({ waiting, candidate, previous }, { job, to, outcome }: RollbackEvent) => ({
+      waiting: [...waiting, { job, outcome, reason: null }],
+      // The default target is the committed revision before the commit, and the previous revision after it.
+      restoreTo: to ?? (candidate === null ? previous : null),
+    }),
+    awaitUndone: ({ waiting, holder }, { reason }: UndoneEvent) => ({
+      holder: null,
+      waiting: holder === null ? waiting : [...waiting, { job: holder, outcome: outcomeOf(reason), reason }],
+    }),
+    noteDegraded: (_, { rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED'>) => ({
+      reason: storedText(at).committedRejected(rejected),
+    }),
+    noteUndone: (_, { reason, at }: UndoneEvent) => ({ reason: storedText(at).firstRevisionFailed(reason) }),
+    noteReason: (_, { reason }: On<GroupEvent, 'ROLLOUT_PAUSED'>) => ({ reason }),
+    clearReason: () => ({ reason: null }),
+    clearHolder: () => ({ holder: null }),
+    clearWaiting: () => ({ waiting: [] }),
+  },
+  instructions: {
+    announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
+    spawnRollout: ({ name, candidate, nodes, offline, programs }, { plan, job, kind }: RollEvent) => ({
+      do: 'spawn',
+      address: rolloutAddress(name, candidate?.revision ?? 0),
+      input: {
+        group: name,
+        revision: candidate?.revision ?? 0,
+        digest: plan.digest,
+        kind,
+        job,
+        policy: plan.policy as unknown as CborValue,
+        nodes,
+        offline,
+        ...(programs === undefined ? {} : { programs: { ...programs } }),
+      },
+    }),
+    spawnRestore: ({ name, committed, nodes, offline, programs }) => ({
+      do: 'spawn',
+      address: rolloutAddress(name, committed?.revision ?? 0),
+      input: {
+        group: name,
+        revision: committed?.revision ?? 0,
+        digest: committed?.digest ?? '',
+        kind: 'restore',
+        job: committed?.job ?? '',
+        policy: null,
+        nodes,
+        offline,
+        ...(programs === undefined ? {} : { programs: { ...programs } }),
+      },
+    }),
+    supersede: ({ name, superseded }) =>
+      superseded === null ? [] : send(rolloutAddress(name, superseded), { type: 'SUPERSEDED' }),
+    announceCommitted: ({ name, committed }) =>
+      emit('group.committed', {
+        group: name,
+        revision: committed?.revision ?? 0,
+        digest: committed?.digest ?? '',
+        kind: committed?.kind ?? '',
+        job: committed?.job ?? '',
+      }),
+    tellRollouts: ({ name, candidate, tracked }, { node, before, after }: SubEvent) => {
+      const event = {
+        type: 'SUB_CHANGED',
+        node,
+        before: before && { ...before },
+        after: after && { ...after },
+      }
+      return [candidate?.revision, tracked]
+        .filter(revision => revision !== undefined && revision !== null)
+        .map(revision => send(rolloutAddress(name, revision), event as never))
+    },
+    undo: (context, { reason }: On<GroupEvent, 'UNDO'>) => undoRollout(context, reason),
+    undoForRollback: context => undoRollout(context, 'rolled-back'),
+    undoAsOvertaken: context => undoRollout(context, 'overtaken'),
+    tellStarted: ({ name, candidate, holder }) =>
+      toJob(holder, { type: 'GROUP_STARTED', group: name, revision: candidate?.revision ?? 0 }),
+    tellStale: ({ name }, { job }: RollEvent) => send(jobAddress(job), { type: 'GROUP_STALE', group: name }),
+    tellPaused: ({ name, holder }, { reason }: On<GroupEvent, 'ROLLOUT_PAUSED'>) => [
+      ...toJob(holder, { type: 'GROUP_PAUSED', group: name, reason }),
+      emit('rollout.paused', { group: name, reason }),
+    ],
+    tellResumed: ({ name, holder }) => [
+      ...toJob(holder, { type: 'GROUP_RESUMED', group: name }),
+      emit('rollout.resumed', { group: name }),
+    ],
+    // If a node rejected the committed revision before or during this rollout, the group must become degraded.
+    askTracked: ({ name, tracked }, { at }: UndoneEvent) =>
+      tracked === null || (at.fold ?? 0) < SINCE.degradedOutlastsUndo
+        ? []
+        : send(rolloutAddress(name, tracked), { type: 'RECALL' }),
+    endHolder: ({ name, holder, committed }) =>
+      toJob(holder, {
+        type: 'GROUP_ENDED',
+        group: name,
+        revision: committed?.revision ?? null,
+        outcome: 'committed',
+        reason: null,
+      }),
+    tellFirst: ({ name, committed }, { job, at }: RollbackEvent) =>
+      toJob(job, {
+        type: 'GROUP_ENDED',
+        group: name,
+        revision: committed?.revision ?? null,
+        outcome: 'committed',
+        reason: storedText(at).noEarlierRevision,
+      }),
+    endUndone: ({ name, holder, lastRevision, waiting }, { reason }: UndoneEvent) => [
+      ...toJob(holder, {
+        type: 'GROUP_ENDED',
+        group: name,
+        revision: lastRevision,
+        outcome: outcomeOf(reason),
+        reason,
+      }),
+      ...endAll(name, waiting, lastRevision),
+    ],
+    endWaiting: ({ name, waiting, committed }) => endAll(name, waiting, committed?.revision ?? null),
+    endEverything: ({ name, holder, candidate }) => [
+      ...toJob(holder, {
+        type: 'GROUP_ENDED',
+        group: name,
+        revision: null,
+        outcome: 'failed',
+        reason: 'group-deleted',
+      }),
+      ...(candidate === null
+        ? []
+        : [{ do: 'stop' as const, address: policyRunAddress(name, candidate.revision) }]),
+      { do: 'stop-below', prefix: `rollout/${name}/` },
+      { do: 'stop-below', prefix: `sub/${name}/` },
+      emit('group.deleted', { group: name }),
+    ],
+  },
+})
+
+function isAhead({ lastRevision }: GroupContext, event: SubEvent): boolean {
+  return isWithinJump(lastRevision, highestAt(event))
+}
+
+function isWithinJump(lastRevision: number, highest: number): boolean {
+  return highest > lastRevision && highest - lastRevision <= REVISION_JUMP_MAX
+}
+
+/**
+ * Returns the highest revision that the node serves or has staged. The group never reuses a number that a node knows.
+ */
+function highestAt({ after }: SubEvent): number {
+  return Math.max(after?.active ?? 0, after?.progress?.revision ?? 0)
+}
+
+/** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
+function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
+  return send(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason })
+}
+
+function outcomeOf(reason: string): GroupOutcome {
+  return reason === 'aborted' || reason === 'cancelled' ? 'aborted' : 'rolled-back'
+}
+
+function toJob(job: string | null, event: Parameters<typeof send>[1]): Instruction[] {
+  return job === null || job === '' ? [] : [send(jobAddress(job), event)]
+}
+
+function endAll(group: string, waiting: GroupContext['waiting'], revision: number | null): Instruction[] {
+  return waiting.flatMap(({ job, outcome, reason }) =>
+    toJob(job, { type: 'GROUP_ENDED', group, revision, outcome, reason }),
+  )
+}

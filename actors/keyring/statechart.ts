@@ -1,0 +1,84 @@
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { emit } from '../vocabulary/instruction.ts'
+
+/** The progress of gossip key rotation. It stores no key material. Keys are derived from a secret outside the state. */
+export interface KeyringContext {
+  /** Generation of the newest key, starting at 1. */
+  readonly generation: number
+  /** Wall-clock time at which the phase started. */
+  readonly sinceMs: number
+  /** The caller that requested this rotation. */
+  readonly by: string
+  /** A node was removed after the newest key was created, so another rotation must follow. */
+  readonly owed: boolean
+}
+
+export type KeyringPhase = 'settled' | 'installing' | 'using' | 'removing'
+
+export type KeyringEvent =
+  | { readonly type: 'ROTATE'; readonly by: string }
+  /** Every awaited member has confirmed this phase's keys. The rotation no longer waits for the `missing` members. */
+  | {
+      readonly type: 'HELD'
+      readonly generation: number
+      readonly phase: KeyringPhase
+      readonly missing: readonly string[]
+    }
+  | { readonly type: 'OWE' }
+
+type Held = On<KeyringEvent, 'HELD'>
+
+/**
+ * Rotates the gossip key in three phases. Every member can decrypt with the new key before any member encrypts with
+ * it, and every member encrypts with it before the old key is removed. Each phase is a journal record, so the rotation
+ * resumes after a crash.
+ */
+export const keyringStatechart = defineStatechart<KeyringContext>({
+  kind: 'keyring',
+  name: 'keyring@1',
+  initialContext: (_, at) => ({ generation: 1, sinceMs: at.wallMs, by: 'system', owed: false }),
+  config: {
+    initial: 'settled',
+    on: { OWE: { actions: 'noteOwed' } },
+    states: {
+      settled: { on: { ROTATE: { target: 'installing', actions: ['noteRotation', 'announceRotation'] } } },
+      installing: { on: { HELD: next('using') } },
+      using: { on: { HELD: next('removing') } },
+      removing: { on: { HELD: next('settled') } },
+    },
+  },
+  guards: {
+    isOfPhase: ({ generation }, event: Held, { to }: { readonly to: string }) =>
+      event.generation === generation && NEXT_PHASE[event.phase] === to,
+  },
+  updates: {
+    noteRotation: ({ generation }, { by, at }: On<KeyringEvent, 'ROTATE'>) => ({
+      generation: generation + 1,
+      sinceMs: at.wallMs,
+      by,
+      owed: false,
+    }),
+    noteHeld: (_, { at }: Held) => ({ sinceMs: at.wallMs }),
+    noteOwed: () => ({ owed: true }),
+  },
+  instructions: {
+    announceRotation: ({ generation }) => emit('keyring.moved', { generation, phase: 'installing' }),
+    announceHeld: ({ generation }, { phase }: Held) =>
+      emit('keyring.moved', { generation, phase: NEXT_PHASE[phase] }),
+  },
+})
+
+const NEXT_PHASE: Readonly<Record<KeyringPhase, KeyringPhase>> = {
+  settled: 'installing',
+  installing: 'using',
+  using: 'removing',
+  removing: 'settled',
+}
+
+function next(phase: KeyringPhase) {
+  return {
+    guard: { type: 'isOfPhase', params: { to: phase } },
+    target: phase,
+    actions: ['noteHeld', 'announceHeld'],
+  }
+}

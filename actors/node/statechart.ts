@@ -1,0 +1,253 @@
+import type { NodeLabels } from '../vocabulary/node-labels.ts'
+import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { type ActorEvent, emit, type Instruction, spawn, send } from '../vocabulary/instruction.ts'
+import type { NodeReport } from '../vocabulary/report.ts'
+import { creationAt } from '../vocabulary/fold-version.ts'
+
+export type LivenessState = 'alive' | 'suspect' | 'offline' | 'left'
+
+export interface NodeContext {
+  readonly name: string
+  /** The node's identity: its hex-encoded public key. */
+  readonly key: string
+  /** The record that created the node. Since fold version 13. */
+  readonly createdSeq?: number
+  /** The node joined with an ephemeral token. Central removes it after it stops. */
+  readonly ephemeral?: true
+  /** Labels that the agent reports, overridden by token labels. */
+  readonly labels: Readonly<Record<string, string>>
+  /** Token labels. Group selectors match only these. Absent if no token had labels. */
+  readonly bound?: NodeLabels
+  readonly platform: Readonly<Record<string, string>>
+  readonly version: string
+  /** The agent's `--name`, if it differs from the node's name. */
+  readonly refusedName?: string | undefined
+  /** The last reported subscription phase, by group. */
+  readonly groups: Readonly<Record<string, string>>
+  /** By group, the non-operator whose token added the node while any caller could join that group. */
+  readonly openJoins?: Readonly<Record<string, string>>
+  /** Highest report sequence number applied. Duplicate reports are ignored. */
+  readonly reportSeq: number
+  /** Wall-clock time of the last liveness change. */
+  readonly sinceMs: number
+}
+
+export type NodeEvent =
+  | {
+      readonly type: 'JOIN_GROUP'
+      readonly group: string
+      /** The node's status when a selector matched it. Absent if a token adds the group. */
+      readonly selected?: { readonly offline: boolean; readonly draining: boolean }
+    }
+  | { readonly type: 'LEAVE_GROUP'; readonly group: string }
+  | { readonly type: 'OPEN_JOINS'; readonly openJoins: Readonly<Record<string, string>> }
+  | { readonly type: 'BIND'; readonly bound: NodeLabels }
+  | {
+      readonly type: 'HELLO'
+      readonly labels: Readonly<Record<string, string>>
+      readonly platform: Readonly<Record<string, string>>
+      readonly version: string
+      readonly refusedName?: string
+      /** Groups that the node still belongs to. */
+      readonly groups: readonly string[]
+    }
+  | { readonly type: 'REPORT'; readonly report: NodeReport }
+  | { readonly type: 'GROUP_PHASE'; readonly group: string; readonly phase: string }
+  | { readonly type: 'LIVENESS'; readonly to: LivenessState }
+  | { readonly type: 'DRAIN' }
+  | { readonly type: 'UNDRAIN' }
+  | { readonly type: 'REMOVE' }
+
+type Liveness = On<NodeEvent, 'LIVENESS'>
+
+const drain = { target: 'draining', actions: 'drainSubscriptions' } as const
+const remove = { target: 'left', actions: 'removeSubscriptions' } as const
+const reconnected = { target: 'alive', actions: ['noteSince', 'announceAlive', 'tellOnline'] } as const
+
+/** Sorted for determinism, because a map loaded from a checkpoint has a different key order. */
+function groupsOf({ groups }: NodeContext): string[] {
+  return Object.keys(groups).sort()
+}
+
+const BUSY = new Set(['staging', 'staged', 'activated'])
+
+/** A node, with two parallel regions: its lifecycle (join, sync, operate, react) and its journaled liveness. */
+export const nodeStatechart = defineStatechart<NodeContext>({
+  kind: 'node',
+  name: 'node@1',
+  retain: 1_000,
+  initialContext: (input, at) => ({
+    ...(input as { readonly name: string; readonly key: string }),
+    labels: {},
+    platform: {},
+    version: '',
+    groups: {},
+    reportSeq: 0,
+    sinceMs: at.wallMs,
+    ...creationAt(at),
+  }),
+  config: {
+    type: 'parallel',
+    on: {
+      REPORT: { guard: 'isNewReport', actions: ['noteReport', 'passReport'] },
+      GROUP_PHASE: { actions: 'notePhase' },
+      JOIN_GROUP: { actions: ['noteGroup', 'spawnSubscription'] },
+      LEAVE_GROUP: { actions: ['forgetGroup', 'removeSubscription'] },
+      BIND: { actions: 'noteBound' },
+      OPEN_JOINS: { actions: 'noteOpenJoins' },
+    },
+    states: {
+      lifecycle: {
+        initial: 'joining',
+        states: {
+          joining: {
+            on: {
+              HELLO: { target: 'syncing', actions: ['noteHello', 'announceJoined'] },
+              DRAIN: drain,
+              REMOVE: remove,
+            },
+          },
+          syncing: {
+            always: { guard: 'isSynced', target: 'operating' },
+            on: { HELLO: { actions: 'noteHello' }, DRAIN: drain, REMOVE: remove },
+          },
+          operating: {
+            always: [
+              { guard: 'isBusy', target: 'reacting' },
+              { guard: 'isWaiting', target: 'syncing' },
+            ],
+            on: { HELLO: { actions: 'noteHello' }, DRAIN: drain, REMOVE: remove },
+          },
+          reacting: {
+            always: { guard: 'isIdle', target: 'operating' },
+            on: { HELLO: { actions: 'noteHello' }, DRAIN: drain, REMOVE: remove },
+          },
+          draining: {
+            on: {
+              HELLO: { actions: 'noteHello' },
+              UNDRAIN: { target: 'syncing', actions: 'undrainSubscriptions' },
+              REMOVE: remove,
+            },
+          },
+          left: { type: 'final' },
+        },
+      },
+      liveness: {
+        initial: 'alive',
+        on: { REMOVE: '.gone' },
+        states: {
+          alive: { on: { LIVENESS: [to('suspect'), toOffline('offline'), toOffline('left')] } },
+          suspect: {
+            on: {
+              LIVENESS: [to('alive'), toOffline('offline'), toOffline('left')],
+              HELLO: { target: 'alive', actions: ['noteSince', 'announceAlive'] },
+            },
+          },
+          offline: {
+            on: { LIVENESS: [toOnline('alive'), toOnline('suspect'), to('left')], HELLO: reconnected },
+          },
+          left: {
+            on: { LIVENESS: [toOnline('alive'), toOnline('suspect'), to('offline')], HELLO: reconnected },
+          },
+          gone: { type: 'final' },
+        },
+      },
+    },
+  },
+  guards: {
+    isNewReport: ({ reportSeq }, { report }: On<NodeEvent, 'REPORT'>) => report.seq > reportSeq,
+    isSynced: ({ groups }) =>
+      Object.values(groups).every(phase => phase === 'applied' || phase === 'rejected'),
+    isBusy: ({ groups }) => Object.values(groups).some(phase => BUSY.has(phase)),
+    isIdle: ({ groups }) => !Object.values(groups).some(phase => BUSY.has(phase)),
+    isWaiting: ({ groups }) => Object.values(groups).includes('waiting'),
+    isTo: (_, event: Liveness, { to: wanted }: { readonly to: string }) => event.to === wanted,
+  },
+  updates: {
+    noteHello: (
+      { groups, bound, refusedName: before },
+      { labels, platform, version, refusedName, groups: known }: On<NodeEvent, 'HELLO'>,
+    ) => ({
+      labels: bound === undefined ? labels : { ...labels, ...bound.labels },
+      platform,
+      version,
+      ...(refusedName !== before && { refusedName }),
+      // Deleting a group does not notify its nodes. A leftover phase would keep the node busy forever.
+      groups: Object.fromEntries(Object.entries(groups).filter(([group]) => known.includes(group))),
+    }),
+    noteReport: (_, { report }: On<NodeEvent, 'REPORT'>) => ({ reportSeq: report.seq }),
+    notePhase: ({ groups }, { group, phase }: On<NodeEvent, 'GROUP_PHASE'>) => ({
+      groups: { ...groups, [group]: phase },
+    }),
+    noteGroup: ({ groups }, { group }: On<NodeEvent, 'JOIN_GROUP'>) => ({
+      groups: { ...groups, [group]: 'waiting' },
+    }),
+    forgetGroup: ({ groups }, { group }: On<NodeEvent, 'LEAVE_GROUP'>) => ({
+      groups: Object.fromEntries(Object.entries(groups).filter(([name]) => name !== group)),
+    }),
+    noteBound: ({ labels }, { bound }: On<NodeEvent, 'BIND'>) => ({
+      bound,
+      labels: { ...labels, ...bound.labels },
+    }),
+    noteOpenJoins: (_, { openJoins }: On<NodeEvent, 'OPEN_JOINS'>) => ({ openJoins }),
+    noteSince: (_, { at }: Liveness) => ({ sinceMs: at.wallMs }),
+  },
+  instructions: {
+    announceJoined: context => emit('node.joined', { node: context.name, groups: groupsOf(context) }),
+    passReport: ({ name }, { report }: On<NodeEvent, 'REPORT'>) =>
+      report.groups.map(one =>
+        send(subscriptionAddress(one.group, name), { type: 'REPORT', report: one as never }),
+      ),
+    spawnSubscription: ({ name }, { group, selected }: On<NodeEvent, 'JOIN_GROUP'>) => [
+      spawn(subscriptionAddress(group, name), {
+        group,
+        node: name,
+        ...(selected && { via: 'labels', offline: selected.offline }),
+      }),
+      ...(selected?.draining === true ? [send(subscriptionAddress(group, name), { type: 'DRAIN' })] : []),
+    ],
+    removeSubscription: ({ name }, { group }: On<NodeEvent, 'LEAVE_GROUP'>) =>
+      send(subscriptionAddress(group, name), { type: 'REMOVE' }),
+    announce: ({ name }, { to: now }: Liveness) => emit('node.liveness', { node: name, liveness: now }),
+    announceAlive: ({ name }) => emit('node.liveness', { node: name, liveness: 'alive' }),
+    tellOffline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: true }),
+    tellOnline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: false }),
+    drainSubscriptions: context => [
+      { do: 'reply', body: null },
+      emit('node.draining', { node: context.name }),
+      ...sendToSubscriptions(context, { type: 'DRAIN' }),
+    ],
+    undrainSubscriptions: context => [
+      { do: 'reply', body: null },
+      emit('node.undrained', { node: context.name }),
+      ...sendToSubscriptions(context, { type: 'UNDRAIN' }),
+    ],
+    removeSubscriptions: context => [
+      { do: 'reply', body: null },
+      emit('node.removed', { node: context.name }),
+      ...sendToSubscriptions(context, { type: 'REMOVE' }),
+      { do: 'stop', address: identityAddress(context.key) },
+    ],
+  },
+})
+
+function sendToSubscriptions(context: NodeContext, event: ActorEvent): Instruction[] {
+  return groupsOf(context).map(group => send(subscriptionAddress(group, context.name), event))
+}
+
+function to(liveness: LivenessState) {
+  return {
+    guard: { type: 'isTo', params: { to: liveness } },
+    target: liveness,
+    actions: ['noteSince', 'announce'],
+  }
+}
+
+function toOffline(liveness: LivenessState) {
+  return { ...to(liveness), actions: ['noteSince', 'announce', 'tellOffline'] }
+}
+
+function toOnline(liveness: LivenessState) {
+  return { ...to(liveness), actions: ['noteSince', 'announce', 'tellOnline'] }
+}

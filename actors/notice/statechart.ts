@@ -1,0 +1,62 @@
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import { restOf } from '../vocabulary/address.ts'
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit } from '../vocabulary/instruction.ts'
+
+/**
+ * A change request notification in the outbox, for one webhook of a Namespace. Every attempt sends the same content.
+ */
+export interface Notice {
+  /** The path of the Namespace that declares the webhook. */
+  readonly namespace: string
+  /** Opaque ID of the webhook. Its URL may contain a secret, so it is not copied here. */
+  readonly target: string
+  readonly event: 'submitted' | 'approved' | 'rejected' | 'published'
+  readonly request: string
+  readonly title: string
+  readonly author: string
+  /** The caller that caused the event. */
+  readonly by: string
+  readonly reason: string | null
+  /** The changed resources, as listed in the request's base. */
+  readonly changes: readonly string[]
+  readonly approvals: number
+  readonly needed: number
+  readonly atMs: number
+}
+
+export type NoticeEvent =
+  | { readonly type: 'DELIVERED' }
+  | { readonly type: 'UNDELIVERED'; readonly reason: string }
+
+/** Tracks one webhook notification until it is delivered or abandoned. */
+export const noticeStatechart = defineStatechart<Notice & { readonly id: string }>({
+  kind: 'notice',
+  name: 'notice@1',
+  sinceFold: SINCE.notices,
+  initialContext: (input, _, self) => ({ ...(input as unknown as Notice), id: restOf(self) }),
+  config: {
+    initial: 'owed',
+    states: {
+      owed: {
+        entry: 'owe',
+        on: { DELIVERED: 'delivered', UNDELIVERED: { target: 'undelivered', actions: 'announce' } },
+      },
+      delivered: { type: 'final' },
+      undelivered: { type: 'final' },
+    },
+  },
+  guards: {},
+  updates: {},
+  instructions: {
+    owe: ({ id, ...notice }) => ({
+      do: 'effect',
+      key: `notice/${id}`,
+      kind: 'notice',
+      data: notice as unknown as CborValue,
+    }),
+    announce: ({ request, target, event }, { reason }: Extract<NoticeEvent, { type: 'UNDELIVERED' }>) =>
+      emit('request.undelivered', { request, of: `proposal/${request}`, event, target, reason }),
+  },
+})

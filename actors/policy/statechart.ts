@@ -1,0 +1,81 @@
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import { defineStatechart, type StateConfig } from '../vocabulary/statechart.ts'
+import { emit } from '../vocabulary/instruction.ts'
+import { creationAt } from '../vocabulary/fold-version.ts'
+
+export interface DeclaredPolicyContext {
+  readonly name: string
+  /** `metadata.namespace`: the Namespace that owns it. */
+  readonly namespace?: string | undefined
+  /** The built-in policy whose statechart makes the decisions. */
+  readonly uses: string
+  readonly with: Readonly<Record<string, CborValue>>
+  /** A custom statechart that replaces the built-in one. */
+  readonly machine?: StateConfig | undefined
+  /** The reason for allowing the policy although it failed its policy check. */
+  readonly unverified?: string | undefined
+  /** What the policy check did not cover. Absent if the check was exhaustive, or if the policy predates this field. */
+  readonly bounded?: string | undefined
+  readonly digest: string
+  readonly atMs: number
+  readonly by: string
+  /** The record that created the policy. Since fold version 13. */
+  readonly createdSeq?: number
+}
+
+export type DeclaredPolicyEvent =
+  | ({ readonly type: 'DECLARE' } & Omit<DeclaredPolicyContext, 'atMs'>)
+  | { readonly type: 'DELETE' }
+
+/**
+ * A declared policy: a name for a built-in statechart with its options. Running rollouts keep the definition that they
+ * started with.
+ */
+export const policyStatechart = defineStatechart<DeclaredPolicyContext>({
+  kind: 'policy',
+  name: 'policy@1',
+  initialContext: (input, at) => ({
+    ...(input as unknown as DeclaredPolicyContext),
+    atMs: at.wallMs,
+    ...creationAt(at),
+  }),
+  config: {
+    initial: 'declared',
+    states: {
+      declared: {
+        entry: 'announce',
+        on: {
+          DECLARE: { actions: ['replace', 'announce'] },
+          DELETE: { target: 'deleted', actions: 'announceDeleted' },
+        },
+      },
+      deleted: { type: 'final' },
+    },
+  },
+  guards: {},
+  updates: {
+    replace: (
+      _,
+      event: Pick<
+        DeclaredPolicyContext,
+        'namespace' | 'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'
+      > & {
+        readonly at: { readonly wallMs: number }
+      },
+    ) => ({
+      namespace: event.namespace,
+      uses: event.uses,
+      with: event.with,
+      machine: event.machine,
+      unverified: event.unverified,
+      bounded: event.bounded,
+      digest: event.digest,
+      by: event.by,
+      atMs: event.at.wallMs,
+    }),
+  },
+  instructions: {
+    announce: ({ name, digest, by }) => emit('policy.declared', { policy: name, digest, by }),
+    announceDeleted: ({ name }) => emit('policy.deleted', { policy: name }),
+  },
+})

@@ -1,0 +1,107 @@
+import { restOf } from '../vocabulary/address.ts'
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit } from '../vocabulary/instruction.ts'
+
+/** Maximum number of open incidents per receiver. Beyond this limit, the oldest is dropped. */
+export const INCIDENTS_OPEN_MAX = 1_000
+
+/** Alerts of one kind that were reported in one notification. The incident resolves when its last alert clears. */
+export interface Incident {
+  readonly kind: string
+  /** The incident covers the alerts of this kind raised by records `fromSeq` to `toSeq`, inclusive. */
+  readonly fromSeq: number
+  readonly toSeq: number
+  readonly raisedAtMs: number
+  readonly severity: 'warning' | 'critical'
+  readonly count: number
+  /** The subjects of its first few alerts. */
+  readonly subjects: readonly string[]
+}
+
+/** A notification in the outbox. Every attempt sends the same content. */
+export interface AlertNotification extends Incident {
+  readonly receiver: string
+  /** `passed` means that the incident resolved before the receiver was notified. */
+  readonly event: 'raised' | 'over' | 'passed'
+  readonly atMs: number
+  /** The summaries of the alerts for `subjects`. */
+  readonly summaries: readonly string[]
+  /** The first few changes that the alerts concern. */
+  readonly changes: readonly { readonly job: string; readonly by: string; readonly message: string | null }[]
+  /** Why the incident resolved, if still known. */
+  readonly reason: string | null
+}
+
+export interface ReceiverContext {
+  readonly name: string
+  /** Alerts that cleared before this time are not reported. */
+  readonly sinceMs: number
+  /** By alert kind, the last record whose alerts the receiver has accepted. */
+  readonly toldSeq: Readonly<Record<string, number>>
+  readonly open: readonly Incident[]
+  readonly owed: AlertNotification | null
+}
+
+export type ReceiverEvent =
+  | { readonly type: 'TELL'; readonly bulletin: AlertNotification }
+  | { readonly type: 'DELIVERED' }
+  | { readonly type: 'UNDELIVERED'; readonly reason: string }
+
+/** Tracks the notifications sent to one receiver. Only one is in flight at a time, so they arrive in order. */
+export const receiverStatechart = defineStatechart<ReceiverContext>({
+  kind: 'receiver',
+  name: 'receiver@1',
+  sinceFold: SINCE.alertReceivers,
+  initialContext: (_, at, self) => ({
+    name: restOf(self),
+    sinceMs: at.wallMs,
+    toldSeq: {},
+    open: [],
+    owed: null,
+  }),
+  config: {
+    initial: 'told',
+    states: {
+      told: { on: { TELL: { target: 'owed', actions: ['noteOwed', 'owe'] } } },
+      owed: {
+        on: {
+          DELIVERED: { target: 'told', actions: 'noteTold' },
+          UNDELIVERED: { target: 'told', actions: ['announceUndelivered', 'dropOwed'] },
+        },
+      },
+    },
+  },
+  guards: {},
+  updates: {
+    noteOwed: (_, { bulletin }: On<ReceiverEvent, 'TELL'>) => ({ owed: bulletin }),
+    noteTold: context => ({ ...(context.owed && afterDelivery(context, context.owed)), owed: null }),
+    dropOwed: () => ({ owed: null }),
+  },
+  instructions: {
+    owe: ({ name }, { bulletin, at }: On<ReceiverEvent, 'TELL'>) => ({
+      do: 'effect',
+      key: `bulletin/${name}/${at.seq}`,
+      kind: 'bulletin',
+      data: bulletin as unknown as CborValue,
+    }),
+    announceUndelivered: ({ name, owed }, { reason }: On<ReceiverEvent, 'UNDELIVERED'>) =>
+      emit('alert.undelivered', {
+        kind: owed?.kind ?? '',
+        subject: owed?.subjects[0] ?? '',
+        reason,
+        target: name,
+      }),
+  },
+})
+
+function afterDelivery(
+  { toldSeq, open }: ReceiverContext,
+  bulletin: AlertNotification,
+): Partial<ReceiverContext> {
+  const { event, kind, fromSeq, toSeq, raisedAtMs, severity, count, subjects } = bulletin
+  if (event === 'over') return { open: open.filter(one => one.kind !== kind || one.fromSeq !== fromSeq) }
+  const opened = event === 'raised' ? [{ kind, fromSeq, toSeq, raisedAtMs, severity, count, subjects }] : []
+  return { toldSeq: { ...toldSeq, [kind]: toSeq }, open: [...open, ...opened].slice(-INCIDENTS_OPEN_MAX) }
+}

@@ -1,0 +1,228 @@
+import { type Address, addressOf } from '../vocabulary/address.ts'
+import type { Digest } from '../vocabulary/canonical/digest.ts'
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { emit, type Instruction, spawn, type Stamp } from '../vocabulary/instruction.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
+
+/** Maximum number of closed change requests that stay readable. Older ones remain only in the journal. */
+export const REQUESTS_KEPT_MAX = 2_000
+
+export interface Approval {
+  readonly by: string
+  /** Digest of the approved plan. */
+  readonly digest: Digest
+  readonly atMs: number
+}
+
+/** A problem with a draft, as an apply would report it. */
+export interface DraftProblem {
+  readonly message: string
+  readonly pointer?: string
+}
+
+/** The latest content of a change request. */
+export interface Wording {
+  /** The blob that stores the changes. */
+  readonly content: Digest
+  /** The base version of every resource that the request changes. */
+  readonly base: Readonly<Record<Address, number>>
+  /** Digest of the compiled plan, or null if it does not compile. */
+  readonly plan: Digest | null
+  /** Namespaces that must approve because the request changes their resources or their groups' configuration. */
+  readonly affects?: readonly string[] | undefined
+  /** Minimum number of approvals. */
+  readonly needed: number
+  readonly problems: readonly DraftProblem[]
+}
+
+export interface RequestContext extends Wording {
+  readonly id: string
+  readonly title: string
+  /** All authors, in order of first contribution. */
+  readonly authors: readonly string[]
+  readonly approvals: readonly Approval[]
+  readonly reason: string | null
+  /** The job that published the request. */
+  readonly job: string | null
+  readonly createdAtMs: number
+  readonly changedAtMs: number
+}
+
+interface Stamped {
+  readonly by: string
+  readonly reason?: string | null
+  readonly at: { readonly wallMs: number }
+}
+
+/** `instead` lists the same user's earlier principals, whose approvals this one replaces. */
+type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[] }
+/**
+ * `isAsWritten` means that the sender submits without editing. The content may still differ, because central seals
+ * values with the newest key.
+ */
+type EditEvent = Stamped & Wording & { readonly title?: string; readonly isAsWritten?: true }
+
+const announce = (as: string) => ({ type: 'announce', params: { as } })
+const SUBMIT = { target: 'pending-review', actions: ['rewrite', 'answer'] }
+const REJECT = { target: 'rejected', actions: ['dropApprovals', 'note', 'answer'] }
+const MOVED = { target: 'stale', actions: ['dropApprovals', 'note'] }
+/** Transitions shared by all non-final states. */
+const OPEN = {
+  EDIT: { target: 'draft', actions: ['rewrite', 'answer'] },
+  WITHDRAW: { target: 'withdrawn', actions: ['note', 'answer'] },
+  FORCE: { target: 'published', actions: 'noteJob' },
+}
+
+/** An event that can notify webhooks. Each webhook lists the events that it subscribes to. */
+interface NotifyingEvent extends Omit<Stamped, 'at'> {
+  readonly at: Stamp
+  readonly notify?: readonly {
+    readonly namespace: string
+    readonly target: string
+    readonly events: readonly string[]
+  }[]
+  /** The `notice` queue is full, so the notification is dropped and reported as undelivered. */
+  readonly isCrowded?: boolean
+}
+
+function noticesOf(
+  context: RequestContext,
+  { notify = [], isCrowded = false, by, at }: NotifyingEvent,
+  as: string,
+): Instruction[] {
+  const { id, title, authors, reason, base, approvals, needed } = context
+  const payload = {
+    event: as,
+    request: id,
+    title,
+    author: authors[0] ?? '',
+    by,
+    reason,
+    needed,
+    atMs: at.wallMs,
+  }
+  const changes = Object.keys(base).map(address => address.replace(/^configset/, ''))
+  return notify
+    .filter(({ events }) => events.includes(as))
+    .map(({ namespace, target }) => {
+      if (isCrowded)
+        return emit('request.undelivered', {
+          request: id,
+          of: addressOf('proposal', id),
+          event: as,
+          target,
+          reason: storedText(at).noticeQueueFull,
+        })
+      return spawn(addressOf('notice', id, at.seq, as, target), {
+        ...payload,
+        namespace,
+        target,
+        changes,
+        approvals: approvals.length,
+      })
+    })
+}
+
+/**
+ * A change request, which needs approvals before it is published. Each approval applies to one plan, and any change to
+ * the plan revokes all approvals.
+ */
+export const requestStatechart = defineStatechart<RequestContext>({
+  kind: 'proposal',
+  name: 'proposal@1',
+  retain: REQUESTS_KEPT_MAX,
+  initialContext(input, at) {
+    const { by, ...initial } = input as unknown as Omit<EditEvent, 'at'> &
+      Pick<RequestContext, 'id' | 'title'>
+    const { wallMs } = at
+    const empty = { approvals: [], reason: null, job: null, createdAtMs: wallMs, changedAtMs: wallMs }
+    return { ...initial, authors: [by], ...empty }
+  },
+  config: {
+    initial: 'draft',
+    entry: 'answer',
+    states: {
+      draft: { on: { ...OPEN, SUBMIT, MOVED } },
+      'pending-review': {
+        entry: announce('submitted'),
+        always: { guard: 'needsNobody', target: 'approved' },
+        on: {
+          ...OPEN,
+          EDIT: [
+            { guard: 'isFlawed', target: 'draft', actions: ['rewrite', 'answer'] },
+            { actions: ['rewrite', 'answer'] },
+          ],
+          APPROVE: [
+            { guard: 'isEnough', target: 'approved', actions: ['approve', 'answer'] },
+            { actions: ['approve', 'answer'] },
+          ],
+          REJECT,
+          MOVED,
+        },
+      },
+      approved: {
+        entry: announce('approved'),
+        on: {
+          ...OPEN,
+          EDIT: [
+            { guard: 'isFlawed', target: 'draft', actions: ['rewrite', 'answer'] },
+            { target: 'pending-review', actions: ['rewrite', 'answer'] },
+          ],
+          REJECT,
+          MOVED,
+          ADD_APPROVAL: { actions: ['approve', 'answer'] },
+          PUBLISH: { target: 'published', actions: 'noteJob' },
+        },
+      },
+      rejected: { entry: announce('rejected'), on: { ...OPEN, SUBMIT } },
+      stale: { entry: announce('stale'), on: { ...OPEN, SUBMIT } },
+      published: { type: 'final', entry: announce('published') },
+      withdrawn: { type: 'final', entry: announce('withdrawn') },
+    },
+  },
+  guards: {
+    needsNobody: ({ needed }) => needed === 0,
+    isFlawed: (_, { plan }: EditEvent) => plan === null,
+    isEnough: (_, { isEnough }: { readonly isEnough: boolean }) => isEnough,
+  },
+  updates: {
+    rewrite(
+      { authors, ...before },
+      { content, base, affects, plan, needed, problems, title, by, at, ...how }: EditEvent,
+    ) {
+      const isAsWritten = how.isAsWritten === true || content === before.content
+      return {
+        content,
+        base,
+        affects,
+        plan,
+        needed,
+        problems,
+        title: title ?? before.title,
+        authors: authors.includes(by) || isAsWritten ? authors : [...authors, by],
+        approvals: [],
+        reason: null,
+        changedAtMs: at.wallMs,
+      }
+    },
+    approve({ approvals }, { by, digest, at, instead }: Stamped & Approved) {
+      const others = approvals.filter(one => !instead.includes(one.by))
+      return { approvals: [...others, { by, digest, atMs: at.wallMs }], changedAtMs: at.wallMs }
+    },
+    dropApprovals: () => ({ approvals: [] }),
+    note: (_, { reason, at }: Stamped) => ({ reason: reason ?? null, changedAtMs: at.wallMs }),
+    noteJob: (_, { job, reason, at }: Stamped & { readonly job: string }) => ({
+      job,
+      reason: reason ?? null,
+      changedAtMs: at.wallMs,
+    }),
+  },
+  instructions: {
+    answer: ({ id }) => ({ do: 'reply', body: { request: id } }),
+    announce: (context, event: NotifyingEvent, { as }: { readonly as: string }) => {
+      const { id, title, authors, job } = context
+      const announced = emit(`request.${as}`, { request: id, title, author: authors[0] ?? '', job })
+      return [announced, ...noticesOf(context, event, as)]
+    },
+  },
+})

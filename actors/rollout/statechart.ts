@@ -1,0 +1,313 @@
+import { groupAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
+import { NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
+import type { RolloutContext, RolloutEvent } from './context.ts'
+
+/** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
+export const RESTORE_SETTLE_MS = 60_000
+
+/** Maximum number of finished rollouts that stay readable. */
+export const ROLLOUTS_KEPT_MAX = 200
+
+/** Limits on the number and length of retained rejection reasons. */
+export const REJECTIONS_KEPT_MAX = 3
+const REJECTION_LENGTH_MAX = 200
+/** Policy reasons to which the nodes' rejection reasons are appended. */
+const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
+
+type SubEvent = On<RolloutEvent, 'SUB_CHANGED'>
+
+/**
+ * Delivers one revision to the nodes of a group. The rollout counts node progress and executes its policy's intents,
+ * but makes no decisions. After the commit, it keeps counting until the next revision commits.
+ */
+export const rolloutStatechart = defineStatechart<RolloutContext>({
+  kind: 'rollout',
+  name: 'rollout@2',
+  retain: ROLLOUTS_KEPT_MAX,
+  initialContext(input, at) {
+    const { nodes, offline, programs, ...initial } = input as unknown as Pick<
+      RolloutContext,
+      'group' | 'revision' | 'digest' | 'kind' | 'job' | 'policy'
+    > & { readonly nodes: number; readonly offline: number; readonly programs?: object }
+    const restored = initial.policy === null
+    return {
+      ...initial,
+      counts: { ...NO_COUNTS, nodes, offline },
+      ...((at.fold ?? 0) < SINCE.processesDecide
+        ? {}
+        : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
+      stage: restored,
+      activate: restored,
+      paused: false,
+      committed: restored,
+      reason: null,
+      refusals: [],
+      startedAtMs: at.wallMs,
+    }
+  },
+  config: {
+    initial: 'born',
+    states: {
+      born: { always: [{ guard: 'isRestored', target: 'restoring' }, { target: 'rolling' }] },
+      rolling: {
+        entry: ['announceStarted', 'spawnPolicyRun'],
+        on: {
+          SUB_CHANGED: { actions: ['count', 'choose', 'tellPolicy'] },
+          OFFER: { actions: ['noteOffer', 'announceWave', 'choose'] },
+          CHOSEN: { actions: ['noteChosen', 'tellPolicy'] },
+          LABELLED: { guard: 'choosesByLabel', actions: ['noteAsking', 'choose'] },
+          PROCEED: { actions: ['noteNextPolicy', 'announceHandover', 'spawnPolicyRun'] },
+          STAGE: { actions: 'noteStage' },
+          ACTIVATE: { actions: 'noteActivate' },
+          COMMIT: { target: 'committed', actions: 'noteCommit' },
+          HOLD: { actions: ['notePause', 'tellPaused'] },
+          CONTINUE: { actions: ['noteContinue', 'tellResumed'] },
+          ROLL_BACK: { target: 'undone', actions: 'noteReason' },
+          UNDO: { target: 'undone', actions: ['noteReason', 'stopPolicyRun'] },
+        },
+      },
+      committed: {
+        description: 'The revision is committed. The policy still watches the nodes apply it.',
+        entry: 'tellCommitted',
+        on: {
+          SUB_CHANGED: { actions: ['count', 'tellPolicy'] },
+          ACTIVATE: { actions: 'noteActivate' },
+          ROLL_BACK: { target: 'undone', actions: 'noteReason' },
+          UNDO: { target: 'undone', actions: ['noteReason', 'stopPolicyRun'] },
+          FINISH: 'tracked',
+        },
+      },
+      restoring: {
+        always: { guard: 'everyLiveNodeAnswered', target: 'tracked' },
+        on: { SUB_CHANGED: { actions: 'count' }, SUPERSEDED: 'superseded' },
+        after: { settle: 'tracked' },
+      },
+      tracked: {
+        description: 'The policy has finished. The rollout keeps counting nodes, including late ones.',
+        entry: 'tellSettled',
+        on: {
+          SUB_CHANGED: [{ guard: 'changesVerdict', actions: ['count', 'tellTracked'] }, { actions: 'count' }],
+          RECALL: { actions: 'tellTracked' },
+          SUPERSEDED: 'superseded',
+        },
+      },
+      undone: { type: 'final', entry: ['announceUndone', 'tellUndone'] },
+      superseded: { type: 'final' },
+    },
+  },
+  delays: { settle: () => RESTORE_SETTLE_MS },
+  guards: {
+    isRestored: ({ policy }) => policy === null,
+    everyLiveNodeAnswered: ({ counts }) =>
+      counts.applied -
+        counts.appliedOffline +
+        counts.rejected -
+        counts.rejectedOffline +
+        (counts.missing ?? 0) >=
+      counts.nodes - counts.offline,
+    // A new node's name is known before its labels.
+    choosesByLabel: ({ cohort }) =>
+      cohort !== undefined &&
+      cohort.askedSeq === null &&
+      cohort.members !== null &&
+      typeof cohort.to === 'object',
+    changesVerdict: (wanted, { before, after }: SubEvent) =>
+      (before !== null && phaseFor(before, wanted) === 'rejected') !==
+      (after !== null && phaseFor(after, wanted) === 'rejected'),
+  },
+  updates: {
+    count: (context, event: SubEvent) => ({
+      counts: recount(context.counts, context, event.before, event.after),
+      ...(context.programs === undefined
+        ? {}
+        : { programs: recountProcesses(context.programs, context, event.before, event.after) }),
+      ...countMember(context, event),
+      ...recordRejection(context, event),
+    }),
+    // Stages on all nodes, which includes any cohort of an earlier policy.
+    noteStage: (context, { at }: On<RolloutEvent, 'STAGE'>) => ({
+      stage: true,
+      ...(context.cohort === undefined ? {} : { cohort: undefined }),
+      ...firstOffered(context, at),
+    }),
+    noteOffer: (context, { offer, to, control, salt, wave, of, at }: On<RolloutEvent, 'OFFER'>) => ({
+      stage: true,
+      ...firstOffered(context, at),
+      cohort: {
+        offer,
+        to,
+        salt,
+        wave,
+        of,
+        ...(control === undefined ? {} : { control }),
+        members: context.cohort === undefined ? [] : context.cohort.members,
+        controls: [],
+        wanted: 0,
+        counts: null,
+        askedSeq: at.seq,
+      },
+    }),
+    noteAsking: ({ cohort }, { at }: On<RolloutEvent, 'LABELLED'>) =>
+      cohort === undefined ? {} : { cohort: { ...cohort, askedSeq: at.seq } },
+    noteChosen: ({ cohort }, { members, controls, wanted, counts, programs }: On<RolloutEvent, 'CHOSEN'>) =>
+      cohort === undefined
+        ? {}
+        : {
+            cohort: {
+              ...cohort,
+              members,
+              controls,
+              wanted,
+              counts,
+              ...(programs === undefined ? {} : { programs }),
+              askedSeq: null,
+            },
+          },
+    // Nodes that run the candidate keep it. No other node activates it until the next policy allows that.
+    noteNextPolicy: ({ policy, offeredAtMs }) => ({
+      policy: policy?.then ?? null,
+      activate: false,
+      ran: true as const,
+      ...(offeredAtMs === undefined ? {} : { offeredAtMs: undefined }),
+    }),
+    noteActivate: () => ({ activate: true }),
+    // After the commit, the cohort is the whole group.
+    noteCommit: ({ cohort, counts, programs }) =>
+      cohort === undefined
+        ? { committed: true }
+        : {
+            committed: true,
+            cohort: {
+              ...cohort,
+              members: null,
+              counts,
+              ...(programs === undefined ? {} : { programs }),
+              askedSeq: null,
+            },
+          },
+    notePause: (_, { reason }: On<RolloutEvent, 'HOLD'>) => ({ paused: true, reason }),
+    noteContinue: () => ({ paused: false, reason: null }),
+    noteReason: ({ refusals }, { reason }: On<RolloutEvent, 'UNDO'>) => ({
+      reason:
+        refusals.length === 0 || !REASONS_WITH_REJECTIONS.has(reason)
+          ? reason
+          : `${reason}: ${refusals.join('; ')}`,
+    }),
+  },
+  instructions: {
+    announceStarted: ({ group, revision, job, policy }) =>
+      emit('rollout.started', { group, revision, job, policy: policy?.name ?? '' }),
+    announceWave: ({ group, revision }, { wave, of, at }: On<RolloutEvent, 'OFFER'>) =>
+      (at.fold ?? 0) < SINCE.processHealth ? [] : emit('rollout.wave', { group, revision, wave, of }),
+    announceHandover: ({ group, revision, policy }, { at }: On<RolloutEvent, 'PROCEED'>) =>
+      (at.fold ?? 0) < SINCE.processHealth
+        ? []
+        : emit('rollout.handed-over', { group, revision, policy: policy?.name ?? '' }),
+    spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort }) =>
+      policy === null
+        ? []
+        : {
+            do: 'spawn',
+            address: policyRunAddress(group, revision),
+            chart: policy.chart,
+            input: {
+              group,
+              revision,
+              options: policy.options,
+              counts: { ...counts },
+              ...(programs === undefined ? {} : { programs: { ...programs } }),
+              ...(cohort === undefined ? {} : { offers: cohort.offer }),
+            },
+          },
+    // Sends no facts during cohort selection, because the policy would advance without the next members.
+    tellPolicy: ({ group, revision, counts, programs, cohort }) => {
+      if (cohort !== undefined && cohort.askedSeq !== null) return []
+      const all = { counts: { ...counts }, ...(programs === undefined ? {} : { programs: { ...programs } }) }
+      if (cohort === undefined || cohort.counts === null)
+        return send(policyRunAddress(group, revision), { type: 'FACTS', ...all })
+      const members = {
+        counts: { ...cohort.counts },
+        ...(cohort.programs === undefined ? {} : { programs: { ...cohort.programs } }),
+      }
+      const offered = { offer: cohort.offer, ...(cohort.members === null ? all : members) }
+      return send(policyRunAddress(group, revision), { type: 'FACTS', ...all, offered })
+    },
+    choose: chooseNodes,
+    stopPolicyRun: ({ group, revision }) => ({ do: 'stop', address: policyRunAddress(group, revision) }),
+    tellCommitted: ({ group, revision }) =>
+      send(groupAddress(group), { type: 'ROLLOUT_COMMITTED', revision }),
+    tellSettled: ({ group, revision, counts }) =>
+      send(groupAddress(group), { type: 'ROLLOUT_SETTLED', revision, rejected: counts.rejected }),
+    tellTracked: ({ group, revision, counts }) =>
+      send(groupAddress(group), { type: 'ROLLOUT_TRACKED', revision, rejected: counts.rejected }),
+    tellPaused: ({ group, reason }) =>
+      send(groupAddress(group), { type: 'ROLLOUT_PAUSED', reason: reason ?? '' }),
+    tellResumed: ({ group }) => send(groupAddress(group), { type: 'ROLLOUT_RESUMED' }),
+    announceUndone: ({ group, revision, reason }) =>
+      emit('rollout.undone', { group, revision, reason: reason ?? '' }),
+    tellUndone: ({ group, revision, activate, committed, reason, ran = false }) =>
+      send(groupAddress(group), {
+        type: 'ROLLOUT_UNDONE',
+        revision,
+        activated: activate || committed || ran,
+        committed,
+        reason: reason ?? '',
+      }),
+  },
+})
+
+function firstOffered({ offeredAtMs }: RolloutContext, { fold = 0, wallMs }: Stamp): Partial<RolloutContext> {
+  return offeredAtMs !== undefined || fold < SINCE.timeOfFirstOffer ? {} : { offeredAtMs: wallMs }
+}
+
+/**
+ * Cohort selection depends on all nodes, so it runs as an effect outside the fold, and the journal records its result.
+ */
+function chooseNodes(
+  { group, revision, cohort }: RolloutContext,
+  { at }: On<RolloutEvent, 'LABELLED' | 'OFFER' | 'SUB_CHANGED'>,
+): Instruction | [] {
+  if (cohort?.askedSeq !== at.seq) return []
+  const key = `${rolloutAddress(group, revision)}#cohort.${at.seq}`
+  return { do: 'effect', key, kind: 'cohort', data: { group, revision } }
+}
+
+function countMember(context: RolloutContext, event: SubEvent): Partial<RolloutContext> {
+  const { cohort } = context
+  if (cohort === undefined || cohort.members === null || cohort.counts === null) return {}
+  const { before, after } = event
+  const isMember = isOffered(cohort, event.node)
+  const counts = isMember ? recount(cohort.counts, context, before, after) : cohort.counts
+  const programs =
+    isMember && cohort.programs !== undefined
+      ? { programs: recountProcesses(cohort.programs, context, before, after) }
+      : {}
+  const next = { ...cohort, counts, ...programs }
+  return { cohort: mustChoose(next, event) ? { ...next, askedSeq: event.at.seq } : next }
+}
+
+/**
+ * Returns whether the cohort must be selected again. A new node may replace one that left, and a reconnected node may
+ * fill a gap. A selection in progress already includes them.
+ */
+function mustChoose(cohort: Cohort, { before, after }: SubEvent): boolean {
+  if (cohort.askedSeq !== null) return false
+  const isOther = after === null || before?.offline !== after.offline
+  return before === null || (isOther && isShort(cohort))
+}
+
+function recordRejection(context: RolloutContext, { node, after }: SubEvent): Partial<RolloutContext> {
+  const { refusals } = context
+  if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
+    return {}
+  return { refusals: withRejection(refusals, node, after.progress?.reason ?? 'no reason given') }
+}
+
+function withRejection(refusals: readonly string[], node: string, reason: string): readonly string[] {
+  const text = `${node}: ${reason.slice(0, REJECTION_LENGTH_MAX).toWellFormed()}`
+  return refusals.includes(text) ? refusals : [...refusals, text]
+}

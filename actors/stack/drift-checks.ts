@@ -1,0 +1,84 @@
+import { changesText } from '../vocabulary/engine-plan.ts'
+import type { On } from '../vocabulary/statechart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit } from '../vocabulary/instruction.ts'
+import { type StackContext, type StackEvent, totalOf } from './context.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
+
+// The part of the `stack` statechart that records drift check results. A drift check is a plan that is never applied.
+
+type DriftCheckEvent = On<StackEvent, 'LOOKED'>
+
+/** Returns whether the last apply completed, so that the resources once matched `applied`. */
+export function isFullyApplied({ applied, touched, trouble }: StackContext): boolean {
+  return (
+    applied !== null && touched?.inputs === applied.inputs && (trouble === null || trouble.is === 'drifted')
+  )
+}
+
+/** Returns whether no apply has started since the last successful one, regardless of plan results. */
+function isUntouched({ applied, touched }: StackContext): boolean {
+  return applied !== null && touched?.jobs[0] === applied.jobs[0]
+}
+
+/** Clears an earlier drift check failure, because the engine has responded. */
+export function clearDriftCheckFailure({
+  unlooked,
+}: {
+  readonly unlooked?: StackContext['unlooked']
+}): Partial<StackContext> {
+  return unlooked ? { unlooked: null } : {}
+}
+
+export const whileIdle = {
+  LOOKED: [
+    { guard: 'isNoNews', actions: 'noteLook' },
+    { guard: 'isSound', actions: ['noteLook', 'announceIdle'] },
+  ],
+  UNLOOKED: { guard: 'isSound', actions: ['announceUnlooked', 'noteUnlooked'] },
+}
+
+export const driftCheckGuards = {
+  isSound: isFullyApplied,
+  // The inputs are unchanged but the plan has changes, so the resources were modified externally.
+  isDrift: (context: StackContext, { plan, at }: On<StackEvent, 'PLANNED'>) =>
+    (isFullyApplied(context) || ((at.fold ?? 0) >= SINCE.driftOutlastsFailedPlan && isUntouched(context))) &&
+    context.order?.to === 'change' &&
+    context.order.flags === undefined &&
+    context.order.inputs === context.applied?.inputs &&
+    totalOf(plan.counts) > 0,
+  isNoNews: (context: StackContext, { plan, for: purpose }: DriftCheckEvent) =>
+    purpose === 'watch' &&
+    isFullyApplied(context) &&
+    !context.unlooked &&
+    plan?.digest === (context.trouble === null ? undefined : context.plan?.digest),
+}
+
+export const driftCheckUpdates = {
+  noteLook(context: StackContext, { plan, for: purpose, at }: DriftCheckEvent): Partial<StackContext> {
+    // The repair plan is obsolete once the drift is gone.
+    const isObsolete = purpose !== undefined && context.trouble !== null
+    if (plan === null)
+      return {
+        ...clearDriftCheckFailure(context),
+        plan: isObsolete ? null : context.plan,
+        trouble: null,
+        seenAtMs: at.wallMs,
+      }
+    const reason = storedText(at).drifted(changesText(plan.changes, totalOf(plan.counts)))
+    return {
+      ...clearDriftCheckFailure(context),
+      ...(purpose && { driftSeenAtMs: at.wallMs }),
+      plan,
+      trouble: { is: 'drifted', reason, diagnostics: [] },
+    }
+  },
+  noteUnlooked: ({ unlooked }: StackContext, { why, at }: On<StackEvent, 'UNLOOKED'>) => ({
+    unlooked: { sinceMs: unlooked?.sinceMs ?? at.wallMs, why },
+  }),
+}
+
+export const driftCheckInstructions = {
+  announceUnlooked: ({ path, job, unlooked }: StackContext, { why }: On<StackEvent, 'UNLOOKED'>) =>
+    unlooked ? [] : [emit('deployment.unlooked', { path, job, reason: why })],
+}

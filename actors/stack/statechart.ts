@@ -1,0 +1,354 @@
+import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
+import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
+import {
+  type Order,
+  type StackContext,
+  type StackEvent,
+  type StackPlan,
+  type StackTask,
+  totalOf,
+  type DeploymentProblem,
+} from './context.ts'
+import { inEveryState, replacedState, stateUpdates } from './engine-state.ts'
+import {
+  clearDriftCheckFailure,
+  driftCheckGuards,
+  driftCheckInstructions,
+  driftCheckUpdates,
+  whileIdle,
+} from './drift-checks.ts'
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../vocabulary/canonical/digest.ts'
+import { isAborted, belongsToJob, stackInstructions } from './instructions.ts'
+import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
+
+/** An apply that is killed this many times, for example for lack of memory, is not retried. */
+export const APPLY_INTERRUPTIONS_MAX = 3
+/** Twice the maximum number of references per operation. */
+const SEALED_KEPT_MAX = 128
+
+type Context = StackContext
+type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
+type Promotion = { readonly by: string }
+
+const NO_OUTPUTS = { keys: [], layered: [], job: null }
+
+/** Until an apply starts, a newer operation replaces the older one, and an abort has no side effects. */
+const BEFORE_APPLY = {
+  ORDER: [
+    { guard: 'isSameOrder', actions: 'joinOrder' },
+    { target: 'choosing', actions: 'queue' },
+  ],
+  ABORT: { guard: 'isAboutOrder', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
+}
+
+/** A rejected state push leaves the deployment unchanged. */
+const ON_FAILURE = [
+  { guard: 'isPush', target: 'choosing', actions: ['tellPushFailed', 'dropOrder'] },
+  { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
+]
+
+/**
+ * Runs the operations of one deployment: plan on a runner, approval gate, then apply of exactly that plan. An
+ * interrupted apply is never repeated. Known results lead to a new plan, and unknown results wait for a user.
+ */
+export const stackStatechart = defineStatechart<Context>({
+  kind: 'stack',
+  name: 'stack@1',
+  initialContext(input) {
+    const { path, order } = input as unknown as { readonly path: string; readonly order: Order }
+    const [job = ''] = order.jobs
+    return {
+      path,
+      born: job,
+      job,
+      declared: order,
+      isDeleting: false,
+      order: null,
+      next: order,
+      touched: null,
+      applied: null,
+      previous: null,
+      runner: null,
+      lease: 0,
+      tasks: 0,
+      task: null,
+      plan: null,
+      cuts: 0,
+      state: null,
+      trouble: null,
+      doubts: [],
+      outputs: NO_OUTPUTS,
+      seenAtMs: null,
+    }
+  },
+  config: {
+    initial: 'choosing',
+    on: { ...inEveryState, DELIVERED: { actions: 'noteDelivery' } },
+    states: {
+      choosing: {
+        entry: ['tellOvertaken', 'takeNext'],
+        always: [
+          { guard: 'hasDoubts', target: 'unknown' },
+          { guard: 'hasNoOrder', target: 'idle' },
+          { guard: 'isNothingToDestroy', target: 'gone' },
+          { target: 'planning' },
+        ],
+      },
+      idle: {
+        description: 'The deployment is ready, unless `trouble` is set.',
+        entry: 'announceIdle',
+        on: {
+          ORDER: { target: 'choosing', actions: 'queue' },
+          ...whileIdle,
+        },
+      },
+      planning: {
+        entry: ['askForPlan', 'announcePlanning'],
+        on: {
+          ...BEFORE_APPLY,
+          RESOLVED: { actions: 'resolve' },
+          ASSIGN: { actions: 'assign' },
+          PLANNED: [
+            { guard: 'isDrift', target: 'choosing', actions: ['noteLook', 'tellTrouble', 'dropOrder'] },
+            { guard: 'needsPerson', target: 'paused', actions: 'notePlan' },
+            { target: 'applying', actions: 'notePlan' },
+          ],
+          FAILED: ON_FAILURE,
+        },
+      },
+      paused: {
+        description:
+          'The plan destroys something, has a note that needs approval, or its Namespace requires approvals.',
+        entry: 'announcePaused',
+        on: {
+          ...BEFORE_APPLY,
+          APPROVE: { actions: ['noteApproval', 'announcePaused'] },
+          PROMOTE: { target: 'applying', actions: 'noteApproval' },
+        },
+      },
+      applying: {
+        entry: ['askForApply', 'announceApplying'],
+        on: {
+          RESOLVED: {
+            guard: 'isNotBegun',
+            target: 'choosing',
+            actions: 'resolve',
+            description: 'A referenced output has changed since the plan.',
+          },
+          ASSIGN: [
+            {
+              guard: 'isOtherRunner',
+              target: 'choosing',
+              description: 'The runner that holds the plan was lost.',
+            },
+            { actions: 'assign' },
+          ],
+          ORDER: [
+            { guard: 'isSameOrder', actions: 'joinOrder' },
+            { guard: 'isNotBegun', target: 'choosing', actions: 'queue' },
+            { guard: 'isSameAsNext', actions: 'joinNext' },
+            { guard: 'isDelivering', actions: ['tellNextOvertaken', 'queue', 'giveWay'] },
+            { actions: ['tellNextOvertaken', 'queue'] },
+          ],
+          ABORT: [
+            { guard: 'isNotBegun', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
+            { actions: ['tellNextAborted', 'noteAbort'] },
+          ],
+          DONE: [
+            {
+              guard: 'areOutputsRefused',
+              target: 'choosing',
+              actions: ['noteRefused', 'tellTrouble', 'dropOrder'],
+            },
+            { guard: 'isLastDestroy', target: 'gone' },
+            { target: 'choosing', actions: ['noteDone', 'tellSucceeded', 'dropOrder'] },
+          ],
+          FAILED: [
+            { guard: 'isAborted', target: 'choosing', actions: ['noteStopped', 'tellTrouble', 'dropOrder'] },
+            ...ON_FAILURE,
+          ],
+          PUSHED: { target: 'choosing', actions: ['notePushed', 'tellSucceeded', 'dropOrder'] },
+          OUTPUTS_MISSING: {
+            target: 'choosing',
+            actions: 'noteMissing',
+            description: 'Groups keep their outputs until a publisher approves the next plan.',
+          },
+          CUT_OFF: [
+            {
+              guard: 'isLastCut',
+              target: 'choosing',
+              actions: ['noteCut', 'noteStopped', 'tellTrouble', 'dropOrder'],
+            },
+            { target: 'choosing', actions: 'noteCut' },
+          ],
+          LOST: { actions: ['noteLost', 'announceUnknown'] },
+          PROMOTE: [
+            {
+              guard: 'isLostAndAborted',
+              target: 'choosing',
+              actions: ['noteStopped', 'tellTrouble', 'dropOrder'],
+            },
+            { guard: 'isLost', target: 'choosing' },
+          ],
+        },
+      },
+      unknown: {
+        description: 'A user must check whether the changes in `doubts` were applied.',
+        entry: 'announceUnknown',
+        on: { ...BEFORE_APPLY, PROMOTE: { target: 'choosing', actions: 'forgetDoubts' } },
+      },
+      gone: { type: 'final', entry: ['tellSucceeded', 'deleteDocument'] },
+    },
+  },
+  guards: {
+    hasDoubts: ({ doubts }) => doubts.length > 0,
+    hasNoOrder: ({ order }) => order === null,
+    isNothingToDestroy: ({ order, touched }) => order?.to === 'destroy' && touched === null,
+    isLastDestroy: ({ order, next }) => order?.to === 'destroy' && next === null,
+    isSameOrder: ({ order, next, task }, event: Event<'ORDER'>) =>
+      isSame(order, event.order) && next === null && (task?.abortedBy ?? null) === null,
+    isSameAsNext: ({ next }, { order }: Event<'ORDER'>) => isSame(next, order),
+    isAboutOrder: ({ order }, { job }: Event<'ABORT'>) => belongsToJob(order, job),
+    ...driftCheckGuards,
+    needsPerson: (_, { plan: { counts, needed, notes = [] } }: Event<'PLANNED'>) =>
+      counts.replace + counts.destroy + needed > 0 || notes.some(note => note.needsApproval),
+    isPush: ({ order }) => order?.to === 'push',
+    areOutputsRefused: (_, { refused }: Event<'DONE'>) => refused !== null,
+    isOtherRunner: ({ runner }, { node }: Event<'ASSIGN'>) => runner?.node !== node,
+    isNotBegun: ({ task }) => task?.isAssigned === false,
+    // A stuck sync must not block the commit that repairs it.
+    isDelivering: ({ order }) => order?.options?.deliver !== undefined && order.to !== 'destroy',
+    isAborted,
+    isLastCut: context => isAborted(context) || context.cuts + 1 >= APPLY_INTERRUPTIONS_MAX,
+    isLost: ({ task }) => task?.isLost === true,
+    isLostAndAborted: context => context.task?.isLost === true && isAborted(context),
+  },
+  updates: {
+    queue: ({ declared, isDeleting }, { order }: Event<'ORDER'>) => ({
+      next: order,
+      job: order.jobs[0] ?? '',
+      declared: order.to === 'destroy' || order.to === 'push' ? declared : order,
+      isDeleting: order.to === 'push' ? isDeleting : order.to === 'destroy',
+    }),
+    joinOrder: ({ order }, event: Event<'ORDER'>) => ({ order: mergeJobs(order, event.order) }),
+    joinNext: ({ next }, { order }: Event<'ORDER'>) => ({ next: mergeJobs(next, order) }),
+    takeNext: context => ({
+      task: null,
+      ...(context.next !== null && { order: context.next, next: null, cuts: 0 }),
+      ...(context.next?.flags?.adopt !== undefined && { hasAdopted: true as const }),
+      ...(context.next?.to === 'change' && replacedState(context, context.next)),
+    }),
+    dropOrder: () => ({ order: null }),
+    giveUp: ({ trouble, touched, order, isDeleting }, { by, at }: Event<'ABORT'>) => ({
+      order: null,
+      plan: null,
+      isDeleting: order?.to === 'push' && isDeleting,
+      trouble: trouble ?? (touched === null ? failure(storedText(at).abortedBeforeApply(by)) : null),
+    }),
+    askForPlan: context => ({ ...newTask(context, 'plan'), plan: null }),
+    askForApply: context => newTask(context, 'apply'),
+    assign: ({ runner, lease, task, order, touched }, { node, groups, offer }: Event<'ASSIGN'>) => ({
+      runner: { node, groups, ...(offer && { offer }) },
+      lease: runner?.node === node ? lease : lease + 1,
+      task: task && { ...task, isAssigned: true },
+      touched: task?.do === 'apply' ? order : touched,
+    }),
+    resolve: (
+      { order, declared, sealed: before = [] },
+      { values, inputs, given, sealed }: Event<'RESOLVED'>,
+    ) => ({
+      order: order && { ...order, values, inputs, given },
+      declared: declared.follows === undefined ? declared : { ...declared, follows: given },
+      sealed: [...before.filter(old => !sealed.some(({ text }) => text === old.text)), ...sealed].slice(
+        -SEALED_KEPT_MAX,
+      ),
+    }),
+    ...stateUpdates,
+    noteMissing: (_, { keys }: Event<'OUTPUTS_MISSING'>) => ({ missingOutputs: keys }),
+    noteDelivery: (_, { delivery }: Event<'DELIVERED'>) => ({ delivery }),
+    giveWay: ({ task }, { order, at }: Event<'ORDER'>) => ({
+      task: task && { ...task, abortedBy: task.abortedBy ?? storedText(at).newerOperation(order.by) },
+    }),
+    notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),
+    noteApproval: ({ plan }, { by }: Promotion) => ({
+      plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
+    }),
+    ...driftCheckUpdates,
+    noteDone: ({ order, applied, previous, ...rest }, { outputs, at }: Event<'DONE'>) => ({
+      ...clearDriftCheckFailure(rest),
+      ...(rest.missingOutputs && { missingOutputs: [] }),
+      ...(rest.newerState && { newerState: null }),
+      ...(rest.kept && order?.to === 'destroy' && { kept: null }),
+      ...(order?.to === 'destroy'
+        ? { applied: null, previous: null, touched: null, state: null }
+        : {
+            applied: order,
+            touched: order,
+            previous: order?.digest === applied?.digest ? previous : applied,
+          }),
+      outputs,
+      trouble: null,
+      seenAtMs: at.wallMs,
+    }),
+    noteRefused: (_, { refused, at }: Event<'DONE'>) => ({
+      trouble: failure(storedText(at).outputsRejected(String(refused))),
+    }),
+    noteFailure: (_, { diagnostics }: Event<'FAILED'>) => ({
+      trouble: {
+        is: diagnostics.some(({ isConflict }) => isConflict) ? ('conflict' as const) : ('failed' as const),
+        reason: diagnostics.slice(0, 3).map(diagnosticText).join('; '),
+        diagnostics,
+      },
+    }),
+    noteStopped: ({ task, plan }, { at }: Stamped) => ({ trouble: stopped(task, plan, storedText(at)) }),
+    noteCut: ({ cuts }, { unknown, at }: Event<'CUT_OFF'>) => ({
+      cuts: cuts + 1,
+      doubts: unknown,
+      trouble: { ...failure(storedText(at).applyInterrupted), is: 'stopped' as const },
+    }),
+    noteAbort: ({ task, order, next }, { by, job, isGentle }: Event<'ABORT'>) => ({
+      ...(belongsToJob(next, job) && { next: null, isDeleting: order?.to === 'destroy' }),
+      ...(task !== null &&
+        belongsToJob(order, job) &&
+        isGentle !== true && { task: { ...task, abortedBy: by } }),
+    }),
+    noteLost: ({ task }, { at }: Stamped) => ({
+      task: task && { ...task, isLost: true },
+      trouble: { ...failure(storedText(at).runnerLost), is: 'stopped' as const },
+    }),
+    forgetDoubts: () => ({ doubts: [] }),
+  },
+  instructions: { ...driftCheckInstructions, ...stackInstructions },
+})
+
+export function planText({ changes, counts }: Pick<StackPlan, 'changes' | 'counts'>): string {
+  return changesText(changes, totalOf(counts))
+}
+
+function isSame(one: Order | null, other: Order): boolean {
+  const optionsOf = ({ flags, state }: Order): string =>
+    digestOf([flags ?? null, state?.digest ?? null] as CborValue)
+  return one?.digest === other.digest && one.to === other.to && optionsOf(one) === optionsOf(other)
+}
+
+function mergeJobs(order: Order | null, { jobs }: Order): Order | null {
+  return order && { ...order, jobs: [...order.jobs, ...jobs] }
+}
+
+/** The ID includes the job, because a restored journal reuses task numbers. */
+function newTask({ path, order, tasks }: Context, what: StackTask['do']): Partial<Context> {
+  const id = `${order?.jobs[0]}.${tasks + 1}${path}`
+  return { tasks: tasks + 1, task: { id, do: what, isAssigned: false, abortedBy: null, isLost: false } }
+}
+
+function failure(reason: string): DeploymentProblem {
+  return { is: 'failed', reason, diagnostics: [] }
+}
+
+function stopped(task: StackTask | null, plan: StackPlan | null, text: StoredText): DeploymentProblem {
+  const left = plan === null ? '' : text.possiblyApplied(planText(plan))
+  const abortedBy = task?.abortedBy ?? null
+  if (abortedBy === null) return failure(text.applyKilled(APPLY_INTERRUPTIONS_MAX) + left)
+  return { ...failure(text.abortedDuringApply(abortedBy) + left), is: 'stopped' }
+}

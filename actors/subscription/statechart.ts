@@ -1,0 +1,260 @@
+import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { outstandingOf, processPresence, type CountedNode } from '../vocabulary/counts.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
+import type { GroupReport, ProcessReport } from '../vocabulary/report.ts'
+
+export interface SubscriptionContext extends CountedNode {
+  readonly group: string
+  readonly node: string
+  /** Set while only the group's selector subscribes the node. Cleared once a token does. */
+  readonly via?: 'labels' | undefined
+  /** The status last sent to the group, so that only changes are sent. */
+  readonly told: CountedNode
+  readonly activation: number
+  readonly fallback: GroupReport['fallback']
+  readonly processes: number
+  /** The status of each process on the node. Older agents do not report it. */
+  readonly known?: readonly ProcessReport[] | undefined
+  /** Absent processes that an admin stopped waiting for. `known` omits them until they run again. */
+  readonly forgotten?: readonly Pick<ProcessReport, 'process' | 'instance'>[] | undefined
+  /** Set while the node bakes again, because a process that had not finished its bake was forgotten. */
+  readonly rebakeMs?: number | undefined
+  /** Wall-clock time of the last change. */
+  readonly sinceMs: number
+}
+
+export type SubscriptionEvent =
+  | { readonly type: 'REPORT'; readonly report: GroupReport }
+  | { readonly type: 'LIVENESS'; readonly offline: boolean }
+  | { readonly type: 'REDEEMED' }
+  /** `bakeMs` is set when the process had not finished its bake. */
+  | { readonly type: 'FORGET'; readonly process: string; readonly bakeMs?: number }
+  | { readonly type: 'ABSENT' }
+  | { readonly type: 'DRAIN' }
+  | { readonly type: 'UNDRAIN' }
+  | { readonly type: 'REMOVE' }
+
+type Report = On<SubscriptionEvent, 'REPORT'>
+type Forget = On<SubscriptionEvent, 'FORGET'>
+
+type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & { readonly offline?: boolean }
+
+const INITIAL_STATUS: CountedNode = { offline: false, active: null, digest: null, progress: null }
+
+/**
+ * One node's membership in one group, with its agent's last report. It converts reports and liveness events into
+ * status changes, which the group and its rollouts count.
+ */
+export const subscriptionStatechart = defineStatechart<SubscriptionContext>({
+  kind: 'sub',
+  name: 'sub@1',
+  initialContext: (input, at) => ({
+    ...INITIAL_STATUS,
+    ...(input as unknown as SubscriptionInput),
+    told: { ...INITIAL_STATUS, offline: (input as unknown as SubscriptionInput).offline ?? false },
+    activation: 0,
+    fallback: null,
+    processes: 0,
+    sinceMs: at.wallMs,
+  }),
+  config: {
+    initial: 'following',
+    on: { REDEEMED: { actions: 'noteToken' }, FORGET: { actions: 'forget' } },
+    states: {
+      following: {
+        entry: ['announceJoined', 'tellGroupJoined'],
+        initial: 'waiting',
+        on: {
+          REPORT: [
+            report('staging'),
+            report('staged'),
+            report('activated'),
+            report('applied'),
+            {
+              ...report('rejected'),
+              actions: ['note', 'announceRejected', 'tellChange', 'noteTold', 'tellNode'],
+            },
+            { target: '.waiting', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
+          ],
+          LIVENESS: { actions: ['noteLiveness', 'tellChange', 'noteTold'] },
+          FORGET: [
+            {
+              guard: 'interruptsBake',
+              target: '.rebaking',
+              actions: ['forget', 'beginRebake', 'tellChange', 'noteTold'],
+            },
+            { actions: ['forget', 'tellChange', 'noteTold'] },
+          ],
+          ABSENT: { guard: 'isOffline', target: 'absent', actions: ['announceAbsent', 'tellGroupLeft'] },
+          DRAIN: { target: 'draining', actions: 'tellGroupLeft' },
+          REMOVE: { target: 'removed', actions: ['announceLeft', 'tellGroupLeft'] },
+        },
+        states: {
+          waiting: { description: 'The node has no desired revision, or has not reported yet.' },
+          staging: {},
+          staged: {},
+          activated: { description: 'The agent notified its processes and waits for acknowledgements.' },
+          applied: {},
+          rejected: {},
+          rebaking: {
+            description:
+              'The revision is applied. A process was forgotten during the bake, so the node must bake again.',
+            exit: 'endRebake',
+            on: {
+              REPORT: { guard: 'isStillApplied', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
+            },
+            after: { rebake: { target: 'applied', actions: ['tellChange', 'noteTold'] } },
+          },
+        },
+      },
+      absent: {
+        description: 'The node left or stayed offline too long. Rollouts do not count it until it returns.',
+        on: {
+          REPORT: { actions: 'note' },
+          LIVENESS: { guard: 'isBack', target: 'following', actions: ['noteLiveness', 'noteTold'] },
+          DRAIN: 'draining',
+          REMOVE: { target: 'removed', actions: 'announceLeft' },
+        },
+      },
+      draining: {
+        description: 'Rollouts no longer count the node. It keeps its current revision.',
+        on: {
+          REPORT: { actions: 'note' },
+          LIVENESS: { actions: 'noteLiveness' },
+          UNDRAIN: { target: 'following', actions: 'noteTold' },
+          REMOVE: { target: 'removed', actions: 'announceLeft' },
+        },
+      },
+      removed: { type: 'final' },
+    },
+  },
+  delays: { rebake: ({ rebakeMs = 0 }) => rebakeMs },
+  guards: {
+    interruptsBake: ({ progress }, { bakeMs }: Forget) =>
+      bakeMs !== undefined && progress?.phase === 'applied',
+    isStillApplied: ({ progress }, { report: received }: Report) =>
+      received.progress?.phase === 'applied' && received.progress.revision === progress?.revision,
+    isPhase: (_, event: Report, { phase }: { readonly phase: string }) =>
+      event.report.progress?.phase === phase,
+    isOffline: ({ offline }) => offline,
+    isBack: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
+  },
+  updates: {
+    note: ({ forgotten, rebakeMs }, { report: received, at }: Report) => ({
+      active: received.active,
+      digest: received.digest,
+      activation: received.activation,
+      progress: received.progress,
+      fallback: received.fallback,
+      processes: received.processes,
+      sinceMs: at.wallMs,
+      ...((at.fold ?? 0) < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)),
+      ...rebakeRequirement(rebakeMs),
+    }),
+    forget: (context, { process, at }: Forget) => {
+      const { known = [], forgotten = [] } = context
+      const named = known.filter(one => one.process === process && isAbsent(one))
+      const added = named.map(({ instance }) => ({ process, instance }))
+      const next = processesOf({ ...context, programs: known }, added, at)
+      return { ...next, ...rebakeRequirement(context.rebakeMs), forgotten: [...forgotten, ...added] }
+    },
+    beginRebake: (_, { bakeMs }: Forget) => ({ rebakeMs: bakeMs, ...rebakeRequirement(bakeMs) }),
+    endRebake: ({ progress, processes, known = [] }) => ({
+      rebakeMs: undefined,
+      owes: outstandingOf({ progress, processes, programs: known }),
+    }),
+    noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
+    noteToken: () => ({ via: undefined }),
+    noteTold: context => ({ told: statusOf(context) }),
+  },
+  instructions: {
+    // An absent node that returns enters this state like a new node, but has not joined again.
+    announceJoined: ({ group, node }, { type }: { readonly type: string }) =>
+      emit(type === 'LIVENESS' ? 'subscription.returned' : 'subscription.joined', { group, node }),
+    announceAbsent: ({ group, node }) => emit('subscription.absent', { group, node }),
+    announceLeft: ({ group, node }) => emit('subscription.left', { group, node }),
+    announceRejected: ({ group, node }, { report: { progress } }: Report) =>
+      emit('subscription.rejected', {
+        group,
+        node,
+        revision: progress?.revision ?? 0,
+        reason: progress?.reason ?? '',
+      }),
+    tellGroupJoined: ({ group, node, told: lastSent }) =>
+      send(groupAddress(group), { type: 'SUB_CHANGED', node, before: null, after: toEventData(lastSent) }),
+    tellGroupLeft: ({ group, node, told: lastSent }) =>
+      send(groupAddress(group), { type: 'SUB_CHANGED', node, before: toEventData(lastSent), after: null }),
+    tellChange: context => {
+      const { group, node, told: lastSent } = context
+      const after = statusOf(context)
+      return isSame(lastSent, after)
+        ? []
+        : send(groupAddress(group), {
+            type: 'SUB_CHANGED',
+            node,
+            before: toEventData(lastSent),
+            after: toEventData(after),
+          })
+    },
+    tellNode: ({ group, node, progress }) =>
+      send(nodeAddress(node), { type: 'GROUP_PHASE', group, phase: progress?.phase ?? 'waiting' }),
+  },
+})
+
+/** Returns whether a process cannot acknowledge a rollout, because it is not running or cannot receive changes. */
+export function isAbsent({ state }: ProcessReport): boolean {
+  return state === 'gone' || state === 'stale'
+}
+
+/** Derives the process status that rollouts count from a report, excluding forgotten processes. */
+function processesOf(
+  report: Pick<GroupReport, 'progress' | 'processes' | 'programs'>,
+  forgotten: SubscriptionContext['forgotten'] = [],
+  { fold = 0 }: Stamp,
+): Partial<SubscriptionContext> {
+  const isForgotten = (one: ProcessReport): boolean =>
+    isAbsent(one) &&
+    forgotten.some(({ process, instance }) => process === one.process && instance === one.instance)
+  const known = forgotten.length === 0 ? report.programs : report.programs?.filter(one => !isForgotten(one))
+  const counted = { ...report, ...(known && { programs: known }) }
+  const programs = processPresence(counted, fold >= SINCE.crashedProcessCounts)
+  if (fold < SINCE.processHealth) return { known, programs }
+  const still = report.programs?.filter(isForgotten).map(({ process, instance }) => ({ process, instance }))
+  return { known, programs, owes: outstandingOf(counted), forgotten: still?.length ? still : undefined }
+}
+
+function rebakeRequirement(rebakeMs: number | undefined): Partial<SubscriptionContext> {
+  return rebakeMs === undefined ? {} : { owes: 'uptime' }
+}
+
+function report(phase: string) {
+  return {
+    guard: { type: 'isPhase', params: { phase } },
+    target: `.${phase}`,
+    actions: ['note', 'tellChange', 'noteTold', 'tellNode'],
+  }
+}
+
+function statusOf({ offline, active, digest, progress, programs, owes }: CountedNode): CountedNode {
+  return { offline, active, digest, progress, ...(programs && { programs }), ...(owes && { owes }) }
+}
+
+function isSame(a: CountedNode, b: CountedNode): boolean {
+  return (
+    a.offline === b.offline &&
+    a.active === b.active &&
+    a.digest === b.digest &&
+    a.programs === b.programs &&
+    a.owes === b.owes &&
+    a.progress?.revision === b.progress?.revision &&
+    a.progress?.phase === b.progress?.phase
+  )
+}
+
+/** Converts a node status to event data. */
+function toEventData({ offline, active, digest, progress, programs, owes }: CountedNode) {
+  const status = { offline, active, digest, progress: progress === null ? null : { ...progress } }
+  return { ...status, ...(programs && { programs }), ...(owes && { owes }) }
+}

@@ -1,0 +1,99 @@
+import type { NodeLabels } from '../vocabulary/node-labels.ts'
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { emit } from '../vocabulary/instruction.ts'
+
+/** Maximum number of nodes that can join with one token. */
+export const TOKEN_USES_MAX = 10_000
+
+export interface TokenContext {
+  readonly id: string
+  /** A token grants a group, token labels, or both. */
+  readonly group?: string
+  readonly binds?: NodeLabels
+  /** Central stores only the secret's digest. */
+  readonly secretDigest: string
+  readonly uses: number
+  /**
+   * The token's nodes are ephemeral and release their use when they are removed. `uses` then limits concurrent nodes.
+   */
+  readonly ephemeral?: true
+  /** Hex-encoded keys that redeemed the token. Redeeming again with the same key consumes no use. */
+  readonly redeemedBy: readonly string[]
+  readonly expiresAtMs: number
+  readonly createdAtMs: number
+  readonly by: string
+  /** The record that created the token. Absent before fold version 12. */
+  readonly createdSeq?: number
+  /** The serial of the API key that created the token. A later key with the same name has a different serial. */
+  readonly keySerial?: string
+}
+
+interface Redeem {
+  readonly key: string
+}
+
+/**
+ * A join token. Expiry depends on the wall clock, so it is checked at redemption. Redemption is idempotent per (token,
+ * key), so an agent can retry after a lost response.
+ */
+export const tokenStatechart = defineStatechart<TokenContext>({
+  kind: 'token',
+  name: 'token@1',
+  retain: 1_000,
+  initialContext: (input, at) => ({
+    ...(input as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs'>),
+    redeemedBy: [],
+    createdAtMs: at.wallMs,
+  }),
+  config: {
+    initial: 'active',
+    states: {
+      active: {
+        entry: 'announceCreated',
+        on: {
+          REDEEM: [
+            { guard: 'isRepeated' },
+            { guard: 'isLastUse', target: 'exhausted', actions: 'count' },
+            { actions: 'count' },
+          ],
+          RELEASE: { actions: 'release' },
+          REVOKE: { target: 'revoked', actions: 'announceRevoked' },
+        },
+      },
+      exhausted: {
+        description: 'No use is left. A key that already redeemed the token may redeem it again.',
+        on: {
+          RELEASE: { target: 'active', actions: 'release' },
+          REVOKE: { target: 'revoked', actions: 'announceRevoked' },
+        },
+      },
+      revoked: { type: 'final' },
+    },
+  },
+  guards: {
+    isRepeated: ({ redeemedBy }, event: Redeem) => redeemedBy.includes(event.key),
+    isLastUse: ({ redeemedBy, uses }) => redeemedBy.length + 1 >= uses,
+  },
+  updates: {
+    count: ({ redeemedBy }, event: Redeem) => ({ redeemedBy: [...redeemedBy, event.key] }),
+    release: ({ redeemedBy }, { keys }: { readonly keys: readonly string[] }) => ({
+      redeemedBy: redeemedBy.filter(key => !keys.includes(key)),
+    }),
+  },
+  instructions: {
+    // A released use reactivates the token, which must not be announced as new.
+    announceCreated: (context, { type }: { readonly type: string }) =>
+      type === 'RELEASE'
+        ? []
+        : emit('token.created', { token: context.id, ...grantOf(context), uses: context.uses }),
+    announceRevoked: context => [
+      { do: 'reply', body: null },
+      emit('token.revoked', { token: context.id, ...grantOf(context) }),
+    ],
+  },
+})
+
+/** Returns the token's group and labels, omitting whichever is unset. */
+export function grantOf({ group, binds }: Pick<TokenContext, 'group' | 'binds'>) {
+  return { ...(group !== undefined && { group }), ...(binds && { binds }) }
+}

@@ -1,0 +1,119 @@
+import { defineStatechart } from '../vocabulary/statechart.ts'
+import { emit } from '../vocabulary/instruction.ts'
+import type { OfferPin } from '../vocabulary/offer-pin.ts'
+
+/** Reasons are truncated. The job's log has the full text. */
+const REASON_LENGTH_MAX = 500
+
+export interface TurnContext {
+  readonly path: string
+  readonly offer: string
+  /** The upgrade number and the wave. */
+  readonly upgrade: number
+  readonly wave: number
+  readonly from: OfferPin
+  readonly to: OfferPin
+  /** The job of the latest upgrade or rollback operation. Null if no operation could be started. */
+  readonly job: string | null
+  /** Why the new version failed on this deployment. Retained during the rollback. */
+  readonly failure: { readonly reason: string; readonly job: string } | null
+  /** Why the turn was skipped, yielded or stranded. */
+  readonly reason: string | null
+}
+
+/** Reports that a deployment operation has finished. */
+interface Ended {
+  readonly jobs: readonly string[]
+  readonly outcome: 'succeeded' | 'failed' | 'cancelled'
+  readonly reason: string | null
+  /** Another writer changed the deployment's files in Git. The version is not at fault. */
+  readonly isConflict: boolean
+}
+
+const endedAs = (outcome: Ended['outcome']) => ({ type: 'endedAs', params: { outcome } })
+const announce = (what: string) => ({ type: 'announce', params: { what } })
+
+/**
+ * One deployment's part in an offer upgrade. The actor is created in the record that starts the operation, and
+ * receives the outcome in the record that finishes it. A crash therefore cannot repeat an operation or lose a failure.
+ */
+export const turnStatechart = defineStatechart<TurnContext>({
+  kind: 'turn',
+  name: 'turn@1',
+  initialContext(input) {
+    const initial = input as unknown as Omit<TurnContext, 'failure'>
+    return { ...initial, reason: truncateReason(initial.reason), failure: null }
+  },
+  config: {
+    initial: 'born',
+    on: {
+      GO_BACK: { target: '.returning', actions: 'noteJob' },
+      STRAND: { target: '.stranded', actions: 'noteReason' },
+    },
+    states: {
+      born: { always: [{ guard: 'hasNoOrder', target: 'skipped' }, { target: 'upgrading' }] },
+      skipped: {
+        description: 'The new form or a rule rejected the operation. Nothing was changed.',
+        entry: announce('skipped'),
+      },
+      upgrading: {
+        on: {
+          ENDED: [
+            { guard: endedAs('succeeded'), target: 'upgraded' },
+            { guard: 'isConflict', target: 'yielded', actions: 'noteReason' },
+            { guard: endedAs('failed'), target: 'failed', actions: 'noteFailure' },
+            { guard: endedAs('cancelled'), target: 'yielded', actions: 'noteReason' },
+          ],
+        },
+      },
+      upgraded: { entry: announce('upgraded') },
+      failed: { entry: announce('failed') },
+      yielded: {
+        description: 'The owning team aborted the operation, started another, or changed its files in Git.',
+        entry: announce('yielded'),
+      },
+      returning: {
+        on: {
+          ENDED: [
+            { guard: endedAs('succeeded'), target: 'returned' },
+            { guard: 'isOwn', target: 'stranded', actions: 'noteReason' },
+          ],
+        },
+      },
+      returned: { entry: announce('returned') },
+      stranded: { entry: announce('stranded') },
+    },
+  },
+  guards: {
+    hasNoOrder: ({ job }) => job === null,
+    isOwn,
+    isConflict: (context, event: Ended) => isOwn(context, event) && event.isConflict,
+    endedAs: (context, event: Ended, { outcome }: Pick<Ended, 'outcome'>) =>
+      isOwn(context, event) && event.outcome === outcome,
+  },
+  updates: {
+    noteJob: (_, { job }: { readonly job: string }) => ({ job, reason: null }),
+    noteReason: (_, { reason }: Pick<Ended, 'reason'>) => ({ reason: truncateReason(reason) }),
+    noteFailure: ({ job }, { reason }: Ended) => ({
+      failure: { reason: truncateReason(reason) ?? '', job: job ?? '' },
+    }),
+  },
+  instructions: {
+    announce: ({ path, offer, to, job, failure, reason }, _, { what }: { readonly what: string }) =>
+      emit(`turn.${what}`, {
+        path,
+        offer,
+        version: to.version,
+        job,
+        reason: what === 'failed' ? (failure?.reason ?? null) : reason,
+      }),
+  },
+})
+
+function isOwn({ job }: TurnContext, { jobs }: Ended): boolean {
+  return job !== null && jobs.includes(job)
+}
+
+function truncateReason(reason: string | null): string | null {
+  return reason?.slice(0, REASON_LENGTH_MAX).toWellFormed() ?? null
+}

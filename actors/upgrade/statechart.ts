@@ -1,0 +1,196 @@
+import type { Address } from '../vocabulary/address.ts'
+import { policyRunAddress, upgradeAddress } from '../vocabulary/addresses.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { NO_COUNTS } from '../vocabulary/counts.ts'
+import { emit, type Instruction, spawn, type Stamp, send } from '../vocabulary/instruction.ts'
+import type { Tally, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
+
+type Context = UpgradeContext
+type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>
+
+/** The pause reason that a policy uses when a wave times out. */
+export const TIMED_OUT = 'progress-timeout'
+
+const BEGIN = { target: 'rolling', actions: 'begin' }
+const UNDO = { target: 'returning', actions: 'noteUndo' }
+const announce = (what: string) => ({ type: 'announce', params: { what } })
+
+/**
+ * Rolls a new offer version out to its deployments, as a rollout does for a group. The `gradual` policy makes the
+ * decisions. This statechart records the policy's intents and reports progress to it.
+ */
+export const upgradeStatechart = defineStatechart<Context>({
+  kind: 'upgrade',
+  name: 'upgrade@1',
+  initialContext: (input, at) => initialUpgradeContext(input as unknown as UpgradePlan, 1, at),
+  config: {
+    initial: 'rolling',
+    states: {
+      rolling: {
+        entry: [announce('started'), 'spawnPolicyRun'],
+        on: {
+          OFFER: { actions: ['noteWave', announce('wave')] },
+          COUNTED: { actions: ['noteTally', 'resumeTimedOut', 'tellPolicy'] },
+          HOLD: { actions: ['noteHold', announce('paused')] },
+          CONTINUE: { actions: ['noteContinue', announce('resumed')] },
+          PASS_OVER: { actions: 'passOver' },
+          COMMIT: { target: 'finishing', actions: 'stopPolicyRun' },
+          ROLL_BACK: { target: 'returning', actions: ['stopPolicyRun', 'noteFailure'] },
+          UNDO: { target: 'returning', actions: ['stopPolicyRun', 'noteUndo'] },
+          BEGIN: {
+            target: 'rolling',
+            reenter: true,
+            actions: ['stopPolicyRun', announce('superseded'), 'begin'],
+          },
+        },
+      },
+      finishing: {
+        description: 'The policy has finished. Operations that were skipped may still be open.',
+        entry: 'forgetTally',
+        on: {
+          COUNTED: [
+            { guard: 'isOpen', actions: 'noteTally' },
+            { guard: 'isAnyAstray', target: 'incomplete', actions: 'noteTally' },
+            { guard: 'isAnyUnseen', target: 'committed', actions: 'noteTally' },
+            { target: 'succeeded', actions: 'noteTally' },
+          ],
+          UNDO,
+          BEGIN: { target: 'rolling', actions: [announce('superseded'), 'begin'] },
+        },
+      },
+      succeeded: {
+        description: 'Every outdated deployment became ready on this version, unless its team pinned it.',
+        entry: announce('succeeded'),
+        on: { UNDO, BEGIN },
+      },
+      committed: {
+        description:
+          'As `succeeded`, but some deployments were only committed to Git and never seen running.',
+        entry: announce('committed'),
+        on: { UNDO, BEGIN },
+      },
+      incomplete: {
+        description: 'The upgrade finished, but some deployments were skipped or failed.',
+        entry: announce('incomplete'),
+        on: { UNDO, BEGIN },
+      },
+      returning: {
+        entry: ['forgetTally', announce('returning')],
+        on: {
+          COUNTED: [
+            { guard: 'isOpen', actions: 'noteTally' },
+            { guard: 'isAnyAstray', target: 'stranded', actions: 'noteTally' },
+            { target: 'undone', actions: 'noteTally' },
+          ],
+          BEGIN: { target: 'rolling', actions: [announce('superseded'), 'begin'] },
+        },
+      },
+      undone: { entry: announce('undone'), on: { UNDO, BEGIN } },
+      stranded: {
+        description: 'The upgrade rolled back, but some deployments could not.',
+        entry: announce('stranded'),
+        on: { UNDO, BEGIN },
+      },
+    },
+  },
+  guards: {
+    isOpen: (_, { tally }: Event<'COUNTED'>) => tally.open > 0,
+    isAnyUnseen: (_, { tally }: Event<'COUNTED'>) => tally.unseen > 0,
+    isAnyAstray: (_, { tally }: Event<'COUNTED'>) => tally.astray > 0,
+  },
+  updates: {
+    begin: ({ number }, { plan, at }: Event<'BEGIN'>) => initialUpgradeContext(plan, number + 1, at),
+    noteWave: (_, { offer, to, salt, wave, of }: Event<'OFFER'>) => ({
+      wave: { offer, to, salt, wave, of },
+      tally: null,
+    }),
+    noteTally: (_, { tally }: Event<'COUNTED'>) => ({ tally }),
+    forgetTally: () => ({ tally: null, hold: null }),
+    noteHold: (_, { reason }: { readonly reason: string }) => ({ hold: reason }),
+    noteContinue: () => ({ hold: null }),
+    passOver: ({ wave }, { at }: Event<'PASS_OVER'>) => ({
+      passedOver: { wave: wave?.wave ?? 0, seq: at.seq },
+      tally: null,
+    }),
+    noteFailure: ({ wave, by }, { at }: { readonly at: Stamp }) => ({
+      back: {
+        reason: storedText(at).failureBudgetExceeded(wave?.wave),
+        by,
+        seq: at.seq,
+        isWhole: false,
+      },
+    }),
+    noteUndo: (_, { reason, by, isWhole, at }: Event<'UNDO'>) => ({
+      back: { reason, by, seq: at.seq, isWhole },
+    }),
+  },
+  instructions: {
+    spawnPolicyRun,
+    stopPolicyRun: context => ({ do: 'stop', address: policyRunOf(context) }),
+    tellPolicy: sendFactsToPolicy,
+    // A plan may wait at its approval gate for days. Promoting it also resumes the upgrade, so the owner need not.
+    resumeTimedOut: context =>
+      context.hold === TIMED_OUT ? send(policyRunOf(context), { type: 'RESUME' }) : [],
+    announce: ({ offer, number, to, wave, hold, back }, _, { what }: { readonly what: string }) => {
+      const reason = hold ?? back?.reason
+      return emit(`upgrade.${what}`, {
+        offer,
+        number,
+        version: to.version,
+        wave: wave?.wave ?? 0,
+        ...(reason !== undefined && { reason }),
+      })
+    },
+  },
+})
+
+/** Returns whether the owner paused the upgrade. A wave that has only timed out still starts operations. */
+export function isPaused({ hold }: Context): boolean {
+  return hold !== null && hold !== TIMED_OUT
+}
+
+/** Returns whether no deployment in the current wave runs the version, and none remains that could. */
+export function isUnproven({ reached, failed, isSpent }: Tally): boolean {
+  return reached === failed && !isSpent
+}
+
+/** Group names contain no slash, so this address cannot collide with a group's policy run. */
+export function policyRunOf({ offer, number }: Pick<Context, 'offer' | 'number'>): Address<'policy-run'> {
+  return policyRunAddress(`offer/${offer}`, number)
+}
+
+function initialUpgradeContext(plan: UpgradePlan, number: number, { wallMs }: Stamp): Context {
+  return {
+    ...plan,
+    number,
+    startedAtMs: wallMs,
+    wave: null,
+    tally: null,
+    hold: null,
+    passedOver: null,
+    back: null,
+  }
+}
+
+function spawnPolicyRun(context: Context): Instruction {
+  const { offer, number, policy, waves } = context
+  const input = {
+    group: `offer/${offer}`,
+    revision: number,
+    steers: upgradeAddress(offer),
+    options: { ...policy.options, waves: waves.map(({ to }) => to) },
+    counts: { ...NO_COUNTS, nodes: waves.reduce((sum, { adds }) => sum + adds, 0) },
+  }
+  return spawn(policyRunOf(context), input, policy.chart)
+}
+
+/** Reports deployments as nodes, which the policy counts. A count of zero makes the policy stop waiting. */
+function sendFactsToPolicy(context: Context, { tally }: Event<'COUNTED'>): Instruction {
+  const counts = { ...NO_COUNTS, nodes: tally.reached, applied: tally.upgraded, rejected: tally.failed }
+  return send(policyRunOf(context), {
+    type: 'FACTS',
+    counts: tally.isSpent ? { ...NO_COUNTS } : { ...counts, nodes: Math.max(1, tally.reached) },
+    offered: { offer: context.wave?.offer ?? 0, counts },
+  })
+}

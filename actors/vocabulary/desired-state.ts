@@ -1,0 +1,43 @@
+import type { Generation } from './revision.ts'
+
+/**
+ * The desired state of one group on one agent. It is level-triggered: central recomputes it whenever either side
+ * changes or a link connects, so a lost message is harmless. For fencing, an agent rejects a (timeline, epoch) lower
+ * than the highest that it has accepted.
+ */
+export interface DesiredState {
+  readonly group: string
+  readonly timeline: number
+  readonly epoch: number
+  /** The group's committed revision. Null before the first commit. */
+  readonly committed: Generation | null
+  /**
+   * The revision that is rolling out to this node. Null if there is none, or if the rollout has not reached the node.
+   */
+  readonly candidate: Candidate | null
+  /** How long processes may take to apply the committed revision. If absent, the agent uses its default. */
+  readonly applyTimeoutMs?: number
+  /** Registered names of the processes that each node should run. Absent if the group names none. */
+  readonly processes?: readonly string[]
+  /** Increases when an admin retries. The agent then clears any quarantine or verdict for these revisions. */
+  readonly retry: number
+  /** True if the node has left the group. The agent deletes the group's generations and notifies its processes. */
+  readonly removed: boolean
+}
+
+export interface Candidate extends Generation {
+  /** If false, the agent only stages: it fetches, fsyncs and asks processes to prepare. If true, it also activates. */
+  readonly activate: boolean
+  /** Timeouts per phase. A process that does not respond in time counts as rejecting. */
+  readonly prepareTimeoutMs: number
+  readonly applyTimeoutMs: number
+  /** Set when the policy waits for processes to stay up on the candidate. */
+  readonly bake?: BakeRules
+}
+
+export interface BakeRules {
+  /** How long each process must run the candidate without interruption. */
+  readonly bakeMs: number
+  /** How often one process may crash before its node fails. */
+  readonly maxRestarts: number
+}

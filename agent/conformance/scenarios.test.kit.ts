@@ -1,0 +1,261 @@
+import { join } from 'node:path'
+import type { ExecutionContext } from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { ClientProgram, GROUP, PROCESS } from './client-program.test.kit.ts'
+import type { Language } from './languages.test.kit.ts'
+import {
+  type ScriptedConnection,
+  type Fields,
+  ScriptedAgent,
+  generation,
+  pushed,
+} from './scripted-agent.test.kit.ts'
+
+export type ConformanceScenario = (t: ExecutionContext, language: Language) => Promise<void>
+
+/** The context of a scenario once the client has its initial values. */
+interface ScenarioContext {
+  readonly agent: ScriptedAgent
+  readonly talk: ScriptedConnection
+  readonly program: ClientProgram
+  readonly hello: Fields
+}
+
+const FIRST = generation(1, 1, {
+  'api-version': '2024-01-01',
+  'rate-limit': 1000,
+  ratio: 0.5,
+  below: -70_000,
+  tags: ['a', true, null, { 'ü-key': '…' }],
+})
+
+/** The scenarios that every SDK must pass, by title. */
+export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>> = {
+  'first values, changes, refusals before and after, a clean end': appliesChanges,
+  'frames in pieces and several at once': readsFrames,
+  'a bundle in pieces, with a push in between': fetchesBundles,
+  'a restart of the agent: last good, then what was missed': survivesRestarts,
+  'no agent at the start: defaults, then values': startsWithoutAgent,
+  'an agent whose directory was restored, then lost: what it serves counts, whatever its numbers':
+    survivesActivationReset,
+}
+
+async function appliesChanges(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { talk: connection, program, hello } = context
+  t.like(hello, { process: PROCESS, prepare: true, groups: [{ group: GROUP }] })
+  t.deepEqual(hello['protocol'], [1, 1])
+  t.is(typeof hello['pid'], 'number')
+  t.regex(String(hello['instance']), /^.{8,128}$/)
+  t.is(await program.request('get api-version'), '"2024-01-01"')
+  t.is(await program.request('get below'), '-70000')
+  t.is(compact(await program.request('get ratio')), '0.5')
+  t.is(compact(await program.request('get tags')), '["a",true,null,{"ü-key":"…"}]')
+  t.is(await program.request('get nothing'), 'missing')
+  // On a busy machine, the client may start without the agent. The initial values then arrive as a change.
+  t.regex(await program.request('changes'), /^(none|added:api-version .*)$/)
+
+  const wide = generation(2, 2, { 'rate-limit': 2000, ratio: 0.5, added: { z: 1, a: 2 } })
+  connection.push('prepare', GROUP, wide.state)
+  t.like(await connection.expectAck(), { phase: 'prepare', activation: 2, outcome: 'ok' })
+  t.is(await program.request('state'), '1 1 fresh', 'a candidate changes nothing')
+  connection.push('change', GROUP, wide.state)
+  t.like(await connection.expectAck(), { phase: 'applied', activation: 2, outcome: 'ok' })
+  t.is(await program.request('state'), '2 2 fresh')
+  t.is(
+    compact(await program.request('get added')),
+    '{"z":1,"a":2}',
+    'a map keeps the order it was written in',
+  )
+  t.is(
+    await program.request('changes'),
+    'added:added removed:api-version removed:below changed:rate-limit removed:tags',
+  )
+
+  connection.push('prepare', GROUP, generation(3, 3, { 'refuse-before': 'the database takes less' }).state)
+  const before = await connection.expectAck()
+  t.like(before, { phase: 'prepare', activation: 3, outcome: 'rejected' })
+  t.regex(String(before['reason']), /the database takes less/)
+  t.is(await program.request('get rate-limit'), '2000')
+
+  connection.push('change', GROUP, generation(4, 4, { 'refuse-after': 'the pool is broken' }).state)
+  const after = await connection.expectAck()
+  t.like(after, { phase: 'applied', activation: 4, outcome: 'rejected' })
+  t.regex(String(after['reason']), /the pool is broken/)
+  connection.push('change', GROUP, generation(2, 5, { 'rate-limit': 2000 }).state)
+  t.like(await connection.expectAck(), { phase: 'applied', activation: 5, outcome: 'ok' })
+  t.is(await program.request('state'), '2 5 fresh', 'a way back has a higher activation and a lower revision')
+  await end(t, context)
+}
+
+async function readsFrames(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { talk: connection, program } = context
+  const frame = pushed('change', GROUP, generation(2, 2, { 'rate-limit': 2 }).state)
+  // Split inside the length prefix and inside the map. The response in between shows that the first part was read.
+  connection.write(frame.subarray(0, 2))
+  t.is(await program.request('get rate-limit'), '1000')
+  connection.write(frame.subarray(2, 30))
+  t.is(await program.request('get rate-limit'), '1000')
+  connection.write(frame.subarray(30))
+  t.like(await connection.expectAck(), { activation: 2, outcome: 'ok' })
+
+  const stale = pushed('stale', GROUP, { since: 1_735_689_600_000 })
+  const next = pushed('change', GROUP, { ...generation(3, 3, { 'rate-limit': 3 }).state, later: 'unknown' })
+  connection.write(Buffer.concat([stale, pushed('news', GROUP), next]))
+  t.like(await connection.expectAck(), { activation: 3, outcome: 'ok' })
+  t.is(await program.request('get rate-limit'), '3')
+  t.is(await program.request('state'), '3 3 fresh')
+  await end(t, context)
+}
+
+async function fetchesBundles(t: ExecutionContext, language: Language): Promise<void> {
+  const big = generation(7, 7, { text: 'x'.repeat(150_000), routes: { 'z/*': 1, '*': 2, a: { y: 1, b: 2 } } })
+  const { values: _, ...state } = big.state
+  const agent = await startAgent(t)
+  const program = await ClientProgram.start(t, language, agent.path)
+  const connection = await agent.accept()
+  const hello = await connection.expect('hello')
+  connection.welcome(hello, state)
+  await serveChunks(connection, big.bundle, state)
+  t.is(await program.readLine(), 'ready')
+  t.like(await connection.expectAck(), { phase: 'applied', activation: 7, outcome: 'ok' })
+  t.is((await program.request('get text')).length, 150_002)
+  t.is(compact(await program.request('get routes')), '{"z/*":1,"*":2,"a":{"y":1,"b":2}}')
+  t.is(await program.request('get $order'), 'missing')
+  await end(t, { agent, talk: connection, program, hello })
+}
+
+async function survivesRestarts(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { agent, program, hello } = context
+  await agent.stop()
+  await until(program, 'state', '1 1 stale')
+  t.is(await program.request('get rate-limit'), '1000')
+  await agent.start()
+  const connection = await agent.accept()
+  const again = await connection.expect('hello')
+  t.is(again['instance'], hello['instance'])
+  t.deepEqual(again['groups'], [{ group: GROUP, activation: 1 }])
+  connection.welcome(again, generation(3, 4, { 'rate-limit': 3000, ratio: 0.5 }).state)
+  t.like(await connection.expectAck(), { phase: 'applied', activation: 4, outcome: 'ok' })
+  t.is(await program.request('state'), '3 4 fresh')
+  t.is(
+    await program.request('changes'),
+    'removed:api-version removed:below changed:rate-limit removed:tags',
+    'what was missed comes as one change',
+  )
+  await end(t, { ...context, talk: connection })
+}
+
+async function startsWithoutAgent(t: ExecutionContext, language: Language): Promise<void> {
+  const agent = new ScriptedAgent(t, join(tempDir(t), 'konor.sock'))
+  const program = await ClientProgram.start(t, language, agent.path)
+  t.is(await program.readLine(), 'ready')
+  t.is(await program.request('get rate-limit'), 'missing')
+  t.is(await program.request('state'), '0 0 stale')
+  await agent.start()
+  const connection = await agent.accept()
+  const hello = await connection.expect('hello')
+  connection.welcome(hello, FIRST.state)
+  t.like(await connection.expectAck(), { phase: 'applied', activation: 1, outcome: 'ok' })
+  t.is(await program.request('state'), '1 1 fresh')
+  t.regex(
+    await program.request('changes'),
+    /^added:api-version /,
+    'who began with defaults hears of the values',
+  )
+  await end(t, { agent, talk: connection, program, hello })
+}
+
+async function survivesActivationReset(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { agent, program } = context
+  const welcomed = async (state: Fields): Promise<ScriptedConnection> => {
+    await agent.stop()
+    await agent.start()
+    const connection = await agent.accept()
+    connection.welcome(await connection.expect('hello'), state)
+    return connection
+  }
+  const expectApplied = async (connection: ScriptedConnection, activation: number): Promise<void> => {
+    t.like(await connection.expectAck(), { phase: 'applied', activation, outcome: 'ok' })
+    t.is(await program.request('state'), `${activation} ${activation} fresh`)
+    t.is(await program.request('get number'), String(activation))
+  }
+  context.talk.push('change', GROUP, generation(5, 5, { number: 5 }).state)
+  await expectApplied(context.talk, 5)
+  const restored = await welcomed(generation(4, 4, { number: 4 }).state)
+  await expectApplied(restored, 4)
+  restored.push('change', GROUP, generation(5, 5, { number: 5, and: 'more' }).state)
+  await expectApplied(restored, 5)
+  await expectApplied(await welcomed(generation(5, 5, { number: 5, and: 'less' }).state), 5)
+  t.is(await program.request('get and'), '"less"', 'the same number, and other values')
+
+  const fresh = await welcomed({ ...generation(0, 0, {}).state, stale: true, owesAck: false })
+  fresh.push('prepare', GROUP, generation(1, 1, { number: 1 }).state)
+  t.like(await fresh.expectAck(), { phase: 'prepare', activation: 1, outcome: 'ok' })
+  t.is(await program.request('get number'), '5', 'a node that has nothing yet takes nothing away')
+  fresh.push('change', GROUP, generation(1, 1, { number: 1 }).state)
+  await expectApplied(fresh, 1)
+
+  const refused = { number: 3, 'refuse-after': 'the pool is broken' }
+  fresh.push('change', GROUP, generation(3, 3, refused).state)
+  t.like(await fresh.expectAck(), { activation: 3, outcome: 'rejected' })
+  const again = await welcomed(generation(3, 2, refused).state)
+  const ack = await again.expectAck()
+  t.like(ack, { phase: 'applied', activation: 2, outcome: 'rejected' }, 'the program has not taken it since')
+  t.regex(String(ack['reason']), /the pool is broken/)
+  again.push('change', GROUP, generation(4, 4, { number: 4 }).state)
+  await expectApplied(again, 4)
+  await end(t, { ...context, talk: again })
+}
+
+async function startAgent(t: ExecutionContext): Promise<ScriptedAgent> {
+  const agent = new ScriptedAgent(t, join(tempDir(t), 'konor.sock'))
+  await agent.start()
+  return agent
+}
+
+/** Starts a client and waits until it has acknowledged its initial values. */
+async function begin(t: ExecutionContext, language: Language): Promise<ScenarioContext> {
+  const agent = await startAgent(t)
+  const program = await ClientProgram.start(t, language, agent.path)
+  const connection = await agent.accept()
+  const hello = await connection.expect('hello')
+  connection.welcome(hello, FIRST.state)
+  t.is(await program.readLine(), 'ready')
+  t.like(await connection.expectAck(), { group: GROUP, phase: 'applied', activation: 1, outcome: 'ok' })
+  return { agent, talk: connection, program, hello }
+}
+
+async function end(t: ExecutionContext, { talk: connection, program }: ScenarioContext): Promise<void> {
+  const closed = program.request('close')
+  connection.respond(await connection.expect('bye'))
+  connection.end()
+  t.is(await closed, 'closed')
+  t.is(await program.ended(), 0)
+  await connection.closed()
+}
+
+/** Responds to `snapshot` in chunks, with a push between them. */
+async function serveChunks(connection: ScriptedConnection, bundle: Uint8Array, state: Fields): Promise<void> {
+  for (let offset = 0; offset < bundle.length;) {
+    const request = await connection.expect('snapshot')
+    const requestedOffset = (request['offset'] as number | undefined) ?? 0
+    const bytes = bundle.subarray(requestedOffset, requestedOffset + 60_000)
+    offset = requestedOffset + bytes.length
+    if (requestedOffset > 0) connection.push('fresh', GROUP)
+    connection.respond(request, { ...state, offset: requestedOffset, bytes, last: offset === bundle.length })
+  }
+}
+
+/** Polls until the response matches. The client only notices a lost connection when the operating system reports it. */
+async function until(program: ClientProgram, command: string, answer: string): Promise<void> {
+  while ((await program.request(command)) !== answer);
+}
+
+/** Removes the whitespace that some languages add to JSON. */
+function compact(json: string): string {
+  return JSON.stringify(JSON.parse(json))
+}

@@ -1,0 +1,264 @@
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
+import type { Generation } from '../../actors/vocabulary/revision.ts'
+import {
+  type CommittedProof,
+  generationsOf,
+  type GroupRecord,
+  type HeldGeneration,
+  refusalOf,
+  sameGeneration,
+} from '../store/group-record.ts'
+import { openRound, unexpiredAbsences, advanceRound, withAbsence } from './round.ts'
+import {
+  type BundleProgress,
+  candidateOf,
+  change,
+  committedOf,
+  type Draft,
+  type GroupState,
+  inheritedFor,
+  type InputOf,
+  toStage,
+} from './group-state.ts'
+import type { GroupInput } from './group-input.ts'
+import { obtainFailed, obtainLocally } from './reconcile.ts'
+import { desiredStateFromPeer } from './group-proofs.ts'
+import { restoreProcesses, withActivation } from './process-table.ts'
+import { eachRound, applyProcessInput, lastOutputLookup } from './apply-process-input.ts'
+import { restoredBake } from './bake.ts'
+import { guardFrom } from './boot-loop-guard.ts'
+import { candidateState, servedState } from './group-views.ts'
+
+/** Applies one input to the draft. `reconcile` then acts on the new state. */
+export function applyInput(draft: Draft, input: GroupInput): void {
+  switch (input.type) {
+    case 'BOOTED':
+      return onBooted(draft, input)
+    case 'DESIRED':
+      return onDesired(draft, input.desire, input.proof)
+    case 'PEER_COMMITTED':
+      return onPeerCommitted(draft, input.proof)
+    case 'REMOVED':
+      return onRemoved(draft)
+    case 'LINK_UP':
+      return change(draft, { linked: true, bundles: withWaitingFetchesDue(draft) })
+    case 'LINK_DOWN':
+      return change(draft, { linked: false })
+    case 'OBTAINED':
+      return onObtained(draft, input)
+    case 'OBTAIN_FAILED':
+      return obtainFailed(draft, input.digest, input.failure)
+    case 'PERSISTED':
+      return onPersisted(draft)
+    case 'WOKEN':
+      return eachRound(draft, round => advanceRound(round, draft.now.monotonicMs, lastOutputLookup(draft)))
+    default:
+      return applyProcessInput(draft, input)
+  }
+}
+
+/** After a restart, serves the last applied generation. Anything newer waits for central. */
+function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
+  const { active, member, programs, bake } = draft.state.record
+  if (member) change(draft, { programs: restoreProcesses(programs, draft.now) })
+  if (!member || active === null) return
+  if (input.restarted) change(draft, { away: withAbsence([], null, draft.now.monotonicMs) })
+  const wasApplied = active.outcome === 'applied' || isLastResort(draft.state.record, active)
+  if (!input.recovered && wasApplied) {
+    if (bake?.activation === active.activation) change(draft, { bake: restoredBake(bake, draft.now) })
+    obtainLocally(draft, active)
+    return
+  }
+  const reason = input.recovered ? 'corrupt-state' : 'restart-before-applied'
+  change(draft, { falling: { from: active.revision, reason, quarantine: null, unreadable: new Set() } })
+}
+
+/** Whether the generation was applied and then crashed its processes, with nothing older to fall back to. */
+function isLastResort(record: GroupRecord, active: HeldGeneration): boolean {
+  return sameGeneration(active, record.good) && refusalOf(record, active)?.quarantined === true
+}
+
+function onDesired(draft: Draft, desire: DesiredState, proof: CommittedProof | undefined): void {
+  if (refusesConflict(draft, desire)) return
+  const newest = desire.removed ? null : (proof ?? draft.state.proof)
+  change(draft, { desire, isFromPeer: false, proof: newest })
+  retarget(draft, desire)
+}
+
+function onPeerCommitted(draft: Draft, proof: CommittedProof): void {
+  const desire = desiredStateFromPeer(draft.state, proof)
+  if (desire === undefined || refusesConflict(draft, desire)) return
+  change(draft, { desire, isFromPeer: true, proof })
+  retarget(draft, desire)
+}
+
+function refusesConflict(draft: Draft, desire: DesiredState): boolean {
+  const conflicting = conflictOf(draft, desire)
+  if (conflicting === undefined) return false
+  const fields = { group: desire.group, revision: conflicting.revision, digest: conflicting.digest }
+  const message = `rejected revision ${conflicting.revision}: it was announced earlier with different content`
+  draft.actions.push({ do: 'warn', code: 'KONOR_AGENT_REVISION_CONFLICT', message, fields })
+  return true
+}
+
+/** Abandons work for other goals, and retries fetches that were waiting for central. */
+function retarget(draft: Draft, desire: DesiredState): void {
+  change(draft, { bundles: withWaitingFetchesDue(draft) })
+  forgetOtherRefusals(draft)
+  const { preparing, prepared } = draft.state
+  if (preparing !== null && !sameGeneration(preparing.candidate, desire.candidate))
+    change(draft, { preparing: null })
+  if (prepared !== null && !sameGeneration(prepared.candidate, desire.candidate))
+    change(draft, { prepared: null })
+}
+
+/** Retries a bundle that failed to fetch for one revision if another revision has the same content. */
+function forgetOtherRefusals(draft: Draft): void {
+  const { state } = draft
+  const bundles = new Map(state.bundles)
+  for (const wanted of [candidateOf(state), committedOf(state)])
+    if (
+      wanted !== null &&
+      refusalOf(state.record, wanted) === undefined &&
+      bundles.get(wanted.digest)?.refusal
+    )
+      bundles.delete(wanted.digest)
+  change(draft, { bundles })
+}
+
+/** Returns a desired generation whose revision this node knows with different content in the same timeline. */
+function conflictOf(draft: Draft, desire: DesiredState): Generation | undefined {
+  const { record, desire: before } = draft.state
+  const known = generationsOf(record).filter(one => one.timeline === desire.timeline)
+  const earlier = before?.timeline === desire.timeline ? [before.committed, before.candidate] : []
+  const wanted = [desire.committed, desire.candidate].filter(one => one !== null)
+  return wanted.find(one =>
+    [...known, ...earlier, ...wanted].some(
+      other => other !== null && other.revision === one.revision && other.digest !== one.digest,
+    ),
+  )
+}
+
+function onRemoved(draft: Draft): void {
+  const { record, desire } = draft.state
+  const { timeline = 0, epoch = 0 } = desire ?? {}
+  const nothing = { committed: null, candidate: null, retry: record.retry, removed: true }
+  const gone = { group: record.group, timeline, epoch, ...nothing }
+  change(draft, { desire: gone, isFromPeer: false, proof: null })
+}
+
+function onObtained(draft: Draft, input: InputOf<'OBTAINED'>): void {
+  const { isCarried = false } = input
+  const ready: BundleProgress = { at: 'ready', failures: 0, retryAtMs: Infinity, refusal: null, isCarried }
+  change(draft, { bundles: new Map(draft.state.bundles).set(input.digest, ready) })
+}
+
+/** Makes fetches that were waiting for a new desired state or link due immediately. */
+function withWaitingFetchesDue(draft: Draft): GroupState['bundles'] {
+  const retryAtMs = draft.now.monotonicMs
+  return new Map(
+    [...draft.state.bundles].map(([digest, bundle]) => {
+      const waits = bundle.at === 'waiting' && bundle.refusal === null && bundle.retryAtMs === Infinity
+      return [digest, waits ? { ...bundle, retryAtMs } : bundle]
+    }),
+  )
+}
+
+/** The apply timeout if central specifies none. */
+const APPLY_TIMEOUT_DEFAULT_MS = 30_000
+
+/** Adopts the record that is now durable, and notifies the affected processes. */
+function onPersisted(draft: Draft): void {
+  const { writing, record: before } = draft.state
+  if (writing === null) return
+  change(draft, { record: writing.record, writing: null })
+  switch (writing.cause) {
+    case 'activate':
+      change(draft, { superseded: before.active, programs: withActivation(draft.state.programs, draft.now) })
+      return notifyActivation(draft, before)
+    case 'fall-back':
+      change(draft, { programs: withActivation(draft.state.programs, draft.now) })
+      change(draft, { superseded: before.active, applying: null, guard: null, falling: null })
+      return pushChange(draft, APPLY_TIMEOUT_DEFAULT_MS)
+    case 'reserve':
+      return startPrepareRound(draft)
+    case 'staged':
+      return markStored(draft)
+    case 'removed':
+      return notifyRemoval(draft)
+    default:
+      draft.actions.push({ do: 'collect' })
+  }
+}
+
+/** Requires an acknowledgement from every registered process, and from those pinned before a restart. */
+function notifyActivation(draft: Draft, before: GroupRecord): void {
+  const { state, now } = draft
+  const { active } = state.record
+  if (active === null) return
+  const candidate = state.desire?.candidate ?? null
+  const isCandidate = sameGeneration(candidate, active)
+  const timeoutMs = isCandidate ? candidate?.applyTimeoutMs : state.desire?.applyTimeoutMs
+  const applyTimeoutMs = timeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
+  const pinned = [...state.registrations].map(([key, { process }]) => [key, process] as const)
+  const deadlineMs = now.monotonicMs + applyTimeoutMs
+  const inherited = inheritedFor(before, state)
+  const away = unexpiredAbsences(state.away, now.monotonicMs)
+  const applying = openRound(active.activation, deadlineMs, pinned, inherited, away)
+  change(draft, { applying, guard: guardFrom(now.monotonicMs), inherited: new Map() })
+  if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
+  pushChange(draft, applyTimeoutMs)
+}
+
+function pushChange(draft: Draft, deadlineMs: number): void {
+  const served = servedState(draft.state)
+  const { registrations, record } = draft.state
+  if (served === undefined || registrations.size === 0) return
+  const event = { event: 'change', group: record.group, state: served, deadlineMs } as const
+  draft.actions.push({ do: 'push', event, to: [...registrations.keys()] })
+}
+
+/** The record has written its candidate's bundle to disk. */
+function markStored(draft: Draft): void {
+  const { bundles, record } = draft.state
+  const digest = record.candidate?.digest
+  const bundle = digest === undefined ? undefined : bundles.get(digest)
+  if (digest !== undefined && bundle !== undefined)
+    change(draft, { bundles: new Map(bundles).set(digest, { ...bundle, isCarried: false }) })
+}
+
+function startPrepareRound(draft: Draft): void {
+  const { state, now } = draft
+  const candidate = toStage(state)
+  // The candidate may have been withdrawn or replaced while its number was being written. That number then stays
+  // unused.
+  if (candidate === null || !sameGeneration(candidate, state.record.candidate)) return
+  if (state.preparing !== null || state.prepared !== null) return
+  const timeoutMs = state.desire?.candidate?.prepareTimeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
+  const asked = [...state.registrations].filter(([, registration]) => registration.prepare)
+  const owing = asked.map(([key, { process }]) => [key, process] as const)
+  const { activation, group } = state.record
+  const round = openRound(activation, now.monotonicMs + timeoutMs, owing)
+  change(draft, { preparing: { candidate, round } })
+  const served = candidateState(draft.state, candidate, activation)
+  const event = { event: 'prepare', group, state: served, deadlineMs: timeoutMs } as const
+  if (asked.length > 0) draft.actions.push({ do: 'push', event, to: asked.map(([key]) => key) })
+}
+
+/** Processes retain their configuration and are notified that it is stale. */
+function notifyRemoval(draft: Draft): void {
+  const { registrations, record } = draft.state
+  const gone = {
+    preparing: null,
+    prepared: null,
+    applying: null,
+    guard: null,
+    falling: null,
+    superseded: null,
+    programs: { ...draft.state.programs, missed: new Map() },
+  }
+  change(draft, { ...gone, bundles: new Map() })
+  const event = { event: 'stale', group: record.group, sinceMs: draft.now.wallMs } as const
+  if (registrations.size > 0) draft.actions.push({ do: 'push', event, to: [...registrations.keys()] })
+  draft.actions.push({ do: 'collect' })
+}

@@ -1,0 +1,176 @@
+import {
+  withInstanceResponse,
+  withInstanceDisconnected,
+  withAckWaived,
+  withInstanceJoined,
+  withInstanceExited,
+  type Round,
+  type RoundResult,
+  withAbsence,
+  withCount,
+  withoutAbsence,
+} from './round.ts'
+import {
+  type Bake,
+  withAcknowledgement,
+  withConnect,
+  withDisconnect,
+  withHandover,
+  withStop,
+} from './bake.ts'
+import { withCrash, withReconnect, withSurvivor } from './boot-loop-guard.ts'
+import { change, type Draft, type InputOf, instanceKey } from './group-state.ts'
+import type { Registration } from './group-service.ts'
+import {
+  hasInstance,
+  isRunByAnother,
+  lastOutputOf,
+  withResponse,
+  withConnected,
+  withDisconnected,
+  withCleanExit,
+  withStatus,
+} from './process-table.ts'
+import { candidateState } from './group-views.ts'
+
+/** Inputs from local processes. */
+type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'BYE' | 'DISCONNECTED'>
+
+export function applyProcessInput(draft: Draft, input: ProcessInput): void {
+  const { registration } = input
+  switch (input.type) {
+    case 'REGISTERED':
+      return onRegistered(draft, input)
+    case 'ACKNOWLEDGED':
+      return onAcknowledged(draft, input)
+    case 'STATUS':
+      return change(draft, { programs: withStatus(draft.state.programs, registration, input.status) })
+    case 'BYE':
+      return onBye(draft, registration)
+    case 'DISCONNECTED':
+      return onDisconnected(draft, registration)
+  }
+}
+
+function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
+  const { state } = draft
+  const { registration, heldActivation } = input
+  const key = instanceKey(registration)
+  const { process, instance } = registration
+  const guard = state.guard === null ? null : withReconnect(state.guard, process, instance)
+  const applying =
+    state.applying === null
+      ? null
+      : withInstanceJoined(state.applying, key, process, heldActivation === state.applying.activation)
+  const away = state.registrations.has(key) ? state.away : withoutAbsence(state.away, process)
+  const registrations = new Map(state.registrations).set(key, registration)
+  const programs = withConnected(state.programs, registration, draft.now)
+  change(draft, { guard, applying, away, registrations, programs })
+  const arrival = {
+    isReconnect: heldActivation === state.bake?.activation,
+    isAwaited: state.programs.missed.has(process),
+  }
+  changeBake(draft, bake => withConnect(bake, registration, arrival, draft.now))
+  if (state.preparing === null) return
+  const { candidate, round } = state.preparing
+  const next = registration.prepare
+    ? withInstanceJoined(round, key, process, true)
+    : withAckWaived(round, process)
+  change(draft, { preparing: { candidate, round: next } })
+  // Send the `prepare` event that the others received when the round opened.
+  if (next.result === null && next.owing.has(key)) {
+    const deadlineMs = Math.max(0, next.deadlineMs - draft.now.monotonicMs)
+    const served = candidateState(draft.state, candidate, next.activation)
+    const event = { event: 'prepare', group: state.record.group, state: served, deadlineMs } as const
+    draft.actions.push({ do: 'push', event, to: [key] })
+  }
+}
+
+function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
+  const { activation, phase, outcome, reason } = input.acknowledgement
+  const key = instanceKey(input.registration)
+  const result: RoundResult = outcome === 'ok' ? { ok: true } : { ok: false, reason: reason ?? 'rejected' }
+  const { applying, preparing } = draft.state
+  if (phase === 'applied') recordResponse(draft, input.registration, activation, result)
+  if (phase === 'applied' && applying?.activation === activation)
+    change(draft, { applying: withInstanceResponse(applying, key, result) })
+  if (phase === 'prepare' && preparing?.round.activation === activation)
+    change(draft, { preparing: { ...preparing, round: withInstanceResponse(preparing.round, key, result) } })
+}
+
+/**
+ * Records the response even if no round waits for it, because a process that starts later also accepts or rejects the
+ * served generation.
+ */
+function recordResponse(draft: Draft, one: Registration, activation: number, result: RoundResult): void {
+  const { record, guard, programs } = draft.state
+  const here = programs.here.get(instanceKey(one))
+  if (record.active?.activation !== activation || here === undefined) return
+  const refusal = result.ok ? undefined : result.reason
+  change(draft, { programs: withResponse(programs, one, record.active, refusal, draft.now) })
+  if (guard !== null && result.ok) change(draft, { guard: withSurvivor(guard, one.process, here.cameMs) })
+  changeBake(draft, bake => withAcknowledgement(bake, one.process, draft.now))
+}
+
+/** A clean exit also cancels an acknowledgement that was pinned before an agent restart. */
+function onBye(draft: Draft, registration: Registration): void {
+  const { guard, programs } = draft.state
+  const here = programs.here.get(instanceKey(registration))
+  if (guard !== null && here !== undefined && here.state !== 'refused')
+    change(draft, { guard: withSurvivor(guard, registration.process, here.cameMs) })
+  withdraw(draft, registration, withInstanceExited)
+  change(draft, { programs: withCleanExit(programs, registration, draft.now) })
+  change(draft, { inherited: withCount(draft.state.inherited, registration.process, -1) })
+  if (here !== undefined) leaveBake(draft, registration, withStop)
+}
+
+function onDisconnected(draft: Draft, registration: Registration): void {
+  const { guard, registrations, away, programs, record } = draft.state
+  if (!registrations.has(instanceKey(registration))) return
+  withdraw(draft, registration, withInstanceDisconnected)
+  const { process, instance } = registration
+  const nowMs = draft.now.monotonicMs
+  change(draft, {
+    away: withAbsence(away, process, nowMs),
+    programs: withDisconnected(programs, registration, draft.now),
+  })
+  // If another instance accepted the revision, the configuration did not cause this crash.
+  const isSpared = record.active !== null && isRunByAnother(programs, registration, record.active.activation)
+  if (guard !== null && !isSpared) change(draft, { guard: withCrash(guard, process, instance, nowMs) })
+  leaveBake(draft, registration, withDisconnect)
+}
+
+/** An instance has just left. `withLastGone` applies if it had no sibling. */
+function leaveBake(draft: Draft, gone: Registration, withLastGone: typeof withStop): void {
+  const { programs } = draft.state
+  changeBake(draft, bake => {
+    if (!hasInstance(programs.here, gone.process)) return withLastGone(bake, gone, draft.now)
+    return isRunByAnother(programs, gone, bake.activation)
+      ? bake
+      : withHandover(bake, gone.process, draft.now)
+  })
+}
+
+function changeBake(draft: Draft, update: (bake: Bake) => Bake): void {
+  const { bake } = draft.state
+  if (bake !== null) change(draft, { bake: update(bake) })
+}
+
+function withdraw(draft: Draft, registration: Registration, end: typeof withInstanceDisconnected): void {
+  const key = instanceKey(registration)
+  const registrations = new Map(draft.state.registrations)
+  registrations.delete(key)
+  change(draft, { registrations })
+  eachRound(draft, round => end(round, key, draft.now.monotonicMs))
+}
+
+export function eachRound(draft: Draft, turn: (round: Round) => Round): void {
+  const { applying, preparing } = draft.state
+  if (applying !== null) change(draft, { applying: turn(applying) })
+  if (preparing !== null) change(draft, { preparing: { ...preparing, round: turn(preparing.round) } })
+}
+
+/** Returns a lookup of the last output of each missing process. */
+export function lastOutputLookup({ state }: Draft): (process: string) => string | undefined {
+  return process => lastOutputOf(state.programs, process)
+}

@@ -1,0 +1,165 @@
+import { execFile } from 'node:child_process'
+import { closeSync, constants, fstatSync, mkdtempSync, openSync, rmSync, write } from 'node:fs'
+import { Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { isatty } from 'node:tty'
+import { promisify } from 'node:util'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+
+const execute = promisify(execFile)
+const [OUT, ERR] = [1, 2] as const
+/** Delay between writes to a full non-blocking pipe. */
+const FULL_PIPE_MS = 5
+/** How long to wait for remaining output after the process exits, if its children still hold the pipe. */
+const DRAIN_TIMEOUT_MS = 250
+
+/**
+ * Forwards a process's output to our own, and retains the last lines to explain an exit. It uses named pipes because a
+ * process may reopen `/dev/stderr`, which fails for a socket. On a terminal, or if no pipe can be created, the process
+ * inherits our streams and no lines are captured.
+ */
+export class ProcessOutput {
+  /** The `stdio` option for the child process. */
+  readonly stdio: readonly ['inherit', number | 'inherit', number | 'inherit']
+  readonly #clock: Clock
+  readonly #lines = { [OUT]: new LastLines(), [ERR]: new LastLines() }
+  readonly #writeEnds: readonly number[]
+  readonly #forwarded: Promise<unknown>
+
+  static async open(clock: Clock): Promise<ProcessOutput> {
+    let folder: string | undefined
+    try {
+      folder = mkdtempSync(join(tmpdir(), 'konor-run-'))
+      const streams = [OUT, ERR].filter(stream => !isatty(stream))
+      // Both streams have the same destination, so one pipe preserves their order.
+      const isOne = streams.length === 2 && isSameDestination()
+      const pipes = new Map<number, Pipe>()
+      for (const stream of isOne ? [ERR] : streams)
+        pipes.set(stream, await openPipe(join(folder, String(stream))))
+      const shared = pipes.get(ERR)
+      if (isOne && shared !== undefined) pipes.set(OUT, shared)
+      return new ProcessOutput(clock, pipes)
+    } catch {
+      // For example on a read-only file system, including /tmp.
+      return new ProcessOutput(clock, new Map())
+    } finally {
+      if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
+    }
+  }
+
+  private constructor(clock: Clock, pipes: ReadonlyMap<number, Pipe>) {
+    this.#clock = clock
+    this.stdio = ['inherit', pipes.get(OUT)?.writeEnd ?? 'inherit', pipes.get(ERR)?.writeEnd ?? 'inherit']
+    const apart = new Map([...pipes].map(([stream, pipe]) => [pipe, stream as typeof OUT | typeof ERR]))
+    this.#writeEnds = [...apart.keys()].map(({ writeEnd }) => writeEnd)
+    this.#forwarded = Promise.all([...apart].map(([pipe, stream]) => this.#forward(pipe, stream)))
+  }
+
+  /** Closes our write ends after the spawn attempt, so that the pipes close when the process exits. */
+  closeWriteEnds(): void {
+    for (const writeEnd of this.#writeEnds) closeSync(writeEnd)
+  }
+
+  /**
+   * Resolves when all output has been forwarded, or after `DRAIN_TIMEOUT_MS` if an orphaned child still holds the
+   * pipe.
+   */
+  async drained(): Promise<void> {
+    let cancel = (): void => undefined
+    const late = new Promise<void>(resolve => (cancel = this.#clock.startTimer(DRAIN_TIMEOUT_MS, resolve)))
+    await Promise.race([this.#forwarded, late])
+    cancel()
+  }
+
+  /** Returns the last lines of standard error, or else of standard output. */
+  lastLines(): string {
+    return this.#lines[ERR].text() || this.#lines[OUT].text()
+  }
+
+  async #forward({ readEnd }: Pipe, stream: typeof OUT | typeof ERR): Promise<void> {
+    const reader = new Socket({ fd: readEnd, readable: true, writable: false })
+    // An orphaned child may hold the pipe open, which must not keep this process alive.
+    reader.unref()
+    try {
+      for await (const chunk of reader as AsyncIterable<Buffer>) {
+        this.#lines[stream].add(chunk)
+        await this.#write(stream, chunk)
+      }
+    } catch {
+      // Our output has no reader. Close the pipe so that the process's next write fails too.
+      reader.destroy()
+    }
+  }
+
+  async #write(stream: number, chunk: Buffer): Promise<void> {
+    for (let at = 0; at < chunk.length;)
+      try {
+        at += await writeTo(stream, chunk, at)
+      } catch (thrown) {
+        if (!(thrown instanceof Error && 'code' in thrown && thrown.code === 'EAGAIN')) throw thrown
+        await new Promise<void>(resolve => this.#clock.startTimer(FULL_PIPE_MS, resolve))
+      }
+  }
+}
+
+interface Pipe {
+  readonly readEnd: number
+  readonly writeEnd: number
+}
+
+/** The mode lets a process reopen the pipe after it changes its user. */
+async function openPipe(path: string): Promise<Pipe> {
+  await execute('mkfifo', ['-m', '0622', path])
+  const readEnd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)
+  return { readEnd, writeEnd: openSync(path, constants.O_WRONLY) }
+}
+
+function isSameDestination(): boolean {
+  const [out, err] = [fstatSync(OUT), fstatSync(ERR)]
+  return out.dev === err.dev && out.ino === err.ino
+}
+
+function writeTo(stream: number, chunk: Buffer, at: number): Promise<number> {
+  return new Promise((resolve, reject) =>
+    write(stream, chunk, at, chunk.length - at, null, (error, written) =>
+      error === null ? resolve(written) : reject(error),
+    ),
+  )
+}
+
+/** Size of the retained output tail. It fits a long stack trace. */
+const KEPT_BYTES = 16_384
+/** Limits for quoted output, which must fit in a rejection reason together with its prefix. */
+const LINES_MAX = 8
+const QUOTE_LENGTH_MAX = 800
+
+/** Colors and other terminal escape sequences. */
+// eslint-disable-next-line no-control-regex
+const ANSI_ESCAPES = /\u001b(?:\[[0-9;?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)?|[@-_])/g
+/** Stack frames and Node's version footer. The actual error precedes them. */
+const FRAME = /^\s+at .*[)\d]$|^\s+\.\.\. \d+ (?:more|common frames)|^Node\.js v[\d.]+$/
+
+/** Retains the tail of a process's output. */
+export class LastLines {
+  #kept = Buffer.alloc(0)
+
+  add(chunk: Buffer): void {
+    const all = chunk.length >= KEPT_BYTES ? chunk : Buffer.concat([this.#kept, chunk])
+    this.#kept = Buffer.from(all.subarray(-KEPT_BYTES))
+  }
+
+  /** Returns the last meaningful lines, without colors. Truncated text starts with `…`. */
+  text(): string {
+    const lines = this.#kept
+      .toString('utf8')
+      .replaceAll(ANSI_ESCAPES, '')
+      .split(/[\r\n]+/)
+      .map(line => line.trimEnd())
+      .filter(line => line !== '' && !FRAME.test(line))
+    let kept = lines.slice(-LINES_MAX)
+    while (kept.length > 1 && kept.join('\n').length > QUOTE_LENGTH_MAX) kept = kept.slice(1)
+    const text = kept.join('\n')
+    return text.length <= QUOTE_LENGTH_MAX ? text : `…${text.slice(1 - QUOTE_LENGTH_MAX).toWellFormed()}`
+  }
+}

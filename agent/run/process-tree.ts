@@ -1,0 +1,184 @@
+import { constants, tmpdir } from 'node:os'
+import { execFileSync } from 'node:child_process'
+import { openSync, readFileSync, readdirSync, readlinkSync, unlinkSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** The variable that identifies the processes of one start, including orphans. */
+export const MARK = 'KONOR_RUN_START'
+
+/**
+ * A file descriptor that also carries the mark. nginx and Redis overwrite their environment with a process title, but
+ * retain inherited descriptors. The number is above those that shell scripts use.
+ */
+export const MARK_FD = 63
+
+/** Wrappers that start a child and wait for it. Signals are meant for the child. */
+const SHELL = /^-?(?:ba|da|a|k|mk|z|fi)?sh$|^busybox$/
+const SCRIPT_RUNNER = /^(?:npm|npx|yarn|pnpm|bunx?)\b/
+
+let starts = 0
+
+/** Returns a unique value for `MARK`. */
+export function newMark(): string {
+  return `${process.pid}.${Math.trunc(performance.timeOrigin)}.${++starts}`
+}
+
+/** Opens an empty, deleted file that is named after the mark. Undefined without /proc or a writable folder. */
+export function openMarkFile(mark: string): number | undefined {
+  if (process.platform !== 'linux') return undefined
+  try {
+    const path = join(tmpdir(), `${MARK}=${mark}`)
+    const file = openSync(path, 'wx', 0o600)
+    unlinkSync(path)
+    return file
+  } catch {
+    // The variable still marks most processes.
+    return undefined
+  }
+}
+
+/**
+ * All processes that a command has started. `npm start`, for example, is npm, a shell and the server. A member
+ * descends from another member or carries the mark, so a server still counts after its shell exits.
+ */
+export class ProcessTree {
+  readonly #leader: ProcessInfo
+  readonly #mark: string
+  #known: ReadonlyMap<number, string>
+  #members: readonly ProcessInfo[] = []
+
+  constructor(leader: number, mark: string) {
+    this.#mark = `${MARK}=${mark}`
+    const began = startTimeOf(leader)
+    this.#leader = { pid: leader, parentPid: process.pid, name: '', began, isMarked: true }
+    this.#known = new Map([[leader, began]])
+  }
+
+  /** Scans for live members, and remembers them so that they are still found after their parents exit. */
+  scan(): readonly ProcessInfo[] {
+    const listed = listProcesses(this.#mark)
+    const all = listed.length === 0 ? this.#leaderOnly() : listed.filter(({ pid }) => pid !== process.pid)
+    const known = all.filter(({ pid, began, isMarked }) => isMarked || this.#known.get(pid) === began)
+    const numbers = new Set(known.map(({ pid }) => pid))
+    // Each pass adds the children of the members found so far.
+    for (let before = -1; before !== numbers.size;) {
+      before = numbers.size
+      for (const { pid, parentPid } of all) if (numbers.has(parentPid)) numbers.add(pid)
+    }
+    this.#members = all.filter(({ pid }) => numbers.has(pid))
+    this.#known = new Map(this.#members.map(({ pid, began }) => [pid, began]))
+    return this.#members
+  }
+
+  /** Returns the members whose parent is not a member: the command itself and orphans. */
+  roots(): readonly number[] {
+    const numbers = new Set(this.#members.map(({ pid }) => pid))
+    return this.#members.filter(({ parentPid }) => !numbers.has(parentPid)).map(({ pid }) => pid)
+  }
+
+  /** Returns a member and all its descendants. */
+  subtree(top: number): number[] {
+    return [top, ...this.#childrenOf(top).flatMap(({ pid }) => this.subtree(pid))]
+  }
+
+  /**
+   * Returns the processes that should receive a signal meant for `pid`. For npm, or a shell without a trap for the
+   * signal, these are its children. Signaling the wrapper would kill it or its shell and orphan the server.
+   */
+  signalTargets(pid: number, signal: NodeJS.Signals): number[] {
+    const children = this.#childrenOf(pid)
+    const name = this.#members.find(member => member.pid === pid)?.name ?? ''
+    const isWaiting =
+      SCRIPT_RUNNER.test(name) || (SHELL.test(name) && !handlesSignal(pid, constants.signals[signal]))
+    if (children.length === 0 || !isWaiting) return [pid]
+    return children.flatMap(child => this.signalTargets(child.pid, signal))
+  }
+
+  #leaderOnly(): readonly ProcessInfo[] {
+    try {
+      process.kill(this.#leader.pid, 0)
+      return [this.#leader]
+    } catch {
+      return []
+    }
+  }
+
+  #childrenOf(pid: number): readonly ProcessInfo[] {
+    return this.#members.filter(({ parentPid }) => parentPid === pid)
+  }
+}
+
+/** A running process as the operating system reports it. */
+export interface ProcessInfo {
+  readonly pid: number
+  readonly parentPid: number
+  readonly name: string
+  /** The start time, which detects PID reuse. Empty if unavailable. */
+  readonly began: string
+  /** Whether the process carries the mark. */
+  readonly isMarked: boolean
+}
+
+/** Lists all live processes, or none if the system cannot list them. `mark` is a full `NAME=value`. */
+function listProcesses(mark: string): ProcessInfo[] {
+  try {
+    if (process.platform !== 'linux') return listWithPs()
+    return readdirSync('/proc').flatMap(name =>
+      /^\d+$/.test(name) ? inspectProcess(Number(name), mark) : [],
+    )
+  } catch {
+    // Neither /proc nor ps is available, as in some jails.
+    return []
+  }
+}
+
+/** Returns a process's start time in the format of `ProcessInfo`. */
+function startTimeOf(pid: number): string {
+  return process.platform === 'linux' ? (inspectProcess(pid, '')[0]?.began ?? '') : ''
+}
+
+/** Whether a process catches or ignores the signal. False if unknown. */
+function handlesSignal(pid: number, signal: number): boolean {
+  const masks = read(`/proc/${pid}/status`).matchAll(/^Sig(?:Ign|Cgt):\s*([0-9a-f]+)$/gm)
+  return [...masks].some(([, mask]) => (BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n)
+}
+
+function inspectProcess(pid: number, mark: string): ProcessInfo[] {
+  const stat = read(`/proc/${pid}/stat`)
+  // The name is in parentheses and may itself contain spaces and parentheses. The state follows the last one.
+  const nameEnds = stat.lastIndexOf(')')
+  const fields = stat.slice(nameEnds + 2).split(' ')
+  const [state, parent = ''] = fields
+  if (stat === '' || state === 'Z' || state === 'X') return []
+  const name = stat.slice(stat.indexOf('(') + 1, nameEnds)
+  const isMarked = `\0${read(`/proc/${pid}/environ`)}`.includes(`\0${mark}\0`) || holdsMarkFile(pid, mark)
+  return [{ pid, parentPid: Number(parent), name, began: fields[19] ?? '', isMarked }]
+}
+
+function holdsMarkFile(pid: number, mark: string): boolean {
+  try {
+    return readlinkSync(`/proc/${pid}/fd/${MARK_FD}`).endsWith(`/${mark} (deleted)`)
+  } catch {
+    // The descriptor is not open, or the process belongs to another user.
+    return false
+  }
+}
+
+function read(path: string): string {
+  try {
+    return readFileSync(path, 'latin1')
+  } catch {
+    // The process just exited, or belongs to another user.
+    return ''
+  }
+}
+
+function listWithPs(): ProcessInfo[] {
+  const lines = execFileSync('ps', ['-Ao', 'pid=,ppid=,stat=,comm='], { encoding: 'utf8' }).split('\n')
+  return lines.flatMap(line => {
+    const [pid, parent, state, ...name] = line.trim().split(/\s+/)
+    if (state === undefined || state.startsWith('Z')) return []
+    const program = name.join(' ').replace(/^.*\//, '')
+    return [{ pid: Number(pid), parentPid: Number(parent), name: program, began: '', isMarked: false }]
+  })
+}

@@ -1,0 +1,73 @@
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import {
+  type Entries,
+  entriesAsEnvironment,
+  ENVIRONMENT_MAX_BYTES,
+  keysUnfitForVariables,
+  reservedKeys,
+  variableName,
+  withoutKeys,
+} from './entries-as-environment.ts'
+import { isMap } from './render-entries.ts'
+import type { FileSpec } from './run-command-options.ts'
+
+const KEYS_NAMED_MAX = 10
+
+/**
+ * Returns the variables that a process and its hooks get from the entries. An entry that is too large for a variable
+ * is omitted if a file contains it. Throws `KONOR_RUN_ENV_INVALID` otherwise, and `KONOR_RUN_ENV_COLLISION`.
+ */
+export function processVariables(
+  values: Entries,
+  files: readonly FileSpec[],
+  warn: (message: string) => void,
+): Record<string, string> {
+  const reserved = reservedKeys(values)
+  const names = reserved.map(variableName).join(', ')
+  if (reserved.length > 0)
+    warn(`cannot pass ${reserved.join(', ')} as ${names}, which the system reserves: rename the key`)
+  // An entry that has its own file is not also a variable.
+  const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
+  const given = withoutKeys(values, [...reserved, ...apart, ...keysThatHideProperties(values, files)])
+  const whole = files.find(file => 'format' in file)
+  if (whole === undefined) return entriesAsEnvironment(given)
+  const beyond = keysUnfitForVariables(given)
+  if (beyond.length > 0)
+    warn(
+      `the value of ${beyond.join(', ')} does not fit in an environment variable: it is only in ${whole.path}`,
+    )
+  const rest = withoutKeys(given, beyond)
+  if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2) return entriesAsEnvironment(rest)
+  warn(`the entries are too large for environment variables: they are only in ${whole.path}`)
+  return {}
+}
+
+/**
+ * Spring Boot prefers a variable to a `.properties` file. The JSON text of a list, a null or an empty map in a variable
+ * would hide the correct form in the file.
+ */
+function keysThatHideProperties(values: Entries, files: readonly FileSpec[]): string[] {
+  const formats = new Set(files.flatMap(file => ('format' in file ? [file.format] : [])))
+  if (formats.size !== 1 || !formats.has('properties')) return []
+  return Object.entries(values).flatMap(([key, value]) =>
+    value === null || Array.isArray(value) || (isMap(value) && Object.keys(value).length === 0) ? [key] : [],
+  )
+}
+
+/** The paths, such as `db.password`, of all `{ $secret: … }` references in the entries. */
+export function secretReferenceKeys(values: Entries): string[] {
+  return Object.entries(values).flatMap(([key, value]) => referencesIn(value, key))
+}
+
+function referencesIn(value: CborValue, path: string): string[] {
+  if (Array.isArray(value)) return value.flatMap((item, at) => referencesIn(item, `${path}[${at}]`))
+  if (!isMap(value)) return []
+  if (Object.hasOwn(value, '$secret')) return [path]
+  return Object.entries(value).flatMap(([key, member]) => referencesIn(member, `${path}.${key}`))
+}
+
+/** A bounded list of keys for a message. */
+export function listKeys(keys: readonly string[]): string {
+  const more = keys.length - KEYS_NAMED_MAX
+  return `${keys.slice(0, KEYS_NAMED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}

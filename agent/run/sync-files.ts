@@ -1,0 +1,170 @@
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
+import { NO_ACK } from '../sdk/client-core.ts'
+import { connectClient, type SocketClient } from '../sdk/connect.ts'
+import type { Snapshot } from '../sdk/snapshot.ts'
+import { cleanEnvironment } from './entries-as-environment.ts'
+import { RevisionApplier, type Target } from './revision-applier.ts'
+import { parseFileSpec, printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import { stalenessText } from './running-command.ts'
+
+/** Group-readable, because the files are for another process that often runs as another user. */
+const SHARED_FILE_MODE = 0o640
+/** How long to wait for the agent at startup. */
+const CONNECT_TIMEOUT_MS = 10_000
+/** The delay before a failed reload or verification is retried, if there was nothing to restore. */
+const RETRY_MS = 5_000
+
+type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'say'
+
+export interface SyncFilesOptions extends Pick<RunCommandOptions, Shared | 'environment' | 'clock'> {
+  /** The arguments of `--file`. */
+  readonly files: readonly string[]
+  /** Exit as soon as the first revision is applied. */
+  readonly once?: boolean
+  /** The process name reported to the agent. Default: `files`. */
+  readonly process?: string
+  /** Stops it after the revision in progress. */
+  readonly signal: AbortSignal
+}
+
+/**
+ * `konor run` without a command: keeps files up to date for an externally supervised process. A revision is applied
+ * when the files are written and all hooks have passed. Throws `KONOR_RUN_USAGE`, `KONOR_SOCKET_UNREACHABLE` and
+ * `KONOR_SOCKET_GROUP_UNKNOWN`. It also throws the failure of the first revision with `once`, outside a rollout, or
+ * when a file cannot be written.
+ */
+export async function syncFiles(options: SyncFilesOptions): Promise<void> {
+  if (options.files.length === 0 && options.reload === undefined)
+    throw new KonorError(
+      'KONOR_RUN_USAGE',
+      'specify a command after --, or use --file or --reload to run without one',
+    )
+  await new FileSync(options).run()
+}
+
+class FileSync {
+  readonly #options: SyncFilesOptions
+  readonly #print: (line: string) => void
+  readonly #applier: RevisionApplier
+  #end: (error?: unknown) => void = () => undefined
+  #hasApplied = false
+  /** The digest of the revision that the process has loaded. Undefined after a failed reload or verification. */
+  #loaded: string | undefined
+  #work: Promise<unknown> = Promise.resolve()
+  #cancelRetry: () => void = () => undefined
+
+  constructor(options: SyncFilesOptions) {
+    const { environment = process.env, clock = nodeClock, say: print = printRunNote } = options
+    this.#options = options
+    this.#print = print
+    this.#applier = new RevisionApplier({
+      ...options,
+      files: options.files.map(parseFileSpec),
+      hasCommand: false,
+      newFileMode: SHARED_FILE_MODE,
+      environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
+      clock,
+      warn: print,
+    })
+  }
+
+  async run(): Promise<void> {
+    const { group, socket, signal, process = 'files' } = this.#options
+    const ended = new Promise<unknown>(resolve => (this.#end = resolve))
+    signal.addEventListener('abort', () => this.#end(), { once: true })
+    const address = socket === undefined ? {} : { socket }
+    const connecting: Promise<SocketClient> = connectClient(
+      { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
+      { warn: this.#print, onStart: async next => this.#onRevision(await connecting, next), signal },
+    )
+    const client = await connecting.catch((thrown: unknown) =>
+      signal.aborted ? undefined : Promise.reject(thrown),
+    )
+    if (client === undefined) return
+    client.onStale(isStale => this.#print(stalenessText(isStale)))
+    client.onChange(async ({ next }) => void (await this.#onRevision(client, next)))
+    if (client.snapshot.activation === 0)
+      this.#print(`group ${group} has no revision yet: waiting for the first one`)
+    // The SDK's timers are unref'd, so without this the process would exit while the agent restarts.
+    const alive = setInterval(() => {}, CONNECT_TIMEOUT_MS)
+    const error = await ended
+    clearInterval(alive)
+    await client.idle()
+    await this.#work
+    this.#cancelRetry()
+    await client.close()
+    if (error !== undefined) throw error
+  }
+
+  /** Applies a revision. Throws the reason for rejecting it. */
+  async #onRevision(client: SocketClient, snapshot: Snapshot): Promise<typeof NO_ACK | void> {
+    const { once = false } = this.#options
+    try {
+      await this.#apply(client, snapshot)
+      if (once) this.#end()
+    } catch (thrown) {
+      const withdraws = !this.#hasApplied && client.mayWithdraw
+      // No revision can fix a missing folder. Exit, so that a supervisor reports it and retries.
+      const isFatal =
+        once || withdraws || (!this.#hasApplied && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))
+      if (isFatal) this.#end(thrown)
+      else this.#print(`rejected revision ${snapshot.revision}: ${(thrown as Error).message}`)
+      if (withdraws) return NO_ACK
+      throw thrown
+    }
+  }
+
+  #apply(client: SocketClient, snapshot: Snapshot): Promise<void> {
+    const applied = this.#work.then(async () => {
+      this.#cancelRetry()
+      try {
+        await this.#applier.apply(snapshot, this.#target(snapshot))
+        this.#hasApplied = true
+      } catch (thrown) {
+        if (isHookFailure(thrown)) this.#loaded = undefined
+        // The files still contain this revision. The process may still be starting, for example after a reboot.
+        if (isHookFailure(thrown) && this.#applier.activeDigest === snapshot.digest)
+          this.#retryLater(client, snapshot)
+        throw thrown
+      }
+    })
+    this.#work = applied.catch(() => undefined)
+    return applied
+  }
+
+  #retryLater(client: SocketClient, snapshot: Snapshot): void {
+    const { clock = nodeClock } = this.#options
+    const isCurrent = (): boolean => client.snapshot.activation === snapshot.activation
+    this.#cancelRetry = clock.startTimer(RETRY_MS, () => {
+      if (!isCurrent()) return
+      this.#apply(client, snapshot).then(
+        () => isCurrent() && client.appliedAfterAll(),
+        // The failure was reported at the first attempt.
+        () => undefined,
+      )
+    })
+  }
+
+  #target({ digest }: Snapshot): Target {
+    const { group, clock = nodeClock } = this.#options
+    let hasReported = false
+    return {
+      mayBeRunning: true,
+      settles: false,
+      activate: async (revision, hasChangedFiles) => {
+        if (hasChangedFiles && !hasReported) this.#print(`wrote revision ${revision.revision} of ${group}`)
+        hasReported = true
+        // A revision that failed its check never reached the process, so its rollback needs no reload.
+        if (!hasChangedFiles && this.#loaded === digest) return
+        await this.#applier.reload(revision)
+        this.#loaded = revision.digest
+      },
+      watch: durationMs => new Promise(resolve => clock.startTimer(durationMs, () => resolve(true))),
+    }
+  }
+}
+
+function isHookFailure(thrown: unknown): boolean {
+  return isKonorError(thrown, 'KONOR_RUN_RELOAD_FAILED') || isKonorError(thrown, 'KONOR_RUN_VERIFY_FAILED')
+}

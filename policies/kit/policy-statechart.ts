@@ -1,0 +1,129 @@
+import { type AnyStatechart, defineStatechart, type StateConfig } from '../../actors/vocabulary/statechart.ts'
+import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
+import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { SINCE } from '../../actors/vocabulary/fold-version.ts'
+import type { Stamp } from '../../actors/vocabulary/instruction.ts'
+import { policyGuards, stepsOf } from '../vocabulary/guards.ts'
+import { policyIntents } from '../vocabulary/intents.ts'
+import { statechartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
+import { BAKE_TIMEOUT_PARTS } from './bake-options.ts'
+import { withObserving } from './check-machine.ts'
+
+/** Maximum number of finished policy runs that stay readable. */
+const POLICY_RUNS_KEPT_MAX = 200
+
+/** Builds the statechart that runs a policy, by binding its config to the vocabulary's guards and intents. */
+export function policyStatechartOf(policy: PolicyDefinition): AnyStatechart {
+  return statechartOfMachine(statechartNameOf(policy), policy.machine, policy.defaults)
+}
+
+/** Builds the statechart for any config that uses only the vocabulary. */
+function statechartOfMachine(
+  name: string,
+  machine: StateConfig,
+  defaults: PolicyDefinition['defaults'] = {},
+): AnyStatechart {
+  return defineStatechart<PolicyContext>({
+    kind: 'policy-run',
+    name,
+    retain: POLICY_RUNS_KEPT_MAX,
+    initialContext: input => input as unknown as PolicyContext,
+    config: machine,
+    guards: policyGuards,
+    updates: {
+      observe,
+      forget: () => ({ verdict: undefined, findings: undefined, calendar: undefined, heard: undefined }),
+      'mark-progress': markProgress,
+      listen: markProgress,
+      // Each request clears the previous result, so that no guard decides on stale data.
+      offer: ({ offers = 0, wave = 0 }) => ({ offers: offers + 1, wave: wave + 1, offered: null }),
+      check: () => ({ verdict: null }),
+      'check-wave': () => ({ verdict: null }),
+      'ask-calendar': () => ({ calendar: null }),
+      pause: (_, { at }: { readonly at: Stamp }, { reason }: { readonly reason: string }) =>
+        (at.fold ?? 0) < SINCE.processHealth ? {} : { pauseReason: reason },
+      resume: ({ pauseReason }) => (pauseReason === undefined ? {} : { pauseReason: undefined }),
+    },
+    instructions: policyIntents,
+    delays: Object.fromEntries(
+      delaysIn(machine).map(delay => [
+        delay,
+        (context: PolicyContext) => delayMs(delay, context, defaults[delay]),
+      ]),
+    ),
+  })
+}
+
+function markProgress({ counts }: PolicyContext): Partial<PolicyContext> {
+  return { heard: stepsOf(counts) }
+}
+
+/** Records the latest event of each kind. Ignores cohort counts that belong to an earlier offer. */
+function observe(context: PolicyContext, event: PolicyEvent): Partial<PolicyContext> {
+  switch (event.type) {
+    case 'FACTS': {
+      const { counts, programs, offered } = event
+      const all = { counts, ...(programs === undefined ? {} : { programs }) }
+      if (offered === undefined || offered.offer !== context.offers || context.offered === undefined)
+        return all
+      return {
+        ...all,
+        offered: offered.counts,
+        ...(offered.programs === undefined ? {} : { offeredPrograms: offered.programs }),
+      }
+    }
+    case 'CHECKED':
+      return { verdict: event.verdict, findings: event.findings }
+    case 'CALENDAR':
+      return { calendar: { open: event.open, waitMs: event.waitMs, reason: event.reason } }
+    default:
+      return {}
+  }
+}
+
+/**
+ * A single number with a unit never names an option, whatever `with` contains. Other durations may, because old
+ * rollouts that predate that syntax must still replay.
+ */
+function isPlain(delay: string): boolean {
+  return /^[1-9][0-9]{0,8}(ms|[smhd])$/.test(delay)
+}
+
+/**
+ * An `after` key is a duration or the name of a duration option. `calendar` waits until the next calendar check is
+ * due.
+ */
+function delayMs(delay: string, { options, calendar }: PolicyContext, byDefault: unknown): number {
+  if (delay === 'calendar') return calendar?.waitMs ?? 0
+  if (delay === 'bakeTimeout' && options[delay] === undefined)
+    return BAKE_TIMEOUT_PARTS.reduce((sumMs, part) => sumMs + durationMs(String(options[part])), 0)
+  const option = isPlain(delay) ? undefined : (options[delay] ?? byDefault)
+  return durationMs(String(option ?? delay))
+}
+
+function delaysIn({ after = {}, states = {} }: StateConfig): string[] {
+  return [...new Set([...Object.keys(after), ...Object.values(states).flatMap(delaysIn)])]
+}
+
+/** A custom statechart from a manifest. It is plain JSON that was validated at declaration. */
+export type PolicyMachine = StateConfig
+
+const PREFIX = 'policy:own@'
+
+/**
+ * The name of a custom statechart contains its whole config. A rollout therefore finishes with the config that it
+ * started with, even if the policy changes, and a journal replays without other data.
+ */
+export function customStatechartName(machine: PolicyMachine): string {
+  return `${PREFIX}${JSON.stringify(machine)}`
+}
+
+/** Builds a custom statechart from its name. Returns undefined for any other name. */
+export function customStatechartNamed(name: string): AnyStatechart | undefined {
+  const machine = machineNamed(name)
+  return machine && statechartOfMachine(name, withObserving(machine))
+}
+
+export function machineNamed(name: string): PolicyMachine | undefined {
+  return name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as PolicyMachine) : undefined
+}

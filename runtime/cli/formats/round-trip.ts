@@ -1,0 +1,59 @@
+import { isDeepStrictEqual } from 'node:util'
+import { variableName } from '../../../agent/run/entries-as-environment.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { type FileFormat, readValues, type Values } from './read-values.ts'
+
+/**
+ * Returns the keys whose values would change if `config import` read the exported text. A text-only format has no
+ * lists, and 8080 always reads back as a number.
+ */
+export async function keysLostInRoundTrip(
+  values: Values,
+  text: string,
+  format: FileFormat,
+): Promise<readonly string[]> {
+  if (Object.keys(values).length === 0) return []
+  const nameOf = (key: string): string => (format === 'env' ? variableName(key) : key)
+  const back = Object.entries(flattenToDottedKeys(await readValues(text, format, format)))
+  const found = new Map(back.map(([key, value]) => [nameOf(key), value]))
+  return Object.entries(flattenToDottedKeys(values)).flatMap(([key, value]) =>
+    isDeepStrictEqual(found.get(nameOf(key)), value) ? [] : [key],
+  )
+}
+
+/** Flattens a tree: `{ a: { b: 1 } }` becomes `a.b` = 1. Lists stay values. */
+export function flattenToDottedKeys<Value>(values: Readonly<Record<string, Value>>): Record<string, Value> {
+  const flat = new Map<string, Value>()
+  for (const [key, value] of leavesOf(values, '')) {
+    if (flat.has(key))
+      throw new KonorError(
+        'KONOR_CLI_USAGE',
+        `--nested dots produces the key ${key} twice; use --nested json`,
+      )
+    flat.set(key, value)
+  }
+  return Object.fromEntries(flat)
+}
+
+function* leavesOf<Value>(
+  values: Readonly<Record<string, Value>>,
+  above: string,
+): Generator<readonly [string, Value]> {
+  for (const [key, value] of Object.entries(values))
+    if (!isTree(value) || Object.keys(value).length === 0 || '$secret' in value || isSealed(value))
+      yield [above + key, value]
+    else yield* leavesOf(value as Readonly<Record<string, Value>>, `${above}${key}.`)
+}
+
+/** Encodes each nested object as JSON, for formats that would flatten it. */
+export function treesAsText<Value>(values: Readonly<Record<string, Value>>): Record<string, Value | string> {
+  const texts = Object.entries(values).map(
+    ([key, value]) => [key, isTree(value) ? JSON.stringify(value) : value] as const,
+  )
+  return Object.fromEntries(texts)
+}
+
+function isTree(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

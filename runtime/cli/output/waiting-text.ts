@@ -1,0 +1,90 @@
+import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
+import { troubleOf } from '../../core/kinds/group/spread.ts'
+import type { Client } from '../client/client.ts'
+
+const NODES_NAMED_MAX = 3
+/** Maximum number of paused groups that get a command hint. The job's reason names all of them. */
+const GROUPS_HINTED_MAX = 3
+
+type ReadClient = Pick<Client, 'get' | 'list'>
+
+/** Whether a freeze blocks a job. The job's reason then explains how to proceed. */
+export function isFrozen({ reason }: { readonly reason?: string | undefined }): boolean {
+  // Older centrals report `the cluster is frozen`.
+  return /\bfrozen( since |$)/.test(reason ?? '')
+}
+
+/**
+ * Returns the commands that resume or abort a job's paused groups. A deployment's reason already includes its own
+ * hint.
+ */
+export function hintOf({ plan: { steps } }: JobView): string {
+  const paused = steps
+    .filter(({ state, kind }) => state === 'paused' && kind !== 'deploy')
+    .map(({ target }) => groupOf(target))
+  const hints = paused
+    .slice(0, GROUPS_HINTED_MAX)
+    .map(name => `konor rollout resume ${name}; or roll back with: konor rollout abort ${name}`)
+  return hints.length === 0 ? '' : `continue with: ${hints.join('; ')}`
+}
+
+/** `group/web` → `web`. */
+function groupOf(target: string): string {
+  return target.slice(target.indexOf('/') + 1)
+}
+
+export interface AwaitedNodes {
+  /** `n1, n2 (offline since 22:41:07 UTC)`. Empty when the rollout waits for no node. */
+  readonly names: string
+  /** Whether the rollout waits only for healthy nodes that need more time. */
+  readonly isRoutine: boolean
+}
+
+/** Returns the nodes that a group's rollout waits for. */
+export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupView): Promise<AwaitedNodes> {
+  if (rollout === undefined) return { names: '', isRoutine: false }
+  const route = `/api/v1/groups/${encodeURIComponent(name)}/nodes`
+  const nodes = await client.list<GroupNodeView>(route)
+  const open = nodes.filter(
+    node =>
+      node.absent !== true &&
+      node.draining !== true &&
+      node.offered !== false &&
+      !hasFinished(node, rollout.revision, rollout.phase),
+  )
+  // Prefer live nodes. Only policies that require every node wait for offline ones.
+  const live = open.filter(({ liveness }) => liveness === 'alive' || liveness === 'suspect')
+  const awaited = live.length > 0 ? live : open
+  const named = await Promise.all(
+    awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node, rollout.waitsFor)),
+  )
+  const more = awaited.length > named.length ? [`${awaited.length - named.length} more`] : []
+  const isRoutine = live.length > 0 && live.every(({ processes }) => troubleOf(processes) === undefined)
+  return { names: [...named, ...more].join(', '), isRoutine }
+}
+
+function hasFinished({ progress, processes }: GroupNodeView, revision: number, phase: string): boolean {
+  if (progress?.revision !== revision) return false
+  if (progress.phase === 'applied' && troubleOf(processes) !== undefined) return false
+  if (progress.phase === 'applied' || progress.phase === 'rejected') return true
+  return phase.startsWith('staging') && progress.phase !== 'staging'
+}
+
+async function nodeText(
+  client: ReadClient,
+  { node, liveness, processes }: GroupNodeView,
+  waitsFor = '',
+): Promise<string> {
+  // This text is cached and `waitsFor` is not, so two descriptions of one process could contradict each other.
+  const named = processes.find(({ process }) => waitsFor.includes(`${process} on ${node} `))
+  const output = named?.said === undefined ? undefined : `${named.process}: ${named.said}`
+  const how = named === undefined ? troubleOf(processes) : output
+  if (liveness === 'alive') return how === undefined ? node : `${node} (${how})`
+  const { since } = await client.get<NodeView>(`/api/v1/nodes/${encodeURIComponent(node)}`)
+  return `${node} (${liveness} since ${timeOfDay(since)})`
+}
+
+/** Formats a time as `22:41:07 UTC`. */
+export function timeOfDay(iso: string): string {
+  return `${iso.slice(11, 19)} UTC`
+}

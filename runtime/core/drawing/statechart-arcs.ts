@@ -1,0 +1,154 @@
+import {
+  childPath,
+  operandsOf,
+  parentPath,
+  refText,
+  targetPath,
+  transitionsIn,
+  typeOf,
+} from '../../../actors/vocabulary/statechart-parts.ts'
+import type { NamedRef, StateConfig, TransitionConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
+import { guardHolds } from '../../../policies/vocabulary/guards.ts'
+
+/** Policy options. The happy path is derived from them and the statechart, not from past rollouts. */
+
+export type Options = Readonly<Record<string, unknown>>
+
+/** All transitions from one state to another. The root has the empty path, and its transitions apply in any state. */
+export interface Arc {
+  readonly id: string
+  readonly from: string
+  readonly to: string
+  /**
+   * One label per transition, most likely first: `after bake`, `[too-many-failed]`. An empty label means immediately.
+   */
+  readonly when: readonly string[]
+  /** The rank of the most likely transition. See `RANKS`. */
+  readonly rank: number
+}
+
+/** Transition ranks, from most likely to ruled out by the options. */
+export const RANKS = { plain: 0, byPerson: 1, trouble: 2, ruledOut: 3 } as const
+/** Statecharts do not mark failure paths, so this heuristic matches the names of events, guards, actions and states. */
+const FAILURE_PATTERN =
+  /abort|cancel|conflict|degrad|delet|discard|drain|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
+
+/** Returns all arcs of a statechart in state order. Ignores targetless transitions. */
+export function arcsOf(state: StateConfig, options?: Options, path = ''): readonly Arc[] {
+  const tables = [
+    ['', state.always] as const,
+    ...Object.entries(state.on ?? {}),
+    ...Object.entries(state.after ?? {}).map(([delay, one]) => [`after ${delay}`, one] as const),
+  ]
+  const moves = tables.flatMap(([event, given]) =>
+    transitionsIn(given).flatMap((one, index, all) => {
+      if (typeof one.target !== 'string') return []
+      const isRuledOut =
+        evaluateStatically(one.guard, options) === false ||
+        all.slice(0, index).some(({ guard }) => evaluateStatically(guard, options) === true)
+      const text = `${event}${one.guard === undefined ? '' : ` [${refText(one.guard)}]`}`.trim()
+      return [
+        { to: targetPath(path, one.target), text, rank: isRuledOut ? RANKS.ruledOut : rankOf(event, one) },
+      ]
+    }),
+  )
+  const own = [...new Set(moves.map(({ to }) => to))].map((to): Arc => {
+    const same = moves.filter(move => move.to === to).sort((a, b) => a.rank - b.rank)
+    const when = [...new Set(same.map(({ text }) => text))]
+    return { id: `${path}>${to}`, from: path, to, when, rank: same[0]?.rank ?? RANKS.plain }
+  })
+  const inner = Object.entries(state.states ?? {})
+  return [...own, ...inner.flatMap(([name, child]) => arcsOf(child, options, childPath(path, name)))]
+}
+
+function rankOf(event: string, { guard, target, actions = [] }: TransitionConfig): number {
+  const names = [event, String(target), ...[actions].flat().map(typeOf)]
+  // Ignore negated guards: `not any-rejected` means that nothing failed.
+  const condition = guard === undefined ? '' : refText(guard).replaceAll(/\bnot (\([^)]*\)|\S+)/g, '')
+  if ([...names, condition].some(name => FAILURE_PATTERN.test(name))) return RANKS.trouble
+  return event === 'PROMOTE' ? RANKS.byPerson : RANKS.plain
+}
+
+/** Evaluates a guard from the options only. Returns `undefined` if it depends on runtime state. */
+function evaluateStatically(guard: NamedRef | undefined, options: Options | undefined): boolean | undefined {
+  if (guard === undefined) return true
+  if (options === undefined || !dependsOnlyOnOptions(guard)) return undefined
+  return guardHolds(guard, { options } as PolicyContext, undefined)
+}
+
+function dependsOnlyOnOptions(guard: NamedRef): boolean {
+  return (
+    operandsOf(guard)?.every(dependsOnlyOnOptions) ?? ['option-is', 'option-given'].includes(typeOf(guard))
+  )
+}
+
+/** Returns the paths of states that are reachable in general but not with these options. */
+export function disabledStates(chart: StateConfig, options: Options): readonly string[] {
+  const arcs = arcsOf(chart, options)
+  const open = reachedBy(
+    chart,
+    arcs.filter(({ rank }) => rank < RANKS.ruledOut),
+  )
+  return [...reachedBy(chart, arcs)].filter(path => !open.has(path))
+}
+
+function reachedBy(chart: StateConfig, arcs: readonly Arc[]): ReadonlySet<string> {
+  const reached = new Set([''])
+  for (const path of reached) {
+    const { type, initial, states = {} } = stateAt(chart, path) ?? {}
+    const first = type === 'parallel' ? Object.keys(states) : initial === undefined ? [] : [initial]
+    for (const name of first) reached.add(childPath(path, name))
+    for (const { from, to } of arcs) if (from === path) reached.add(to)
+    reached.add(parentPath(path))
+  }
+  return reached
+}
+
+export function stateAt(chart: StateConfig, path: string): StateConfig | undefined {
+  const names = path === '' ? [] : path.split('.')
+  return names.reduce<StateConfig | undefined>((outer, name) => outer?.states?.[name], chart)
+}
+
+/** An arc projected onto the children of one box. `from` and `to` are the children that contain its endpoints. */
+export interface Step {
+  readonly from: string
+  readonly to: string
+  readonly way: Arc
+}
+
+export interface Flow {
+  /** The happy path from the initial state to a final state. If there is none, the longest path without a failure. */
+  readonly usual: readonly Step[]
+  /** The reachable states in reverse postorder, so that only back edges lead to an earlier state. */
+  readonly order: readonly string[]
+}
+
+export function flowOf(first: string, steps: readonly Step[], isEnd: (path: string) => boolean): Flow {
+  const stepsFrom = (path: string) =>
+    steps.filter(({ from }) => from === path).sort((a, b) => a.way.rank - b.way.rank)
+  const tried = new Set<string>()
+  let usual: readonly Step[] = []
+  const reachesEnd = (path: string, taken: readonly Step[]): boolean => {
+    tried.add(path)
+    if (isEnd(path) || taken.length > usual.length) usual = taken
+    return (
+      isEnd(path) ||
+      stepsFrom(path).some(
+        step => step.way.rank < RANKS.trouble && !tried.has(step.to) && reachesEnd(step.to, [...taken, step]),
+      )
+    )
+  }
+  reachesEnd(first, [])
+
+  const seen = new Set<string>()
+  const order: string[] = []
+  const visit = (path: string): void => {
+    if (seen.has(path)) return
+    seen.add(path)
+    for (const { to } of [...usual.filter(({ from }) => from === path), ...stepsFrom(path)]) visit(to)
+    order.unshift(path)
+  }
+  visit(first)
+  return { usual, order }
+}

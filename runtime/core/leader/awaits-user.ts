@@ -1,0 +1,59 @@
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { operandsOf, transitionsIn, typeOf } from '../../../actors/vocabulary/statechart-parts.ts'
+import type { NamedRef, StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
+import { requirementOf } from '../../../policies/vocabulary/guards.ts'
+import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
+
+/** Returns whether a policy needs a user to continue, because it is paused or awaits promotion. */
+export function awaitsUser(run: ActorRecord<'policy-run'>): boolean {
+  return !isDone(run) && (accepts(activeStates(run), 'RESUME') || awaitsPromotion(run))
+}
+
+/** Returns whether a policy accepts promotion and is not waiting for a timer, an effect result or nodes. */
+export function awaitsPromotion(run: ActorRecord<'policy-run'>): boolean {
+  if (isDone(run) || Object.keys(run.deadlines).length > 0) return false
+  const states = activeStates(run)
+  const context = contextOf(run)
+  const isAsking = context.calendar === null || context.verdict === null
+  return accepts(states, 'PROMOTE') && !isAsking && !awaitsNodes(states, context)
+}
+
+function accepts(states: readonly StateConfig[], control: string): boolean {
+  return states.some(({ on = {} }) => Object.hasOwn(on, control))
+}
+
+/** Returns an actor's active states, innermost first. */
+export function activeStates(record: ActorRecord): readonly StateConfig[] {
+  const states: StateConfig[] = []
+  let parent: StateConfig = record.machine.chart.config
+  for (const name of namesOf(valueOf(record))) {
+    const state = parent.states?.[name]
+    if (state === undefined) break
+    states.unshift(state)
+    parent = state
+  }
+  return states
+}
+
+/** `{ baking: 'watching' }` → `baking`, `watching`. */
+function namesOf(value: CborValue | undefined): readonly string[] {
+  if (typeof value === 'string') return [value]
+  const [entry] = Object.entries((value ?? {}) as Readonly<Record<string, CborValue>>)
+  return entry === undefined ? [] : [entry[0], ...namesOf(entry[1])]
+}
+
+/** Returns the names of the guards on a state's eventless transitions. */
+export function guardsOf({ always }: StateConfig): readonly string[] {
+  return transitionsIn(always).flatMap(({ guard }) => (guard === undefined ? [] : awaitedIn(guard)))
+}
+
+/** A policy does not wait for a negated guard. */
+function awaitedIn(guard: NamedRef): readonly string[] {
+  return typeOf(guard) === 'not' ? [] : (operandsOf(guard)?.flatMap(awaitedIn) ?? [typeOf(guard)])
+}
+
+function awaitsNodes(states: readonly StateConfig[], context: PolicyContext): boolean {
+  const needs = states.flatMap(guardsOf).map(guard => requirementOf(guard, context))
+  return needs.some(need => need !== undefined && need.done < need.nodes)
+}

@@ -1,0 +1,32 @@
+import { type Address, kindOf } from '../../../../actors/vocabulary/address.ts'
+import { FOLD_VERSION } from '../../../../actors/vocabulary/fold-version.ts'
+import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { isGoverned, ownerOf } from '../../governance/access.ts'
+import { isPerson, personOf } from '../../governance/person.ts'
+import type { Input } from '../../kernel/input.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { type Command } from './commands.ts'
+import { operatorsOnly } from './role-checks.ts'
+
+export interface RegisteredState {
+  readonly view: StateView
+  readonly registry: { readonly commands: ReadonlyMap<string, Command> }
+}
+
+/**
+ * Applies a command's access rule to its caller. Returns undefined if allowed. A cluster that never had a Namespace
+ * has no roles, unless its access mode requires them.
+ */
+export function authorizeCommand(
+  { view, registry }: RegisteredState,
+  { route, by, body }: Input,
+  foldVersion: number = FOLD_VERSION,
+): InputRefusal | undefined {
+  const isOwnedSource = kindOf(by as Address) === 'source' && ownerOf(view, by as Address) !== undefined
+  if (!isGoverned(view) || !(isPerson(by) || isOwnedSource)) return undefined
+  const command = registry.commands.get(route)
+  // A Source records its sync result with a command that is otherwise reserved for the leader.
+  if (isOwnedSource && route === 'sync') return undefined
+  const rule = command?.scope === 'admin' ? command.authorize : operatorsOnly
+  return rule(view, personOf(view, by), body as never, foldVersion)
+}

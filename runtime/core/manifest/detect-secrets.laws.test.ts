@@ -1,0 +1,172 @@
+import process from 'node:process'
+import test from 'ava'
+import fc from 'fast-check'
+import { isLikelySecret } from './detect-secrets.ts'
+import { sealedOf } from '../../lib/sealing/sealed-value.ts'
+
+const numRuns = process.env['KONOR_TEST'] === 'full' ? 5_000 : 200
+
+const NAMES = [
+  ['password'],
+  ['passwd'],
+  ['secret'],
+  ['token'],
+  ['api', 'key'],
+  ['private', 'key'],
+  ['secret', 'access', 'key'],
+  ['client', 'secret'],
+  ['credentials'],
+]
+/** Suffixes for settings that only describe a secret. */
+const ABOUT = [
+  'min-length',
+  'ttl',
+  'name',
+  'policy',
+  'file',
+  'url',
+  'expires-at',
+  'header',
+  'type',
+  'rotation-days',
+]
+
+const capital = (word: string): string => `${word.charAt(0).toUpperCase()}${word.slice(1)}`
+const SPELLINGS: readonly ((words: readonly string[]) => string)[] = [
+  words => words.join('-'),
+  words => words.join('_').toUpperCase(),
+  words => words.join('.'),
+  words => words.map(capital).join(''),
+  words => words.map((word, at) => (at === 0 ? word : capital(word))).join(''),
+  words => words.map(capital).join(':'),
+]
+const spelling = fc.constantFrom(...SPELLINGS)
+const before = fc.array(fc.constantFrom('db', 'stripe', 'shop', 'smtp', 'primary', 'oauth2'), {
+  maxLength: 2,
+})
+const word = fc
+  .stringMatching(/^[a-z][a-z0-9]{2,20}$/)
+  .filter(text => !/^(true|false|null|none|yes|off|undefined|x+)$/.test(text))
+/** Positions that a value may have inside an entry with a harmless key. */
+const place = fc.constantFrom<(key: string, value: unknown) => readonly [string, unknown]>(
+  (key, value) => [key, value],
+  (key, value) => ['settings', { region: 'eu', [key]: value }],
+  (key, value) => ['servers', [{ port: 1 }, { login: { [key]: value } }]],
+  (key, value) => ['env', [{ name: key, value }]],
+)
+
+test('detects a secret name in every spelling and at any position', t => {
+  fc.assert(
+    fc.property(
+      before,
+      fc.constantFrom(...NAMES),
+      spelling,
+      word,
+      place,
+      (prefix, name, spell, value, put) => {
+        const [key, entry] = put(spell([...prefix, ...name]), value)
+        t.true(isLikelySecret(key, entry), JSON.stringify({ [key]: entry }))
+      },
+    ),
+    { numRuns },
+  )
+})
+
+test('ignores settings about a secret, placeholders and references', t => {
+  const none = fc.oneof(
+    fc.constantFrom(
+      '',
+      ' ',
+      null,
+      'true',
+      '$DB_PASSWORD',
+      '********',
+      '<your password>',
+      '/run/secrets/db',
+      'certs/db.pem',
+    ),
+    fc.boolean(),
+    word.map(name => `\${${name}}`),
+    word.map(name => `{{ .Values.${name} }}`),
+    word.map(name => ({ $secret: `vault://kv/${name}` })),
+    word.map(name => `vault://kv/${name}`),
+    word.map(name => sealedOf({ keyId: 'k'.repeat(11), bytes: Buffer.from(name.repeat(10)) })),
+  )
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...NAMES),
+      spelling,
+      none,
+      word,
+      fc.constantFrom(...ABOUT),
+      (name, spell, value, text, about) => {
+        t.false(isLikelySecret(spell(name), value), `${spell(name)} ${JSON.stringify(value)}`)
+        const key = spell([...name, ...about.split('-')])
+        t.false(isLikelySecret(key, text), `${key} ${text}`)
+      },
+    ),
+    { numRuns },
+  )
+})
+
+test('detects a password in a URL, connection string or file under any key', t => {
+  const written = fc.constantFrom<(password: string) => string>(
+    password => `postgres://app:${password}@db.example/app`,
+    password => `redis://:${password}@db`,
+    password => `app:${password}@tcp(db:3306)/app`,
+    password => `jdbc:postgresql://db/app?user=app&password=${password}`,
+    password => `Server=db;User Id=sa;Password=${password};`,
+    password => `host=db user=app password=${password}`,
+    password => `# settings\nport = 1\ndb.password = ${password}\n`,
+    password => `port: 1\npassword: "${password}"\nhost: db\n`,
+    password => JSON.stringify({ port: 1, dbPassword: password, host: 'db' }),
+    password => `spec: { entries: { db-password: ${password}, port: 1 } }`,
+    password => `logins:\n  - password: ${password}\n    name: app\n`,
+  )
+  fc.assert(
+    fc.property(word, written, place, (password, write, put) => {
+      const [key, entry] = put('setting', write(password))
+      t.true(isLikelySecret(key, entry), JSON.stringify(entry))
+      const [, open] = put('setting', write('${DB_LOGIN}'))
+      t.false(isLikelySecret(key, open), JSON.stringify(open))
+    }),
+    { numRuns },
+  )
+})
+
+test('detects tokens and private keys by their prefix, and ignores other keys', t => {
+  const tail = 'a1B2c3D4'.repeat(5)
+  const known = ['sk_live_', 'ghp_', 'github_pat_', 'glpat-', 'xoxb-', 'AIza', 'npm_', 'konor_', 'hvs.']
+  for (const prefix of known) t.true(isLikelySecret('note', `see ${prefix}${tail}`), prefix)
+  t.true(isLikelySecret('id', `AKIA${'A1'.repeat(8)}`))
+  t.true(isLikelySecret('tls', `-----BEGIN ${'EC '}PRIVATE KEY-----\n${tail}`))
+  t.true(isLikelySecret('session', `eyJ${tail}.eyJ${tail}.${tail}`))
+  t.true(isLikelySecret('DB_PASSWORD', 12_345_678), 'a .env file has digits alone as a number')
+  const plain = {
+    'rate-limit': 1_000,
+    'max-tokens': 4_096,
+    'api-version': '2024-01-01',
+    'public-key': tail,
+    primaryKey: 'id',
+    'cache-key': 'shop',
+    monkey: 'see',
+    bypass: 'proxy',
+    PWD: '/srv/app',
+    existingSecret: 'shop-db',
+    imagePullSecrets: [{ name: 'registry' }],
+    certificate: `-----BEGIN CERTIFICATE-----\n${tail}`,
+    database: 'postgres://app@db/app',
+    image: `registry:5000/app@sha256:${tail}`,
+    headers: 'proxy_set_header X-Token $http_token;',
+  }
+  for (const [key, value] of Object.entries(plain)) t.false(isLikelySecret(key, value), key)
+})
+
+test('scanning nested settings is not much slower than scanning flat ones', t => {
+  const costOf = (setting: string): number => {
+    const before = process.cpuUsage()
+    isLikelySecret('template', `key ${setting.repeat(16_000)} x`)
+    return process.cpuUsage(before).user + 10_000
+  }
+  t.true(costOf('{a:') < 50 * costOf('{a:1} '))
+})

@@ -1,0 +1,106 @@
+import type {
+  PlayedScenario,
+  PoliciesVerdict,
+  PolicyVerdict,
+  PromiseVerdict,
+  Scene,
+} from '../contract/verdict-views.ts'
+import type { PolicyDocument } from '../manifest/manifest-document.ts'
+import { resolvePolicy } from '../../../policies/resolve-policy.ts'
+import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
+import { sceneOf } from './rollout-harness.ts'
+import { runScenario, type ScenarioResult } from './run-scenario.ts'
+import { modelCheckPolicy, type ModelCheckOptions } from './model-check-policy.ts'
+
+/** Yields to the event loop. */
+export type YieldControl = () => Promise<void>
+
+/** Model-checks the policies in manifests. A policy that follows through `then` is checked separately. */
+export async function modelCheckDocuments(
+  documents: readonly PolicyDocument[],
+  yieldControl: YieldControl,
+  options: ModelCheckOptions = {},
+): Promise<PoliciesVerdict> {
+  const policies: PolicyVerdict[] = []
+  for (const document of documents) {
+    const found = await runYielding(modelCheckPolicy(policyOf(document), options), yieldControl)
+    policies.push({ policy: document.name, ...found })
+  }
+  const found = policies.map(({ verdict }) => verdict)
+  return {
+    verdict: found.find(one => one === 'refuted') ?? found.find(one => one === 'bounded') ?? 'proved',
+    promises: policies.length === 1 ? (policies[0]?.promises ?? []) : policies.flatMap(named),
+    policies,
+  }
+}
+
+/** Maximum number of sentences per scenario that are reported with their scenes. */
+const TRACED_SENTENCES_MAX = 100
+
+/** Model-checks each policy and runs its scenarios with traces, which gives an author all feedback on a draft. */
+export async function checkDocuments(
+  documents: readonly PolicyDocument[],
+  yieldControl: YieldControl,
+): Promise<PoliciesVerdict> {
+  const found = await modelCheckDocuments(documents, yieldControl)
+  const policies: PolicyVerdict[] = []
+  for (const [index, verdict] of found.policies.entries()) {
+    const document = documents[index]
+    const scenarios: PlayedScenario[] = []
+    if (document !== undefined)
+      for (const scenario of document.scenarios ?? [])
+        scenarios.push(await traceScenario(document, scenario, yieldControl))
+    policies.push(scenarios.length === 0 ? verdict : { ...verdict, scenarios })
+  }
+  return { ...found, policies }
+}
+
+async function traceScenario(
+  document: PolicyDocument,
+  scenario: Scenario,
+  yieldControl: YieldControl,
+): Promise<PlayedScenario> {
+  const trace: string[] = []
+  const scenes: Scene[] = []
+  const played = runScenario(policyOf(document), scenario, undefined, (sentence, play) => {
+    if (trace.length === TRACED_SENTENCES_MAX) return
+    trace.push(sentence)
+    scenes.push(sceneOf(play))
+  })
+  return { ...(await runYielding(played, yieldControl)), story: trace, scenes }
+}
+
+/** Runs the scenarios of a policy document. */
+export async function runScenarios(
+  document: PolicyDocument,
+  yieldControl: YieldControl,
+): Promise<readonly ScenarioResult[]> {
+  const policy = policyOf(document)
+  const results: ScenarioResult[] = []
+  for (const scenario of document.scenarios ?? [])
+    results.push(await runYielding(runScenario(policy, scenario), yieldControl))
+  return results
+}
+
+async function runYielding<Result>(
+  steps: Generator<void, Result, void>,
+  yieldControl: YieldControl,
+): Promise<Result> {
+  let step = steps.next()
+  while (step.done !== true) {
+    await yieldControl()
+    step = steps.next()
+  }
+  return step.value
+}
+
+/** Stubs any other policy that the document names. It may be declared elsewhere and is not under test. */
+function policyOf(document: PolicyDocument) {
+  const resolved = resolvePolicy(document, name => ({ name, uses: 'eventual', with: {} }))
+  if (resolved === undefined) throw new TypeError(`the policy ${document.name} was not checked`)
+  return resolved
+}
+
+function named({ policy, promises }: PolicyVerdict): readonly PromiseVerdict[] {
+  return promises.map(promise => ({ ...promise, name: `${policy}: ${promise.name}` }))
+}

@@ -1,0 +1,402 @@
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import type { Address } from '../../../actors/vocabulary/address.ts'
+import { policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Counts, CountedNode, Outstanding } from '../../../actors/vocabulary/counts.ts'
+import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
+import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
+import type { ProgressPhase } from '../../../actors/vocabulary/report.ts'
+import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
+import type { Scene, SceneNodeStatus } from '../contract/verdict-views.ts'
+import { activePaths } from '../drawing/statechart-graph.ts'
+import { candidateFor } from '../leader/candidate-for.ts'
+import { chooseFor } from '../leader/pure-steps.ts'
+import { policyMachines } from '../leader/statecharts.ts'
+import type { StatechartMachine } from '../kernel/machine.ts'
+import type { Snapshot, ActorStep } from '../kernel/step.ts'
+import type { TestNode } from './test-groups.ts'
+import { type ModelDeadline, orderDeadlines } from './deadline-order.ts'
+
+/** A node in the model, with its progress on the candidate. */
+export interface ModelNode extends TestNode {
+  readonly counted: CountedNode
+  /** Whether the node may ever have run the candidate. */
+  readonly ran: boolean
+}
+
+/** A request from the policy that awaits a response. */
+export type PendingRequest = 'check' | 'calendar'
+
+/** The outcome for the candidate. */
+export type Ending = 'committed' | 'undone' | 'handed-over'
+
+/** An immutable state of a modeled rollout. */
+export interface ModelState {
+  readonly rollout: Snapshot
+  readonly run: Snapshot
+  readonly nodes: readonly ModelNode[]
+  /** The policy's pending deadlines, by name. */
+  readonly deadlines: Readonly<Record<string, ModelDeadline>>
+  /** Time since the start. Only scenarios use it. */
+  readonly nowMs: number
+  readonly pendingRequests: readonly PendingRequest[]
+  readonly ending: Ending | null
+  /** The counts of the offered nodes, if the policy committed in the last step. */
+  readonly committedOn: Counts | null
+  /** Whether a user has promoted the current wave, which deliberately ends its bake. */
+  readonly isPromoted: boolean
+  /** A node that was still baking when the last step started a wave, committed or proceeded to the next policy. */
+  readonly cutShort: { readonly node: string; readonly isByDeadline: boolean } | undefined
+  /** Deadlines that the last step started or restarted. */
+  readonly begun: readonly string[]
+}
+
+const GROUP = 'group'
+const REVISION = 2
+const DIGEST = digestOf('candidate')
+const AT: Stamp = { seq: 1, timeMs: 0, wallMs: 0, fold: FOLD_VERSION }
+const ROLLOUT = rolloutAddress(GROUP, REVISION)
+const RUN = policyRunAddress(GROUP, REVISION)
+/** Maximum number of messages per step. A normal step needs a few, so reaching it indicates an infinite loop. */
+const MESSAGES_MAX = 1_000
+/** Intents that extend the candidate to more nodes. */
+const ADVANCES: ReadonlySet<string> = new Set(['OFFER', 'STAGE', 'COMMIT', 'PROCEED'])
+const SCENE_NODES_MAX = 12
+const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
+
+/**
+ * Runs a rollout with a few nodes and one policy, without a journal or network. It uses central's real statecharts and
+ * offer rules, not an abstraction of them. The caller chooses each next event.
+ */
+export class RolloutHarness {
+  readonly #policy: ResolvedPolicy
+  readonly #rollout: StatechartMachine
+  readonly #run: StatechartMachine
+
+  /** @param run replaces the policy's statechart, for instrumentation. */
+  constructor(policy: ResolvedPolicy, run?: StatechartMachine) {
+    // Policies that follow through `then` are checked separately.
+    const { then: _, ...withoutNext } = policy
+    this.#policy = withoutNext
+    const machines = policyMachines()
+    this.#rollout = machines.machineOf(machines.newestOf('rollout', FOLD_VERSION))
+    this.#run = run ?? machines.machineOf(policy.chart)
+  }
+
+  begin(nodes: readonly TestNode[]): ModelState {
+    const policy = this.#policy as unknown as CborValue
+    const fixed = { group: GROUP, revision: REVISION, digest: DIGEST, kind: 'apply', job: 'job' }
+    const counted = { nodes: nodes.length, offline: 0 }
+    const known = nodes.filter(({ programs }) => programs !== 'none').length
+    const started = this.#rollout.start(
+      { ...fixed, policy, ...counted, programs: { nodes: known, offline: 0, known } },
+      AT,
+      ROLLOUT,
+    )
+    const initialNodes = nodes.map(one => ({
+      ...one,
+      counted: { ...RUNNING_BEFORE, programs: one.programs ?? 'running' },
+      ran: false,
+    }))
+    const draft = new Draft(this.#rollout, this.#run, started.snapshot, initialNodes)
+    draft.execute(started.instructions)
+    return draft.finish()
+  }
+
+  /** A node stages, applies or rejects the candidate. */
+  report(play: ModelState, node: string, phase: ProgressPhase): ModelState {
+    return this.#change(play, node, counted => ({
+      ...counted,
+      progress: { revision: REVISION, phase },
+      active: phase === 'applied' ? REVISION : counted.active,
+      owes: undefined,
+    }))
+  }
+
+  /**
+   * Sets what a node's processes still owe: an acknowledgement (they hang), uptime (they restarted), or nothing (they
+   * completed the bake).
+   */
+  owes(play: ModelState, node: string, owes: Outstanding | undefined): ModelState {
+    return this.#change(play, node, counted => ({
+      ...counted,
+      ...(owes !== undefined && {
+        progress: { revision: REVISION, phase: owes === 'uptime' ? 'applied' : 'activated' },
+        active: REVISION,
+      }),
+      owes,
+    }))
+  }
+
+  liveness(play: ModelState, node: string, offline: boolean): ModelState {
+    return this.#change(play, node, counted => ({ ...counted, offline }))
+  }
+
+  /** A node's process exits or returns. */
+  program(play: ModelState, node: string, programs: 'running' | 'missing'): ModelState {
+    return this.#change(play, node, counted => ({ ...counted, programs }))
+  }
+
+  /** Sends the policy an event: an expired deadline, a response or a user's decision. */
+  send(play: ModelState, event: ActorEvent): ModelState {
+    const draft = this.#draftOf(play)
+    if (event.type === 'CHECKED' || event.type === 'CALENDAR')
+      draft.pendingRequests.delete(event.type === 'CHECKED' ? 'check' : 'calendar')
+    // A promoted wave only differs from a normal one if a node can restart.
+    draft.isPromoted ||= event.type === 'PROMOTE' && play.nodes.some(({ isUnstable }) => isUnstable === true)
+    draft.send(RUN, event)
+    return draft.finish()
+  }
+
+  fire(play: ModelState, deadline: string): ModelState {
+    const draft = this.#draftOf(play)
+    const due = draft.deadlines.get(deadline)
+    draft.endDeadline(deadline)
+    draft.came = deadline
+    if (due !== undefined) {
+      draft.nowMs = Math.max(draft.nowMs, due.dueMs)
+      draft.send(RUN, due.event)
+    }
+    return draft.finish()
+  }
+
+  /** Advances time and fires due deadlines in order. Yields each intermediate state and then the final one. */
+  *wait(play: ModelState, ms: number): Generator<ModelState, void> {
+    const untilMs = play.nowMs + ms
+    let now = play
+    for (;;) {
+      const due = Object.entries(now.deadlines).sort(([, a], [, b]) => a.dueMs - b.dueMs)[0]
+      if (due === undefined || due[1].dueMs > untilMs) break
+      now = this.fire(now, due[0])
+      yield now
+    }
+    yield { ...now, nowMs: untilMs }
+  }
+
+  /** Returns whether the policy handles a control event in its current state. */
+  handles(play: ModelState, control: string): boolean {
+    try {
+      return this.#run.step(play.run, { type: control }, AT).handled
+    } catch {
+      // The policy handles the event but throws. Running the step reports the error.
+      return true
+    }
+  }
+
+  #draftOf(play: ModelState): Draft {
+    return new Draft(this.#rollout, this.#run, play.rollout, play.nodes, play)
+  }
+
+  #change(play: ModelState, name: string, change: (counted: CountedNode) => CountedNode): ModelState {
+    const draft = this.#draftOf(play)
+    const before = play.nodes.find(({ node }) => node === name)?.counted
+    if (before === undefined) return play
+    const after = change(before)
+    const ran = after.active === REVISION
+    draft.nodes = play.nodes.map(one =>
+      one.node === name ? { ...one, counted: after, ran: one.ran || ran } : one,
+    )
+    draft.send(ROLLOUT, { type: 'SUB_CHANGED', node: name, before, after } as unknown as ActorEvent)
+    return draft.finish()
+  }
+}
+
+/** Returns what a node may currently do with the candidate. */
+export function offerTo(play: ModelState, { node, counted }: ModelNode): 'nothing' | 'stage' | 'run' {
+  const rollout = rolloutOf(play)
+  if (rollout.committed) return 'run'
+  if (!rollout.stage) return 'nothing'
+  const candidate = {
+    revision: REVISION,
+    digest: DIGEST,
+    sizeBytes: 0,
+    prepareTimeoutMs: 0,
+    applyTimeoutMs: 0,
+    activate: rollout.activate && !rollout.paused,
+  }
+  const wish = { candidate, cohort: rollout.cohort, isHeld: rollout.paused }
+  const offered = candidateFor(wish, { node, active: counted.active, progress: counted.progress }, null)
+  return offered === null ? 'nothing' : offered.activate ? 'run' : 'stage'
+}
+
+/** Summarizes a state for a drawing. */
+export function sceneOf(play: ModelState): Scene {
+  const nodes = play.nodes
+    .slice(0, SCENE_NODES_MAX)
+    .map(one => ({ node: one.node, is: nodeStatusOf(play, one) }))
+  return { states: activePaths(play.run.value), nodes }
+}
+
+function nodeStatusOf(play: ModelState, node: ModelNode): SceneNodeStatus {
+  const phase = node.counted.progress?.phase
+  if (node.counted.offline) return 'offline'
+  if (phase === 'staged' || phase === 'applied' || phase === 'rejected') return phase
+  return offerTo(play, node) === 'nothing' ? 'waiting' : 'offered'
+}
+
+/** Returns the name or duration of a deadline, such as `bake` or `10m`. */
+export function delayOf(deadline: string): string {
+  return deadline.split('.')[2] ?? deadline
+}
+
+export function rolloutOf({ rollout }: ModelState): RolloutContext {
+  return rollout.context as RolloutContext
+}
+
+export function policyOf({ run }: ModelState): PolicyContext {
+  return run.context as PolicyContext
+}
+
+/** A mutable draft of the next state. It delivers all messages that one step causes. */
+class Draft {
+  readonly #rolloutMachine: StatechartMachine
+  readonly #runMachine: StatechartMachine
+  #rollout: Snapshot
+  #run: Snapshot | undefined
+  nodes: readonly ModelNode[]
+  readonly deadlines: Map<string, ModelDeadline>
+  nowMs: number
+  readonly pendingRequests: Set<PendingRequest>
+  #committedOn: Counts | null = null
+  readonly #begun: string[] = []
+  readonly #ended = new Set<string>()
+  came: string | undefined
+  isPromoted: boolean
+  #cutShort: string | undefined
+  #ending: Ending | null
+
+  constructor(
+    rolloutMachine: StatechartMachine,
+    runMachine: StatechartMachine,
+    rollout: Snapshot,
+    nodes: readonly ModelNode[],
+    before?: ModelState,
+  ) {
+    this.#rolloutMachine = rolloutMachine
+    this.#runMachine = runMachine
+    this.#rollout = rollout
+    this.nodes = nodes
+    this.#run = before?.run
+    this.deadlines = new Map(Object.entries(before?.deadlines ?? {}))
+    this.nowMs = before?.nowMs ?? 0
+    this.pendingRequests = new Set(before?.pendingRequests)
+    this.#ending = before?.ending ?? null
+    this.isPromoted = before?.isPromoted ?? false
+  }
+
+  finish(): ModelState {
+    if (this.#run === undefined) throw new TypeError('a rollout started without its policy')
+    return {
+      rollout: this.#rollout,
+      run: this.#run,
+      nodes: this.nodes,
+      deadlines: orderDeadlines(this.deadlines, { begun: this.#begun, ended: this.#ended, came: this.came }),
+      nowMs: this.nowMs,
+      pendingRequests: [...this.pendingRequests],
+      ending: this.#ending,
+      committedOn: this.#committedOn,
+      isPromoted: this.isPromoted,
+      cutShort:
+        this.#cutShort === undefined
+          ? undefined
+          : { node: this.#cutShort, isByDeadline: this.came !== undefined },
+      begun: this.#begun,
+    }
+  }
+
+  endDeadline(id: string): void {
+    this.deadlines.delete(id)
+    this.#ended.add(id)
+  }
+
+  send(to: Address, event: ActorEvent): void {
+    const queue = [{ to, event }]
+    for (const message of queue) {
+      if (queue.length > MESSAGES_MAX) throw runaway()
+      for (const next of this.#deliver(message.to, message.event)) if (next.do === 'tell') queue.push(next)
+    }
+  }
+
+  execute(instructions: readonly Instruction[]): void {
+    for (const instruction of this.#withoutSideEffects(instructions))
+      if (instruction.do === 'tell') this.send(instruction.to, instruction.event)
+  }
+
+  #deliver(to: Address, event: ActorEvent): readonly Instruction[] {
+    if (to === ROLLOUT) {
+      if (event.type !== 'SUB_CHANGED' && event.type !== 'CHOSEN') this.#note(event)
+      const step = this.#rolloutMachine.step(this.#rollout, event, AT)
+      this.#rollout = step.snapshot
+      return this.#withoutSideEffects(step.instructions)
+    }
+    if (to !== RUN || this.#run === undefined) return []
+    return this.#settle(this.#runMachine.step(this.#run, event, AT))
+  }
+
+  #settle(step: ActorStep): readonly Instruction[] {
+    this.#run = step.snapshot
+    for (const change of step.timers) {
+      this.endDeadline(change.id)
+      if (change.timer === 'cancel') continue
+      const delayMs = delayOf(change.id) === 'calendar' ? undefined : change.delayMs
+      this.deadlines.set(change.id, {
+        event: change.event,
+        dueMs: this.nowMs + change.delayMs,
+        delayMs,
+        behind: [],
+        laterMs: {},
+        carried: 0,
+      })
+      this.#begun.push(change.id)
+    }
+    if (step.snapshot.status === 'done') this.deadlines.clear()
+    return this.#withoutSideEffects(step.instructions)
+  }
+
+  /** Handles the instructions that leave the two actors: spawning the policy, and effects. */
+  #withoutSideEffects(instructions: readonly Instruction[]): readonly Instruction[] {
+    return instructions.flatMap(instruction => {
+      if (instruction.do === 'spawn' && instruction.address === RUN)
+        return this.#settle(this.#runMachine.start(instruction.input, AT, RUN))
+      if (instruction.do !== 'effect') return [instruction]
+      if (instruction.kind === 'cohort') return this.#choose()
+      this.pendingRequests.add(instruction.kind as PendingRequest)
+      return []
+    })
+  }
+
+  /** Node selection is deterministic, so the response is immediate. */
+  #choose(): readonly Instruction[] {
+    const labelsOf = (name: string) => this.nodes.find(({ node }) => node === name)?.labels ?? {}
+    const chosen = chooseFor(
+      this.#rollout.context as RolloutContext,
+      this.nodes.map(({ node, counted }) => ({ node, told: counted })),
+      labelsOf,
+    )
+    const event = { type: 'CHOSEN', ...chosen } as unknown as ActorEvent
+    return [{ do: 'tell', to: ROLLOUT, event }]
+  }
+
+  #note({ type }: ActorEvent): void {
+    if (ADVANCES.has(type) && !this.isPromoted)
+      this.#cutShort ??= this.nodes.find(({ counted }) => counted.owes === 'uptime' && !counted.offline)?.node
+    if (type === 'OFFER') this.isPromoted = false
+    if (type === 'COMMIT') {
+      this.#ending ??= 'committed'
+      const { counts, cohort } = this.#rollout.context as RolloutContext
+      // An offer from this same step has no counts yet, and it may cover all nodes.
+      this.#committedOn = cohort === undefined || cohort.members === null ? counts : (cohort.counts ?? counts)
+    }
+    if (type === 'PROCEED') this.#ending = 'handed-over'
+    if (type === 'ROLL_BACK') this.#ending = 'undone'
+  }
+}
+
+function runaway(): KonorError {
+  const message =
+    'the statechart loops forever by requesting an action on every `FACTS` event: add a state that waits'
+  return new KonorError('KONOR_POLICY_REFUTED', message)
+}

@@ -1,0 +1,91 @@
+import { useState } from 'preact/hooks'
+import type { RunningView } from '../../../core/contract/views.ts'
+import { useResource } from '../../data/resource.ts'
+import { namesText } from '../../parts/format-text.ts'
+import type { SetPage } from './set-page.ts'
+
+/** The base version of a change. */
+export interface BaseVersion {
+  /**
+   * The ConfigSet with the base version's entries. Its `version` is still the head, which the change uses for
+   * compare-and-swap.
+   */
+  readonly set: SetPage
+  readonly version: number
+  /** The base version, if the user chose it. It is then sent to central. */
+  readonly from: number | undefined
+  /** Whether the base version's entries have loaded. Until then, `set` has the head's entries. */
+  readonly isLoaded: boolean
+  /** The possible base versions, if there are several. */
+  readonly choices: readonly RunningView[]
+  /** Whether the user must choose a base version. */
+  readonly isUnclear: boolean
+  /** Why no change is possible yet. */
+  readonly unless: string | undefined
+  choose(version: number | undefined): void
+}
+
+/** If groups do not run the head, central lists the possible base versions. */
+export function useBaseVersion(declared: SetPage): BaseVersion {
+  const { path, startsFrom = [] } = declared
+  const [chosen, choose] = useState<{ readonly version: number; readonly declared: number }>()
+  // The choice is void if another user has created a new version since.
+  const from = chosen?.declared === declared.version ? chosen.version : undefined
+  const isUnclear = startsFrom.length > 1 && from === undefined
+  const version = from ?? (startsFrom.length === 1 ? startsFrom[0]?.version : undefined)
+  const isOther = version !== undefined && version !== declared.version
+  const then = useResource<SetPage>(isOther ? `/config${path}/?version=${version}&limit=1000` : undefined)
+  const isLoaded = !isOther || then.data !== undefined
+  const hasDeclared = startsFrom.some(one => one.version === declared.version)
+  const choices = hasDeclared ? startsFrom : [{ version: declared.version, groups: [] }, ...startsFrom]
+  const { items, next } = then.data ?? declared
+  return {
+    set: { ...declared, items, next },
+    version: version ?? declared.version,
+    from,
+    isLoaded,
+    choices: choices.length > 1 ? choices : [],
+    isUnclear,
+    unless: isUnclear
+      ? 'groups run different versions, so choose a base version'
+      : isLoaded
+        ? undefined
+        : (then.problem?.message ?? 'the running version is still loading'),
+    choose: one => choose(one === undefined ? undefined : { version: one, declared: declared.version }),
+  }
+}
+
+interface BaseVersionChoiceProps {
+  readonly start: BaseVersion
+  readonly declared: number
+}
+
+/** Lets the user choose the base version if groups do not run the head. */
+export function BaseVersionChoice({ start, declared }: BaseVersionChoiceProps) {
+  const { choices, version, isUnclear, choose } = start
+  if (choices.length === 0) return null
+  const textOf = ({ version: one, groups }: RunningView): string =>
+    [
+      `version ${one}`,
+      one === declared ? ' (latest)' : '',
+      groups.length > 0 ? `: ${namesText(groups)}` : '',
+    ].join('')
+  return (
+    <p class="fields">
+      <label>
+        Base version{' '}
+        <select
+          value={isUnclear ? '' : String(version)}
+          onChange={({ currentTarget: { value } }) => choose(value === '' ? undefined : Number(value))}
+        >
+          {isUnclear && <option value="">choose a version</option>}
+          {choices.map(one => (
+            <option key={one.version} value={String(one.version)}>
+              {textOf(one)}
+            </option>
+          ))}
+        </select>
+      </label>
+    </p>
+  )
+}

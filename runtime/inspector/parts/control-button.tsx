@@ -1,0 +1,205 @@
+import type { ComponentChild } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { DeploymentView, EnginePlanView } from '../../core/contract/deployment-views.ts'
+import type { DiffView } from '../../core/contract/reads.ts'
+import type { GroupView } from '../../core/contract/views.ts'
+import { getJson, Problem, problemOf, send, type Write } from '../data/api.ts'
+import { useResource } from '../data/resource.ts'
+import { useBlockerAt } from '../data/session.ts'
+import { createStore } from '../data/store.ts'
+import { Action } from './action.tsx'
+import { Value } from './redacted.tsx'
+import { ProblemNotice } from './panel.tsx'
+import { deploymentHref, plural } from './format-text.ts'
+import { countsText, Losses, Notes, Resources } from '../pages/deployments/engine-plan.tsx'
+
+export type ControlAction = 'promote' | 'resume' | 'retry' | 'abort' | 'keep'
+
+interface ControlButtonProps {
+  readonly verb: ControlAction
+  /** A group's name or a deployment's path. */
+  readonly of: string
+}
+
+/** The dialog's content, and the revision or plan that the confirmation is bound to. */
+interface Seen {
+  readonly effect: ComponentChild
+  readonly write: Write
+}
+
+/**
+ * The button for `konor rollout VERB NAME`, usable on any page. It fetches the group or deployment only when pressed,
+ * so a list can have many. Central rejects the action if the revision, wave or plan has changed since.
+ */
+export function ControlButton({ verb, of }: ControlButtonProps) {
+  const seen = useRef<Seen | undefined>(undefined)
+  const path = of.startsWith('/') ? deploymentHref(of) : `/groups/${encodeURIComponent(of)}`
+  const [isShown] = useState(() => createStore(false))
+  const onLoaded = (found: Seen | undefined): void => {
+    seen.current = found
+    isShown.set(found !== undefined)
+  }
+  const act = () => send('POST', `${path}/rollout/${verb}`, seen.current?.write)
+  return (
+    <span class={`steer ${verb}`}>
+      <Action
+        {...{ verb, act, isShown }}
+        object={verb === 'keep' ? `the running version of ${of}` : of}
+        label={verb === 'keep' ? 'Keep the running version' : undefined}
+        isGrave={verb === 'abort'}
+        unless={useBlockerAt(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
+        command={`konor rollout ${verb} ${of}`}
+        effect={<Effect {...{ verb, of, path, onLoaded }} />}
+      />
+    </span>
+  )
+}
+
+/** Shows Resume or Promote if a group's rollout waits for a user. */
+export function ContinueRollout({ group: { name, state, rollout, frozen } }: { readonly group: GroupView }) {
+  if (state === 'paused') return <ControlButton verb="resume" of={name} />
+  return rollout?.needsPerson === true && frozen === undefined ? (
+    <ControlButton verb="promote" of={name} />
+  ) : null
+}
+
+/** Shows Promote if a deployment waits for a user. */
+export function ContinueDeployment({ of }: { readonly of: DeploymentView | undefined }) {
+  return of?.actions.includes('promote') === true ? <ControlButton verb="promote" of={of.path} /> : null
+}
+
+interface EffectProps extends ControlButtonProps {
+  readonly path: string
+  readonly onLoaded: (seen: Seen | undefined) => void
+}
+
+function Effect({ verb, of, path, onLoaded }: EffectProps) {
+  const [found, setFound] = useState<Seen | Problem>()
+  useEffect(() => {
+    const closed = new AbortController()
+    const read = of.startsWith('/') ? readDeployment : readGroup
+    read(verb, path, closed.signal).then(
+      seen => {
+        onLoaded(seen)
+        setFound(seen)
+      },
+      (thrown: unknown) => setFound(problemOf(thrown)),
+    )
+    return () => {
+      closed.abort()
+      onLoaded(undefined)
+    }
+  }, [])
+  if (found === undefined) return <p class="quiet">Loading…</p>
+  return found instanceof Problem ? <ProblemNotice problem={found} /> : <>{found.effect}</>
+}
+
+/** Maximum number of keys that the dialog lists. */
+const DIALOG_KEYS_MAX = 20
+
+async function readGroup(verb: ControlAction, path: string, signal: AbortSignal): Promise<Seen> {
+  const { name, candidate, committed, rollout, counts, held, policy } = await getJson<GroupView>(path, signal)
+  const revision = candidate?.revision ?? committed?.revision
+  const reached = plural(rollout?.wave?.nodes ?? counts.live, 'node')
+  const versions = held.map(one => `${one.path} version ${one.head}`).join(', ')
+  const running = held.flatMap(({ path, pinned }) => (pinned === null ? [] : `${path} version ${pinned}`))
+  const sentence = {
+    promote: `The rollout of revision ${revision} advances to its next step. It has reached up to ${reached}.`,
+    resume: `The rollout of revision ${revision} continues. It has reached up to ${reached}.`,
+    abort: abortText(revision, committed?.revision, reached),
+    retry: `Central rolls out the rejected or rolled-back change again with policy ${policy}${versions && `: ${versions}`}.`,
+    keep: `The running content becomes the new head: ${running.join(', ')}. Processes keep their current values. The rolled-back change stays in the history.`,
+  }[verb]
+  const refused = rollout?.counts['rejected'] ?? 0
+  const effect = (
+    <>
+      {refused > 0 && <p class="note bad">{plural(refused, 'node')} rejected this revision.</p>}
+      <p>
+        {candidate === undefined && verb !== 'retry' && verb !== 'keep'
+          ? 'The rollout has already ended.'
+          : sentence}
+      </p>
+      {candidate && committed && (
+        <Changed group={name} from={committed.revision} to={candidate.revision} keysMax={DIALOG_KEYS_MAX} />
+      )}
+    </>
+  )
+  return { effect, write: { ifMatch: revision?.toString(), ...(verb === 'promote' && promotionOf(rollout)) } }
+}
+
+/** Names the displayed wave, so that central does not promote another one. */
+export function promotionOf(rollout: GroupView['rollout']): Write {
+  return rollout?.wave === undefined ? {} : { body: { wave: rollout.wave.index } }
+}
+
+export function abortText(
+  revision: number | undefined,
+  committed: number | undefined,
+  nodes: string,
+): string {
+  const stops = `The rollout of revision ${revision} stops.`
+  return committed === undefined
+    ? `${stops} The group has no committed revision to roll back to.`
+    : `${stops} The group rolls back to revision ${committed}, which affects up to ${nodes}.`
+}
+
+async function readDeployment(verb: ControlAction, path: string, signal: AbortSignal): Promise<Seen> {
+  const { unknown, planDigest } = await getJson<DeploymentView>(path, signal)
+  const write = verb === 'promote' ? { body: { plan: planDigest } } : {}
+  if (verb === 'abort')
+    return { write, effect: <p>The operation is cancelled. Resources that it already created remain.</p> }
+  if (unknown !== undefined) {
+    const effect = (
+      <div class="note bad">
+        <p>
+          Before you continue, check whether these changes happened and remove any partly created resources:
+        </p>
+        <Resources changes={unknown} />
+      </div>
+    )
+    return { write, effect }
+  }
+  if (verb !== 'promote') {
+    const replanText =
+      'The runner creates a new plan and applies it. A plan that destroys or replaces resources waits for approval.'
+    return { write, effect: <p>{replanText}</p> }
+  }
+  const plan = await getJson<EnginePlanView>(path.replace('/deployments/', '/engine-plans/'), signal)
+  const effect = (
+    <>
+      <Losses plan={plan} />
+      <Notes plan={plan} />
+      <p>{countsText(plan)} The runner applies exactly this plan once it has all required approvals.</p>
+    </>
+  )
+  return { effect, write: { body: { plan: plan.digest ?? planDigest } } }
+}
+
+interface ChangedProps {
+  readonly group: string
+  readonly from: number
+  readonly to: number
+  readonly keysMax: number
+}
+
+const VALUE_LENGTH_MAX = 40
+
+/** Lists a revision's changes, one line per key. Renders nothing if the user may not read the values. */
+export function Changed({ group, from, to, keysMax }: ChangedProps) {
+  const path = `/groups/${encodeURIComponent(group)}/diff?from=${from}&to=${to}`
+  const changes = useResource<DiffView>(path, { isAtItsOwnTime: true }).data?.groups[0]?.changes ?? []
+  if (changes.length === 0) return null
+  return (
+    <ul class="changed">
+      {changes.slice(0, keysMax).map(({ key, op, before, after }) => (
+        <li key={key}>
+          <code>{key}</code>{' '}
+          {op === 'added' ? 'added:' : <Value name={key} value={before} lengthMax={VALUE_LENGTH_MAX} />}
+          {op === 'added' ? ' ' : ' → '}
+          {op === 'removed' ? 'removed' : <Value name={key} value={after} lengthMax={VALUE_LENGTH_MAX} />}
+        </li>
+      ))}
+      {changes.length > keysMax && <li>and {plural(changes.length - keysMax, 'more key')}</li>}
+    </ul>
+  )
+}

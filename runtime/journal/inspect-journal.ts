@@ -1,0 +1,44 @@
+import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { journalPaths } from './journal-paths.ts'
+import { SqliteJournal } from './sqlite-journal.ts'
+import { requestSnapshot } from './sqlite/snapshot-socket.ts'
+
+/**
+ * Calls `read` with a read-only snapshot of the journal in a data directory. A central running on it continues to
+ * write. If none is running, `open` opens the journal, by default for inspection. Throws `KONOR_JOURNAL_LOCKED` if the
+ * process that holds the journal offers no snapshots, and `KONOR_JOURNAL_BUSY` if central could not hold the snapshot
+ * to the end.
+ */
+export async function inspectJournal<Result>(
+  dataDir: string,
+  read: (journal: SqliteJournal) => Promise<Result>,
+  open: () => Promise<SqliteJournal> = () => SqliteJournal.inspect(journalPaths(dataDir)),
+): Promise<Result> {
+  try {
+    return await readAndClose(await open(), read)
+  } catch (locked) {
+    if (!isKonorError(locked, 'KONOR_JOURNAL_LOCKED')) throw locked
+    const finish = await requestSnapshot(journalPaths(dataDir).snapshotSocket)
+    if (finish === undefined) throw locked
+    try {
+      return await readAndClose(
+        await SqliteJournal.inspect(journalPaths(dataDir), { isSnapshot: true }),
+        read,
+      )
+    } finally {
+      // An error here overrides any result, including damage. A result is valid only if the file did not change.
+      await finish()
+    }
+  }
+}
+
+async function readAndClose<Result>(
+  journal: SqliteJournal,
+  read: (journal: SqliteJournal) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await read(journal)
+  } finally {
+    await journal.close()
+  }
+}

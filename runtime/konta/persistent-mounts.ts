@@ -1,0 +1,173 @@
+import {
+  chmod,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  rmdir,
+  stat,
+} from 'node:fs/promises'
+import { basename, dirname, join, relative } from 'node:path'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { ComposeVolume } from './compose-model.ts'
+import { LIST } from './folder-files.ts'
+
+/** Files that keep an otherwise empty folder in Git. */
+export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore']
+
+const FILE_NAME = /\.(json|ya?ml|toml|ini|conf|cfg|txt|log|env|xml|db|sqlite3?|pem|key|crt)$/i
+
+export interface AppFolders {
+  /** konta's data directory. Its contents are created and removed with releases. */
+  readonly data: string
+  /** The application's folder in its release. */
+  readonly release: string
+  /** The application's persistent folder on this server, shared by all its releases. */
+  readonly shared: string
+}
+
+/**
+ * Redirects mounts such as `./data`, where Git has no files, to a folder that outlives all releases. The application
+ * writes there, and each release has its own folder. Other mounts are unchanged.
+ */
+export async function persistentMounts(
+  volumes: readonly ComposeVolume[],
+  { data, release, shared }: AppFolders,
+): Promise<readonly ComposeVolume[]> {
+  const own: ComposeVolume[] = []
+  // A release may contain more of the repository than the application's folder.
+  const root = join(data, ...relative(data, release).split('/').slice(0, 3))
+  for (const volume of volumes) {
+    const { type, source = '', read_only: isRead = false } = volume
+    const path = relative(release, source)
+    // The server's .env is already in every release.
+    if (type !== 'bind' || path === '' || path === '.env') continue
+    const isInRelease = !isOutside(relative(root, source))
+    const linked = isInRelease ? await linkedTo(root, source, path) : undefined
+    if (linked !== undefined) {
+      if (!isOutside(relative(data, linked)))
+        throw failed(`./${path} links into ${data}, which is reserved for konta`)
+      if (!isOutside(path) && (await hasFiles(join(shared, path))))
+        throw failed(
+          `./${path} links to ${linked}, but the application has been writing to ${join(shared, path)}: move that data, then run konta retry`,
+        )
+      own.push({ ...volume, source: linked })
+      continue
+    }
+    if (isOutside(path)) {
+      // A backup may mount the whole data directory, and any application may mount the persistent folders.
+      const isLasting = source === data || !isOutside(relative(join(data, 'shared'), source))
+      // A read-only mount cannot lose data, but a missing source would become an empty folder.
+      const isOfGit = isInRelease && (await hasFilesOfGit(root, source))
+      const isSeen = isRead && (isInRelease ? isOfGit : await exists(source))
+      if (isLasting || isSeen || isOutside(relative(data, source))) continue
+      if (isOfGit)
+        throw failed(
+          `${path} is outside the application's folder, so data written there is lost with the release: mount it with :ro, or use a named volume`,
+        )
+      throw failed(
+        `${path} is outside the application's folder and inside ${data}, which is reserved for konta: mount a named volume or another absolute path`,
+      )
+    }
+    const kept = join(shared, path)
+    if (await hasFilesOfGit(root, source)) {
+      if (!(await hasFiles(kept))) continue
+      throw failed(
+        `Git now has files in ./${path}, but the application has written files to ${kept}: move one of the two, then run konta retry`,
+      )
+    }
+    // This happens after a manual `docker compose up`. The files may be the only data, and the application would start
+    // without them.
+    if ((await hasFiles(source)) && !(await hasFiles(kept)))
+      throw failed(
+        `${source} has files that are not from Git, and ${kept} has none: move them there or remove them, then run konta retry`,
+      )
+    await createSource(kept, volume.target)
+    if (!(await hasFiles(source)) && !(await hasFiles(kept))) await makeFoldersOf(source, kept)
+    own.push({ ...volume, source: kept })
+  }
+  return own
+}
+
+/**
+ * Returns the server path that a symlink in the release redirects a mount to, such as a large disk. Undefined if the
+ * mount stays inside the release.
+ */
+async function linkedTo(root: string, source: string, path: string): Promise<string | undefined> {
+  let there = source
+  while (there !== root && (await lstat(there).catch(() => undefined)) === undefined) there = dirname(there)
+  const real = await realpath(there).catch(() => undefined)
+  if (real === undefined) {
+    const target = await readlink(there)
+    // The disk may not be mounted, and Docker would create an empty folder.
+    if (target.startsWith('/')) throw failed(`./${path} links to ${target}, which does not exist`)
+    return undefined
+  }
+  return isOutside(relative(await realpath(root), real)) ? join(real, relative(there, source)) : undefined
+}
+
+/** Creates a mount's source. Docker would always create a folder, even for a file such as a proxy's `acme.json`. */
+async function createSource(kept: string, target: string): Promise<void> {
+  const isFile = FILE_NAME.test(kept) && FILE_NAME.test(target)
+  // An empty folder with a file's name comes from Docker or an older konta. A non-empty one is in use.
+  if (isFile) await rmdir(kept).catch(() => undefined)
+  if (await exists(kept)) return
+  await mkdir(isFile ? dirname(kept) : kept, { recursive: true })
+  // The file may later hold keys.
+  if (isFile) await (await open(kept, 'a', 0o600)).close()
+  await chmod(kept, isFile ? 0o600 : 0o755)
+}
+
+/** Applications expect the empty folders that Git keeps for them, such as `data/uploads`. */
+async function makeFoldersOf(source: string, kept: string): Promise<void> {
+  if (!(await exists(source))) return
+  for (const entry of await readdir(source, { withFileTypes: true })) {
+    const folder = join(kept, entry.name)
+    if (!entry.isDirectory() || (await exists(folder))) continue
+    await mkdir(folder)
+    await chmod(folder, 0o755)
+    await makeFoldersOf(join(source, entry.name), folder)
+  }
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await stat(path).catch(() => undefined)) !== undefined
+}
+
+function isOutside(path: string): boolean {
+  return path === '..' || path.startsWith('../')
+}
+
+/** Uses the release's file list, because Docker and containers also create files in the release. */
+async function hasFilesOfGit(root: string, source: string): Promise<boolean> {
+  if (!(await hasFiles(source))) return false
+  if (!(await exists(`${root}${LIST}`))) return true
+  const place = relative(await realpath(root), await realpath(source))
+  const listed = Object.keys(JSON.parse(await readFile(`${root}${LIST}`, 'utf8')) as object)
+  const within = place === '' ? '' : `${place}/`
+  return listed.some(
+    file => file === place || (file.startsWith(within) && !PLACEHOLDERS.includes(basename(file))),
+  )
+}
+
+async function hasFiles(path: string): Promise<boolean> {
+  try {
+    if (!(await stat(path)).isDirectory()) return true
+    for (const entry of await readdir(path, { withFileTypes: true }))
+      if (entry.isDirectory() ? await hasFiles(join(path, entry.name)) : !PLACEHOLDERS.includes(entry.name))
+        return true
+    return false
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return false
+    // A database denies other users access to its folder.
+    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return true
+    throw thrown
+  }
+}
+
+function failed(message: string): KonorError {
+  return new KonorError('KONOR_APPS_FAILED', message)
+}

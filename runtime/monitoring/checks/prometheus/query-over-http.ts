@@ -1,0 +1,126 @@
+import type { Clock } from '../../../lib/ports/clock.ts'
+import { textOf } from '../../../lib/ports/http-response.ts'
+import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
+import type { WebAddress } from '../web-address.ts'
+import type { QueryPrometheus, PrometheusResult } from './prometheus.ts'
+
+/** Timeout for one query, including reading the response. */
+export const QUERY_TIMEOUT_MS = 10_000
+/** Attempts while Prometheus is unreachable or not ready. A transient failure should not stop a policy. */
+export const QUERY_ATTEMPTS_MAX = 3
+export const QUERY_PAUSE_MS = 2_000
+/** A check needs only a few numbers, so a larger response indicates a wrong query. */
+export const RESPONSE_BYTES_MAX = 1024 * 1024
+
+/**
+ * Queries the HTTP API of Prometheus or a compatible server. Does not follow redirects, which could leak the
+ * credentials. Failure messages name only the host and omit the cause, which may contain secrets.
+ */
+export function queryOverHttp(address: WebAddress, clock: Clock): QueryPrometheus {
+  return async (query, closing) => {
+    for (let attempt = 1; ; attempt++) {
+      const answer = await queryOnce(address, clock, query, closing)
+      if (!('passing' in answer)) return answer
+      if (attempt >= QUERY_ATTEMPTS_MAX || closing.aborted) return { failure: answer.failure }
+      await new Promise<void>(resolve => clock.startTimer(QUERY_PAUSE_MS, resolve))
+    }
+  }
+}
+
+/** `passing` marks a transient failure, such as a Prometheus restart. */
+type Attempted = PrometheusResult | { readonly failure: string; readonly passing: true }
+
+async function queryOnce(
+  { endpoint, authorization, host }: WebAddress,
+  clock: Clock,
+  query: string,
+  closing: AbortSignal,
+): Promise<Attempted> {
+  const server = `Prometheus at ${host}`
+  const attempt = new AbortController()
+  const abort = (): void => attempt.abort()
+  closing.addEventListener('abort', abort)
+  const cancel = clock.startTimer(QUERY_TIMEOUT_MS, abort)
+  try {
+    const response = await outboundFetch(endpoint, {
+      method: 'POST',
+      redirect: 'manual',
+      headers: {
+        'content-type': 'application/x-www-form-urlencoded',
+        accept: 'application/json',
+        ...(authorization === undefined ? {} : { authorization }),
+      },
+      body: new URLSearchParams({ query }).toString(),
+      signal: attempt.signal,
+    })
+    return await resultOf(response, server)
+  } catch {
+    // Do not retry after a timeout.
+    if (attempt.signal.aborted)
+      return { failure: `${server} did not respond within ${QUERY_TIMEOUT_MS / 1_000} s` }
+    return { failure: `${server} is unreachable`, passing: true }
+  } finally {
+    cancel()
+    closing.removeEventListener('abort', abort)
+  }
+}
+
+async function resultOf(response: Response, server: string): Promise<Attempted> {
+  const { status } = response
+  if (status === 401 || status === 403) {
+    await response.body?.cancel()
+    return { failure: `${server} rejected the credentials in --prometheus (${status})` }
+  }
+  const text = await textOf(response, RESPONSE_BYTES_MAX)
+  if (text === undefined) return { failure: `${server} returned more than ${RESPONSE_BYTES_MAX} bytes` }
+  const answer = parseResponse(status, text, server)
+  return status >= 502 && 'failure' in answer ? { ...answer, passing: true } : answer
+}
+
+/** Maximum number of characters to show from a Prometheus error message. */
+const ERROR_LENGTH_MAX = 160
+
+/**
+ * Parses a `/api/v1/query` response: a scalar, or a vector with one series per label set. Ignores NaN values (0/0),
+ * and fails if no value remains.
+ */
+function parseResponse(status: number, text: string, server: string): PrometheusResult {
+  const body = recordOf(parsed(text))
+  if (body?.['status'] === 'error' && typeof body['error'] === 'string')
+    return {
+      failure: `${server} returned an error: ${body['error'].slice(0, ERROR_LENGTH_MAX).toWellFormed()}`,
+    }
+  if (status !== 200) return { failure: `${server} returned ${status}` }
+  const data = recordOf(body?.['data'])
+  const { resultType, result } = data ?? {}
+  if (body?.['status'] !== 'success' || !Array.isArray(result))
+    return { failure: `${server} did not return a query result` }
+  if (resultType !== 'scalar' && resultType !== 'vector')
+    return { failure: `the query returns a ${String(resultType)} instead of one number per series` }
+  const samples: readonly unknown[] =
+    resultType === 'scalar' ? [result] : result.map(series => recordOf(series)?.['value'])
+  const values = samples.map(valueOf).filter(value => !Number.isNaN(value))
+  return values.length === 0 ? { failure: `${server} returned no data for the query` } : { values }
+}
+
+/** A sample is `[time, "number as text"]`. */
+function valueOf(sample: unknown): number {
+  const text: unknown = Array.isArray(sample) ? sample[1] : undefined
+  if (text === '+Inf') return Infinity
+  if (text === '-Inf') return -Infinity
+  return typeof text === 'string' && text !== '' ? Number(text) : Number.NaN
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+function recordOf(value: unknown): Readonly<Record<string, unknown>> | undefined {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? (value as Readonly<Record<string, unknown>>)
+    : undefined
+}

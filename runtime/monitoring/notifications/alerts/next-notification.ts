@@ -1,0 +1,142 @@
+import type { AlertContext, AlertSeverity } from '../../../../actors/alert/statechart.ts'
+import type { AlertNotification, Incident, ReceiverContext } from '../../../../actors/receiver/statechart.ts'
+import { groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+
+/** Grouping delay for alerts of one kind. It exceeds the ten-second evaluation interval. */
+export const GROUP_WAIT_MS = 12_000
+/** Maximum delay of the first alert while more of its kind keep arriving. */
+export const GROUP_WAIT_MS_MAX = 60_000
+/** How long an alert that was raised and cleared while a receiver was unreachable is still reported. */
+export const PASSED_AGE_MS_MAX = 86_400_000
+/** Maximum number of alerts that a notification lists. The rest are only counted. */
+export const ALERTS_NAMED_MAX = 8
+const CHANGES_NAMED_MAX = 3
+
+/**
+ * Returns a receiver's next notification, or `undefined` if it is up to date. Active alerts come before resolved ones,
+ * and critical before warning. `least` only filters new alerts: an alert that the receiver no longer subscribes to is
+ * not reported as resolved.
+ */
+export function nextNotification(
+  view: StateView,
+  receiver: ReceiverContext,
+  alerts: readonly AlertContext[],
+  least: AlertSeverity,
+  nowMs: number,
+): AlertNotification | undefined {
+  const kinds = byKind(alerts)
+  const isWanted = ({ severity }: AlertContext): boolean => least === 'warning' || severity === least
+  const due = [...kinds.values()]
+    .map(alike => alike.filter(alert => isWanted(alert) && isUnreported(alert, receiver, nowMs)))
+    .filter(unreported => hasWaited(unreported, nowMs))
+    .map(unreported => notificationOf(view, receiver.name, unreported, nowMs))
+    .sort((a, b) => urgency(b) - urgency(a) || a.fromSeq - b.fromSeq)
+  return due[0] ?? firstResolved(receiver, kinds, nowMs)
+}
+
+/**
+ * Returns the latest raise. An alert that is raised again while its clear is still pending reuses the actor, but
+ * counts as new.
+ */
+function latestRaise({ raisedAgain, raisedSeq, raisedAtMs }: AlertContext) {
+  return raisedAgain ?? { seq: raisedSeq, atMs: raisedAtMs }
+}
+
+function isRaised({ clearedAtMs }: AlertContext): boolean {
+  return clearedAtMs === null
+}
+
+function byKind(alerts: readonly AlertContext[]): ReadonlyMap<string, readonly AlertContext[]> {
+  const kinds = new Map<string, AlertContext[]>()
+  for (const alert of alerts.toSorted((a, b) => latestRaise(a).seq - latestRaise(b).seq))
+    if (kinds.get(alert.kind)?.push(alert) === undefined) kinds.set(alert.kind, [alert])
+  return kinds
+}
+
+function isUnreported(alert: AlertContext, { toldSeq, sinceMs }: ReceiverContext, nowMs: number): boolean {
+  if (latestRaise(alert).seq <= (toldSeq[alert.kind] ?? 0)) return false
+  return alert.clearedAtMs === null || alert.clearedAtMs > Math.max(sinceMs, nowMs - PASSED_AGE_MS_MAX)
+}
+
+function hasWaited(unreported: readonly AlertContext[], nowMs: number): boolean {
+  const [first, last] = [unreported[0], unreported.at(-1)]
+  if (first === undefined || last === undefined) return false
+  // A backward clock jump must not delay an alert.
+  const ageMs = (alert: AlertContext): number => Math.abs(nowMs - latestRaise(alert).atMs)
+  return ageMs(last) >= GROUP_WAIT_MS || ageMs(first) >= GROUP_WAIT_MS_MAX
+}
+
+function urgency({ event, severity }: AlertNotification): number {
+  if (event !== 'raised') return 0
+  return severity === 'critical' ? 2 : 1
+}
+
+function notificationOf(
+  view: StateView,
+  receiver: string,
+  unreported: readonly AlertContext[],
+  atMs: number,
+): AlertNotification {
+  const raisings = unreported.map(latestRaise)
+  const named = [...unreported.filter(isRaised), ...unreported.filter(one => !isRaised(one))].slice(
+    0,
+    ALERTS_NAMED_MAX,
+  )
+  const isOver = !unreported.some(isRaised)
+  return {
+    receiver,
+    event: isOver ? 'passed' : 'raised',
+    kind: unreported[0]?.kind ?? '',
+    fromSeq: raisings[0]?.seq ?? 0,
+    toSeq: raisings.at(-1)?.seq ?? 0,
+    raisedAtMs: raisings[0]?.atMs ?? atMs,
+    atMs,
+    severity: unreported.some(({ severity }) => severity === 'critical') ? 'critical' : 'warning',
+    count: unreported.length,
+    subjects: named.map(({ subject }) => subject),
+    summaries: named.map(one => (isOver || isRaised(one) ? one.summary : `(over) ${one.summary}`)),
+    changes: changesOf(view, unreported),
+    reason: isOver ? (unreported.at(-1)?.reason ?? null) : null,
+  }
+}
+
+function firstResolved(
+  { name, open }: ReceiverContext,
+  kinds: ReadonlyMap<string, readonly AlertContext[]>,
+  nowMs: number,
+): AlertNotification | undefined {
+  const isOf = ({ fromSeq, toSeq }: Incident, alert: AlertContext): boolean =>
+    latestRaise(alert).seq >= fromSeq && latestRaise(alert).seq <= toSeq
+  const over = open.find(one => !kinds.get(one.kind)?.some(alert => isRaised(alert) && isOf(one, alert)))
+  if (over === undefined) return undefined
+  const alerts = kinds.get(over.kind)?.filter(alert => isOf(over, alert)) ?? []
+  const endsMs = alerts.map(({ clearedAtMs }) => clearedAtMs ?? nowMs)
+  return {
+    ...over,
+    receiver: name,
+    event: 'over',
+    atMs: alerts.length === 0 ? nowMs : Math.max(...endsMs),
+    summaries: alerts.slice(0, ALERTS_NAMED_MAX).map(({ summary }) => summary),
+    changes: [],
+    reason: alerts.at(-1)?.reason ?? null,
+  }
+}
+
+/** An alert about a change refers to its job, either directly or through a group revision. */
+function changesOf(view: StateView, alerts: readonly AlertContext[]): AlertNotification['changes'] {
+  const jobs = alerts.flatMap(({ evidence: { job, group, revision } }) => {
+    if (typeof job === 'string') return [job]
+    if (typeof group !== 'string') return []
+    const made = contextAt(view, groupAddress(group))?.revisions.find(one => one.revision === revision)
+    return made === undefined ? [] : [made.job]
+  })
+  return [...new Set(jobs)]
+    .filter(job => job !== '')
+    .slice(0, CHANGES_NAMED_MAX)
+    .flatMap(job => {
+      const known = contextAt(view, jobAddress(job))
+      return known === undefined ? [] : [{ job, by: known.by, message: known.message ?? null }]
+    })
+}

@@ -1,0 +1,153 @@
+import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
+import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
+import { cutText, oneLine } from '../chat-body.ts'
+
+/** With these limits, the longest notification fits in one Slack block without losing its advice. */
+const TITLE_LENGTH_MAX = 200
+const ONLY_SUMMARY_LENGTH_MAX = 1_000
+const SUMMARY_LENGTH_MAX = 160
+const CHANGE_LENGTH_MAX = 280
+
+/** The cluster that sends a notification. */
+export interface Sender {
+  /** Its `--label`, or its ID by default. */
+  readonly name: string
+  /** The inspector's public URL. Without it, notifications have no link. */
+  readonly publicUrl?: string
+}
+
+/** The human-readable text of a notification, for any channel. The title and lines contain no control characters. */
+export interface NotificationText {
+  readonly title: string
+  readonly lines: readonly string[]
+  readonly link?: string
+}
+
+interface KindText {
+  readonly title: string
+  /** `NAME` is a placeholder for the node, group or source. Omitted if the summary already includes the advice. */
+  readonly advice?: string
+}
+
+const KINDS: Readonly<Record<string, KindText>> = {
+  'conflicting-deployment': {
+    title: 'GitOps delivery conflicts with a change in Git',
+    advice:
+      'Revert the change in Git. To overwrite it instead, run konor rollout retry NAME and approve the plan.',
+  },
+  'degraded-group': {
+    title: 'group is degraded',
+    advice:
+      'Run konor describe group NAME to see which nodes rejected the revision. Fix the value, or run konor rollout undo NAME.',
+  },
+  'drifted-deployment': {
+    title: 'deployment has drifted',
+    advice:
+      'Drift is not repaired automatically. To repair it, run konor rollout retry NAME. To keep the change, deploy it.',
+  },
+  'expiring-certificate': { title: "central's TLS certificate expires soon" },
+  'expiring-token': { title: 'join token is expiring' },
+  'failed-rollout': {
+    title: 'change was rolled back',
+    advice: 'Fix the value and apply it again. If the value was not the cause, run konor rollout retry NAME.',
+  },
+  flapping: {
+    title: 'node is flapping',
+    advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",
+  },
+  'log-storage': { title: 'NATS storage is filling up', advice: 'Increase the file storage of NATS.' },
+  'low-disk': { title: "central's disk is nearly full" },
+  'missing-program': {
+    title: 'process is not running',
+    advice:
+      'Restart the process. Rollouts wait until it runs. Run konor describe group NAME to see the affected nodes.',
+  },
+  'offline-nodes': {
+    title: 'nodes are offline',
+    advice: 'Check the machines and their agents. If a node is permanently gone, run konor node remove NODE.',
+  },
+  'old-backup': { title: 'backup is overdue' },
+  'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
+  'rising-round-trip': {
+    title: 'node latency is high',
+    advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",
+  },
+  'second-central': { title: 'second central detected' },
+  'silent-group': {
+    title: 'nodes in a group are not reporting',
+    advice:
+      'Check the machines and their network. Run konor get nodes -o wide to see when each node was last seen.',
+  },
+  'skewed-versions': {
+    title: 'agents in a group run different versions',
+    advice: 'Finish the agent upgrade. Run konor get nodes -o wide to see the versions.',
+  },
+  'source-behind': { title: 'source is out of sync' },
+  test: { title: 'test notification', advice: 'Nothing.' },
+  'undone-upgrade': {
+    title: 'offer upgrade failed',
+    advice:
+      'Fix the module and apply the offer again. If the module was not the cause, run konor rollout retry offer/NAME.',
+  },
+  'unlooked-deployments': {
+    title: 'drift checks are failing',
+    advice:
+      'Run konor describe deployment PATH to see the error. Check the runners of NAME and their credentials.',
+  },
+  'waiting-rollout': { title: 'rollout needs manual action' },
+}
+
+const STATUS_LABELS = {
+  over: 'Resolved',
+  passed: 'Raised and resolved',
+  warning: 'Warning',
+  critical: 'Critical',
+}
+
+export function notificationText(
+  notification: AlertNotification,
+  { name, publicUrl }: Sender,
+): NotificationText {
+  const { event, kind, severity, count, subjects } = notification
+  const names = [...new Set(subjects.flatMap(subject => pageOfSubject(subject)?.name ?? []))]
+  const more = count > subjects.length ? ` and ${count - subjects.length} more` : ''
+  const about = names.length === 0 ? '' : `: ${names.join(', ')}${more}`
+  const times = count === 1 ? '' : ` (${count} alerts)`
+  const status = STATUS_LABELS[event === 'raised' ? severity : event]
+  const title = `[${name}] ${status}: ${KINDS[kind]?.title ?? kind}${times}${about}`
+  return {
+    title: cutText(oneLine(title), TITLE_LENGTH_MAX),
+    lines: [...eventLines(notification), ...closingLines(notification, names)].map(oneLine),
+    ...(publicUrl === undefined ? {} : { link: `${publicUrl}${pathOf(notification)}` }),
+  }
+}
+
+function eventLines({ count, summaries, changes }: AlertNotification): readonly string[] {
+  const listed = summaries.map(one =>
+    count === 1 ? cutText(one, ONLY_SUMMARY_LENGTH_MAX) : `• ${cutText(one, SUMMARY_LENGTH_MAX)}`,
+  )
+  const unlisted = count - listed.length
+  return [
+    ...listed,
+    ...(listed.length > 0 && unlisted > 0 ? [`• and ${unlisted} more: run konor get alerts`] : []),
+    ...changes.map(({ job, by, message }) =>
+      cutText(`Changed by ${by} in job ${job}${message === null ? '' : `: “${message}”`}`, CHANGE_LENGTH_MAX),
+    ),
+  ]
+}
+
+function closingLines(
+  { event, kind, reason, raisedAtMs }: AlertNotification,
+  names: readonly string[],
+): readonly string[] {
+  const since = `Raised at ${new Date(raisedAtMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`
+  if (event !== 'raised') return [`${since} Resolved${reason === null ? '' : `: ${reason}`}.`]
+  const only = names.length === 1 ? names[0] : undefined
+  const advice = KINDS[kind]?.advice?.replaceAll('NAME', () => only ?? 'NAME')
+  return [...(advice === undefined ? [] : [`What to do: ${advice}`]), since]
+}
+
+/** Returns the page of a single subject, or the overview for several. */
+function pathOf({ count, subjects: [subject = ''] }: AlertNotification): string {
+  return (count === 1 ? pageOfSubject(subject)?.path : undefined) ?? '/'
+}

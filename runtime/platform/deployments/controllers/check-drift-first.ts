@@ -1,0 +1,29 @@
+import { type StackContext, totalOf } from '../../../../actors/stack/context.ts'
+import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import { type DriftCheckResult, recordDriftCheck } from './record-drift-check.ts'
+
+export interface DriftChecker {
+  readonly leader: Leader
+  checkDrift(stack: StackContext): Promise<DriftCheckResult>
+}
+
+/**
+ * Runs a drift check before an automatic change, which would also revert manual edits. Returns whether the change may
+ * proceed. Returns false after drift, or if no runner has responded yet.
+ *
+ * A failed check does not block the change, which may be the fix. The deployment and the next plan show the failure.
+ */
+export async function checkDriftFirst(
+  { leader, checkDrift }: DriftChecker,
+  stack: StackContext,
+): Promise<boolean> {
+  const result = await checkDrift(stack).catch((thrown: unknown): DriftCheckResult => {
+    if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
+    return { is: 'failed', diagnostics: [{ summary: thrown.message }] }
+  })
+  if (typeof result === 'string') return false
+  const isDrifted = result.is === 'planned' && totalOf(result.counts) > 0
+  if (isDrifted || result.is !== 'planned' || stack.unlooked) await recordDriftCheck(leader, stack, result)
+  return !isDrifted
+}

@@ -1,0 +1,196 @@
+import type { Order, StackContext } from '../../../../actors/stack/context.ts'
+import type { TurnContext } from '../../../../actors/turn/statechart.ts'
+import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
+import { stackAddress, turnAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { UpgradeStatus } from '../../../core/contract/upgrade-views.ts'
+import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
+import { type DependencyWait, dependencyWaitOf } from '../dependencies.ts'
+import { isUnknown } from '../commands.ts'
+
+// Derives each deployment's status in an offer upgrade from its `stack` and `turn` actors. This status decides both
+// which operations start and what users see.
+
+const BY_OFFER: ActorIndex<'stack'> = {
+  kind: 'stack',
+  keysOf: record => [contextOf(record).declared.spec.uses],
+}
+
+export interface DeploymentUpgradeStatus {
+  readonly stack: StackContext
+  readonly is: UpgradeStatus
+  /** The reason for `left-out` or `stranded`. */
+  readonly why?: string
+  /** The deployment's `turn` actor in this upgrade. */
+  readonly turn?: ActorRecord<'turn'>
+  /** The operation that may start now. `up` also requires that the deployment's wave has started. */
+  readonly due?: 'up' | 'back'
+  /** True if the deployment has a `turn` and its open operation waits for a user. */
+  readonly needsPerson?: boolean
+}
+
+type DerivedStatus = Omit<DeploymentUpgradeStatus, 'stack' | 'turn'>
+
+export function isOpen(upgrade: ActorRecord<'upgrade'>): boolean {
+  return ['rolling', 'finishing', 'returning'].some(state => isIn(upgrade, state))
+}
+
+/**
+ * Returns the status of each deployment of an offer, except those being deleted. Without `upgrade`, returns the status
+ * before an upgrade to `version`.
+ */
+export function upgradeStatusesOf(
+  view: StateView,
+  offer: string,
+  version: number,
+  upgrade?: ActorRecord<'upgrade'>,
+): readonly DeploymentUpgradeStatus[] {
+  return view
+    .listUnder(BY_OFFER, offer)
+    .filter(record => !contextOf(record).isDeleting)
+    .map(record => upgradeStatusOf(view, record, version, upgrade))
+}
+
+export function upgradeStatusOf(
+  view: StateView,
+  record: ActorRecord<'stack'>,
+  version: number,
+  upgrade?: ActorRecord<'upgrade'>,
+): DeploymentUpgradeStatus {
+  const stack = contextOf(record)
+  const turn = view.get(turnAddress(stack.path))
+  if (turn !== undefined && upgrade !== undefined && belongsTo(contextOf(turn), contextOf(upgrade))) {
+    const needsPerson = waitsForUser(view, stack)
+    return { stack, turn, needsPerson, ...afterOrder(stack, turn, upgrade, needsPerson) }
+  }
+  return { stack, ...beforeOrder(record, version, turn) }
+}
+
+/**
+ * A deployment on which a version failed rolls back regardless of the upgrade's outcome, unless its team has changed
+ * it since.
+ */
+export function isLeftFailed(stack: StackContext, turn: ActorRecord<'turn'> | undefined): boolean {
+  return turn !== undefined && isIn(turn, 'failed') && stack.job === contextOf(turn).job
+}
+
+/**
+ * Returns true if the deployment waits for approval, is `unknown`, or depends on a deployment that cannot recover
+ * automatically.
+ */
+function waitsForUser(view: StateView, first: StackContext): boolean {
+  for (let stack: StackContext | undefined = first; stack?.order;) {
+    const { path, order, task }: StackContext = stack
+    if (task === null || task.isLost) return true
+    const hold: DependencyWait | undefined = task.isAssigned ? undefined : dependencyWaitOf(view, path, order)
+    if (hold?.is !== 'changing') return hold !== undefined
+    stack = contextAt(view, stackAddress(hold.path))
+  }
+  return false
+}
+
+function belongsTo(turn: TurnContext, { offer, number, to, back }: UpgradeContext): boolean {
+  return (
+    turn.offer === offer &&
+    (back?.isWhole === true ? turn.to.version === to.version : turn.upgrade === number)
+  )
+}
+
+function beforeOrder(
+  record: ActorRecord<'stack'>,
+  version: number,
+  earlier?: ActorRecord<'turn'>,
+): DerivedStatus {
+  const stack = contextOf(record)
+  const { declared, applied, order, trouble } = stack
+  if (Math.min(declared.offer.version, (applied ?? declared).offer.version) >= version)
+    return { is: 'current' }
+  const kept = optOutStatus(stack)
+  if (kept !== undefined) return kept
+  if (isUnknown(record)) return leftOut('the result of its last apply is unknown')
+  // An engine is running another operation. Wait for it to finish.
+  if (stack.task !== null || isLeftFailed(stack, earlier)) return { is: 'waiting' }
+  if (trouble !== null)
+    return leftOut(`its state is ${trouble.is}, and an upgrade does not repair deployments`)
+  if (applied === null) return leftOut('it is not created yet')
+  // This upgrade supersedes an earlier upgrade's plan that still waits for approval.
+  const isOfUpgrade = earlier !== undefined && order?.jobs[0] === contextOf(earlier).job
+  if (order !== null && !isOfUpgrade) return leftOut('another plan for it is waiting for approval')
+  return hasUnappliedChange(stack) ? leftOut(ABORTED_CHANGE) : { is: 'waiting', due: 'up' }
+}
+
+const ABORTED_CHANGE = "its team's last change was aborted, and the upgrade would apply that change"
+
+function afterOrder(
+  stack: StackContext,
+  turn: ActorRecord<'turn'>,
+  upgrade: ActorRecord<'upgrade'>,
+  needsPerson: boolean,
+): DerivedStatus {
+  const { to, reason, failure } = contextOf(turn)
+  const { back } = contextOf(upgrade)
+  const state = valueOf(turn)
+  if (state === 'skipped') return runsVersion(stack, to.version) ? { is: 'current' } : leftOut(reason ?? '')
+  if (state === 'returning') return { is: 'going-back' }
+  if (isLeftFailed(stack, turn)) return { is: 'going-back', due: 'back' }
+  const hasVersion = [stack.touched, stack.order, stack.next].some(one => one?.offer.version === to.version)
+  const hasRolledBack = failure !== null || state === 'returned' || state === 'stranded'
+  if (hasRolledBack && !hasVersion) return { is: 'went-back' }
+  if (hasRolledBack && stack.order !== null && stack.declared.offer.version < to.version)
+    return { is: 'going-back' }
+  if (state === 'stranded') {
+    const isRequestedAgain =
+      isIn(upgrade, 'returning') && back?.isWhole === true && turn.changedSeq < back.seq
+    if (!isRequestedAgain) return optOutStatus(stack) ?? { is: 'stranded', why: reason ?? '' }
+  }
+  if (back !== null && hasVersion && state !== 'returned') return rollbackStatus(stack, turn, upgrade)
+  if (runsVersion(stack, to.version)) return { is: 'upgraded' }
+  if (stack.order !== null && hasVersion) return { is: needsPerson ? 'at-gate' : 'upgrading' }
+  return optOutStatus(stack) ?? leftOut(reason ?? 'its team has since deployed another version')
+}
+
+function rollbackStatus(
+  stack: StackContext,
+  turn: ActorRecord<'turn'>,
+  upgrade: ActorRecord<'upgrade'>,
+): DerivedStatus {
+  const kept = optOutStatus(stack)
+  if (kept !== undefined) return kept
+  if (!isIn(upgrade, 'returning'))
+    return { is: 'stranded', why: 'it got this version after the upgrade had ended' }
+  // The rollback waits for the team's operation, but supersedes the upgrade's own.
+  const isFree = stack.order === null || (isIn(turn, 'upgrading') && stack.job === contextOf(turn).job)
+  return isFree ? { is: 'going-back', due: 'back' } : { is: 'going-back' }
+}
+
+/** Returns why a rollback would change more than the offer version, or undefined if it would not. */
+export function whyNotRollBack(stack: StackContext, turn: TurnContext): string | undefined {
+  const { trouble } = stack
+  const isOfUpgrade = stack.job === turn.job && trouble?.is === 'failed'
+  if (trouble !== null && !isOfUpgrade && stack.order === null)
+    return `its state is ${trouble.is}, and a rollback does not repair deployments`
+  return hasUnappliedChange(stack) ? ABORTED_CHANGE : undefined
+}
+
+/** Returns true if an engine has applied this version or a later one, and no older version is declared. */
+function runsVersion({ applied, declared }: StackContext, version: number): boolean {
+  return applied !== null && Math.min(applied.offer.version, declared.offer.version) >= version
+}
+
+function optOutStatus({ declared: { spec } }: StackContext): DerivedStatus | undefined {
+  if (spec.version !== undefined) return { is: 'pinned' }
+  return spec.upgrade === 'never' ? { is: 'never' } : undefined
+}
+
+/** Returns true if the declared document differs from the applied one. */
+function hasUnappliedChange({ declared, applied }: StackContext): boolean {
+  const documentOf = ({ spec, labels }: Order) => digestOf([spec, labels] as never)
+  return (
+    applied !== null && declared.digest !== applied.digest && documentOf(declared) !== documentOf(applied)
+  )
+}
+
+function leftOut(why: string): DerivedStatus {
+  return { is: 'left-out', why }
+}

@@ -1,0 +1,67 @@
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hasEnded } from '../../core/contract/job-end.ts'
+import type { JobView } from '../../core/contract/views.ts'
+import { PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'
+import type { ApiContext } from './api-context.ts'
+import { readerOf } from './consistency.ts'
+import { sendProblem } from './error-handler.ts'
+import { redactJob } from './redact.ts'
+
+/**
+ * Responds to a write with 202 and the job. If the caller prefers to wait, responds with 200 when the job succeeds in
+ * time, or 422 when it ends otherwise. The 422 is a problem document that also has every field of the job.
+ */
+export async function respondWithJob(
+  context: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  accepted: JobView,
+): Promise<FastifyReply> {
+  reply.header('Location', `/api/v1/jobs/${encodeURIComponent(accepted.id)}`)
+  const waitSeconds = preferredWaitSeconds(request.headers['prefer'])
+  if (waitSeconds === undefined)
+    return reply.status(202).send(redactJob(readerOf(context, request), accepted))
+  reply.header('Preference-Applied', `wait=${waitSeconds}`)
+  const { warnings } = accepted
+  const ended = await waitUntilClosing(context, accepted, waitSeconds * 1000)
+  const job = redactJob(readerOf(context, request), warnings === undefined ? ended : { ...ended, warnings })
+  if (!hasEnded(job.state)) return reply.status(202).send(job)
+  if (job.state === 'succeeded') return reply.status(200).send(job)
+  const why = job.reason ?? 'see `groups` for the outcome of each group'
+  const failed = new KonorError(
+    'KONOR_API_JOB_FAILED',
+    `job ${job.id} did not succeed (${job.state}): ${why}`,
+  )
+  return sendProblem(failed, request, reply, job)
+}
+
+/** A closing server responds immediately. The job is durable, so the caller can query another central. */
+function waitUntilClosing(
+  { control, closing }: ApiContext,
+  job: JobView,
+  timeoutMs: number,
+): Promise<JobView> {
+  if (closing.aborted) return Promise.resolve(job)
+  return new Promise((resolve, reject) => {
+    const onClosing = (): void => resolve(job)
+    closing.addEventListener('abort', onClosing, { once: true })
+    control
+      .waitForJob(job.id, timeoutMs)
+      .then(resolve, reject)
+      .finally(() => closing.removeEventListener('abort', onClosing))
+  })
+}
+
+/**
+ * Parses `Prefer: wait=SECONDS` (RFC 7240) and caps it at the limit. Returns undefined if the preference is absent or
+ * unrecognized, which the RFC requires servers to ignore.
+ */
+function preferredWaitSeconds(prefer: string | string[] | undefined): number | undefined {
+  const preferences = (Array.isArray(prefer) ? prefer.join(',') : (prefer ?? '')).split(/[,;]/)
+  for (const preference of preferences) {
+    const seconds = /^\s*wait\s*=\s*"?(\d{1,9})"?\s*$/i.exec(preference)?.[1]
+    if (seconds !== undefined) return Math.min(Number(seconds), PREFER_WAIT_SECONDS_MAX)
+  }
+  return undefined
+}

@@ -1,0 +1,152 @@
+import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import { isFromLostHistory, isLater, type Signed } from '../../../core/leader/commands/adopt.ts'
+import type { AgentHello, GroupRun } from '../../../network/links/protocol.ts'
+import type { AfterSurvey, HistoryGuard, SurveyResult } from '../link-host/survey.ts'
+import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { FleetDiffView, FleetGroupDiff } from '../../../core/contract/fleet-views.ts'
+import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import { decodeEntries } from '../../../core/manifest/canonical-entries.ts'
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
+import { diffEntries, type EntryDiff, layerEntries } from '../../../core/planner/resolve-bundle.ts'
+import { DecodedBlobs } from '../reads/decoded-blobs.ts'
+import { type Signer, signedOf } from './adoption.ts'
+
+/**
+ * Maximum total size of the bundles that recovery mode holds in memory. Further groups are reported as different,
+ * without a diff.
+ */
+const SURVEY_BYTES_MAX = 256 * 1024 * 1024
+/** Maximum number of unknown node names, and of unknown group memberships, to store. */
+const UNKNOWN_KEPT_MAX = 1_000
+
+/** The newest generation of a group that a node has presented, with its bundle if this journal lacks it. */
+interface Newest extends Signed {
+  readonly bytes?: Uint8Array
+}
+
+/**
+ * The link guard in recovery mode. It surveys what each connecting agent runs and then rejects the link. Results stay
+ * in memory only, because agents without a central reconnect every few seconds.
+ */
+export class FleetSurvey implements HistoryGuard {
+  readonly closed: KonorError
+  /** Nodes that have reported what they run. */
+  readonly reported = new Set<string>()
+  /** Nodes whose agents are too old to report that. */
+  readonly tooOld = new Set<string>()
+  readonly unknownNodes = new Set<string>()
+  readonly unknownGroups = new Set<string>()
+  readonly #newest = new Map<string, Newest>()
+  readonly #leader: Pick<Leader, 'view'>
+  readonly #signer: Signer
+  readonly #fetching = new Set<string>()
+
+  constructor(leader: Pick<Leader, 'view'>, signer: Signer, why: string) {
+    this.#leader = leader
+    this.#signer = signer
+    this.closed = new KonorError('KONOR_LINK_LOOKING', why)
+  }
+
+  async admit({ name, history }: AgentHello, node: string | undefined): Promise<AfterSurvey> {
+    if (node === undefined && this.unknownNodes.size < UNKNOWN_KEPT_MAX) this.unknownNodes.add(name)
+    if (node !== undefined && history === undefined) this.tooOld.add(node)
+    if (node === undefined || history === undefined) throw this.closed
+    return async surveyed => {
+      for (const run of surveyed.runs) await this.#note(node, run, surveyed)
+      this.tooOld.delete(node)
+      this.reported.add(node)
+      throw this.closed
+    }
+  }
+
+  /** Returns what a group's nodes run, if this journal lacks it. */
+  beyond(group: string): Newest | undefined {
+    const newest = this.#newest.get(group)
+    return newest && isFromLostHistory(this.#leader.view, group, newest) ? newest : undefined
+  }
+
+  async #note(node: string, run: GroupRun, { fetch }: SurveyResult): Promise<void> {
+    const { view } = this.#leader
+    const { group, proof } = run
+    if (groupNamed(view, group) === undefined || view.get(subscriptionAddress(group, node)) === undefined) {
+      if (this.unknownGroups.size < UNKNOWN_KEPT_MAX) this.unknownGroups.add(group)
+      return
+    }
+    const known = this.#newest.get(group)
+    if (proof === undefined || this.#fetching.has(group)) return
+    const lacksBytes =
+      known?.digest === proof.digest && known.bytes === undefined && isFromLostHistory(view, group, known)
+    if (!isLater(proof, known) && !lacksBytes) return
+    const signed = signedOf(this.#signer, run)
+    if (signed === undefined) return
+    this.#newest.set(group, signed)
+    if (!isFromLostHistory(view, group, signed)) return
+    const heldBytes = [...this.#newest.values()].reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0)
+    if (heldBytes + signed.sizeBytes > SURVEY_BYTES_MAX) return
+    this.#fetching.add(group)
+    try {
+      this.#newest.set(group, { ...signed, bytes: await fetch(signed) })
+    } catch (cause) {
+      // Another node may have the bundle.
+      if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
+    } finally {
+      this.#fetching.delete(group)
+    }
+  }
+}
+
+/**
+ * Returns what would change on the nodes if this data were rolled out. In recovery mode, this comes from the nodes
+ * that have connected. After a takeover, it comes from the groups that still run an adopted revision.
+ */
+export async function fleetDiff(
+  leader: Pick<Leader, 'view' | 'getBlob'>,
+  survey?: FleetSurvey,
+): Promise<FleetDiffView> {
+  const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
+  const changesTo = async (running: Entries, digest: Digest) =>
+    diffEntries(effective(running), effective(await blobs.get(digest))).map(withoutPath)
+  const groups: FleetGroupDiff[] = []
+  for (const record of leader.view.list('group')) {
+    const { name: group, policy, committed } = contextOf(record)
+    if (isDone(record) || committed === null) continue
+    const { adopted, digest } = committed
+    const beyond = survey?.beyond(group)
+    if (beyond !== undefined) {
+      const changes =
+        beyond.bytes && (await changesTo(decodeEntries(beyond.bytes), adopted?.instead ?? digest))
+      groups.push({ group, policy, running: beyond.revision, ...(changes && { changes }) })
+    } else if (adopted !== undefined) {
+      const changes = await changesTo(await blobs.get(digest), adopted.instead)
+      groups.push({ group, policy, running: committed.revision, changes })
+    }
+  }
+  return { changed: groups.length > 0, groups, ...(survey && { look: surveySummary(leader, survey) }) }
+}
+
+function surveySummary(
+  { view }: Pick<Leader, 'view'>,
+  survey: FleetSurvey,
+): NonNullable<FleetDiffView['look']> {
+  const nodes = view.list('node').flatMap(record => (isDone(record) ? [] : contextOf(record).name))
+  return {
+    told: survey.reported.size,
+    unheard: nodes.filter(node => !survey.reported.has(node) && !survey.tooOld.has(node)).sort(),
+    tooOld: [...survey.tooOld].sort(),
+    unknownNodes: [...survey.unknownNodes].sort(),
+    unknownGroups: [...survey.unknownGroups].sort(),
+  }
+}
+
+/** A bundle does not record which path a value came from. */
+function effective(entries: Entries) {
+  return layerEntries([{ path: '', entries }])
+}
+
+function withoutPath(change: EntryDiff): EntryDiff {
+  const { from: _, ...rest } = change
+  return rest
+}

@@ -1,0 +1,416 @@
+import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { SentCandidate } from '../../../core/leader/candidate-for.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import { joinedVia, rekeyedOf } from '../../../core/leader/selection.ts'
+import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
+import type { Link } from '../../../network/links/link.ts'
+import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../network/links/message-bounds.ts'
+import { maySeal } from '../../../lib/sealing/sealed-value.ts'
+import type { Faults } from '../../../lib/ports/fault-points.ts'
+import type { Logger } from '../../../lib/ports/logger.ts'
+import { historyField } from '../../../core/leader/own-history.ts'
+import type { Generation } from '../../../../actors/vocabulary/revision.ts'
+import { type CommittedStatement, createCommittedSigner } from '../../../network/links/committed-proof.ts'
+import {
+  desiredStateFrom,
+  type GroupDesiredState,
+  groupsOf,
+  groupDesiredStateOf,
+  type NodeShare,
+  shareOf,
+} from './desired-state.ts'
+
+/** An outgoing desired state, encoded once and shared by all nodes that get the same one. */
+interface Offer {
+  /** Identifies the offer. Excludes the epoch. */
+  readonly key: string
+  readonly share: NodeShare
+  readonly bytes: Uint8Array
+  /** The same message with the newest generation's bundle inlined, if that is small and cached. */
+  readonly withBundle: { readonly digest: Digest; readonly bytes: Uint8Array } | undefined
+}
+
+/** A group's desired state, with the offers derived from it. */
+interface Current {
+  readonly groupState: GroupDesiredState
+  readonly key: string
+  readonly timeline: number
+  readonly epoch: number
+  readonly offers: Map<string, Offer>
+}
+
+/** The state of one group on one link. */
+interface GroupOnLink {
+  sent: Offer | undefined
+  sentCandidate: SentCandidate | null
+  /** Whether the agent has reported its status on this link and the report is journaled. */
+  reported: boolean
+  /** The generation of the group's peer key that was sent to the agent. */
+  rekeyed: number
+}
+
+/** A link that receives desired states, with its per-group state. */
+export interface DesiredStateReceiver {
+  readonly link: Link
+  readonly node: string
+  readonly groups: Map<string, GroupOnLink>
+  /** As in `hello`. */
+  readonly regroups?: boolean
+}
+
+export interface DesiredStateFeedOptions {
+  readonly leader: Leader
+  readonly proofs: CommittedProofs
+  readonly faults: Faults
+  readonly logger: Logger
+  /**
+   * Called before the desired state of a group that is new to the node or has a new key. Returns false if the link is
+   * closed.
+   */
+  readonly sendGroups: (receiver: DesiredStateReceiver) => boolean
+}
+
+/**
+ * Sends every connected agent its desired state. Level-triggered: after a fold, it examines the changed groups and
+ * subscriptions and sends whatever differs from the link's last message. The part that all nodes of a group share is
+ * computed and encoded once.
+ */
+export class DesiredStateFeed {
+  readonly #leader: Leader
+  readonly #proofs: CommittedProofs
+  readonly #faults: Faults
+  readonly #logger: Logger
+  readonly #sendGroups: DesiredStateFeedOptions['sendGroups']
+  readonly #nodes = new Map<string, DesiredStateReceiver>()
+  readonly #members = new Map<string, Set<DesiredStateReceiver>>()
+  readonly #current = new Map<string, Current>()
+  readonly #dirtyGroups = new Set<string>()
+  readonly #dirtySubscriptions = new Set<Address>()
+  readonly #unsent = new Map<DesiredStateReceiver, Set<string>>()
+  #timeline: number
+  #flushing = false
+  /** The number of desired states sent since startup. */
+  sent = 0
+
+  constructor({ leader, proofs, faults, logger, sendGroups }: DesiredStateFeedOptions) {
+    this.#sendGroups = sendGroups
+    this.#leader = leader
+    this.#proofs = proofs
+    this.#faults = faults
+    this.#logger = logger
+    this.#timeline = leader.position.timeline
+  }
+
+  /** Sends a welcomed node all of its desired states, and every later change. */
+  add(receiver: DesiredStateReceiver): void {
+    this.#nodes.set(receiver.node, receiver)
+    for (const group of groupsOf(this.#leader.view, receiver.node)) this.#refresh(receiver, group)
+  }
+
+  remove(receiver: DesiredStateReceiver): void {
+    if (this.#nodes.get(receiver.node) === receiver) this.#nodes.delete(receiver.node)
+    for (const group of receiver.groups.keys()) this.#leave(receiver, group)
+    this.#unsent.delete(receiver)
+  }
+
+  /** Called once the agent's report for these groups is recorded. Sends what was waiting for that report. */
+  reported(receiver: DesiredStateReceiver, groups: Iterable<string>): void {
+    if (this.#nodes.get(receiver.node) !== receiver) return
+    for (const group of groups) {
+      const onLink = receiver.groups.get(group)
+      if (onLink === undefined || onLink.reported) continue
+      onLink.reported = true
+      this.#refresh(receiver, group)
+    }
+  }
+
+  /** Returns true if a desired state sent on this link names the blob. */
+  names({ groups }: DesiredStateReceiver, digest: Digest): boolean {
+    for (const { sent } of groups.values()) if (sent !== undefined && isNamed(sent, digest)) return true
+    return false
+  }
+
+  /** Notes what a record changed. Sending is deferred to a microtask, so that records folded together are batched. */
+  note(changed: Iterable<Address>): void {
+    if (this.#nodes.size === 0) return
+    for (const address of changed) this.#noteOne(address)
+    const { timeline } = this.#leader.position
+    if (timeline !== this.#timeline) this.#noteAll()
+    this.#timeline = timeline
+    if (this.#flushing || this.#dirtyGroups.size + this.#dirtySubscriptions.size === 0) return
+    this.#flushing = true
+    queueMicrotask(() => this.#flush())
+  }
+
+  /** Retries failed sends. */
+  retry(): void {
+    const unsent = [...this.#unsent]
+    this.#unsent.clear()
+    for (const [receiver, groups] of unsent)
+      for (const group of groups) if (receiver.groups.has(group)) this.#refresh(receiver, group)
+  }
+
+  #noteOne(address: Address): void {
+    const rest = restOf(address)
+    switch (kindOf(address)) {
+      case 'group':
+        this.#dirtyGroups.add(rest)
+        break
+      case 'rollout':
+        this.#dirtyGroups.add(rest.slice(0, rest.lastIndexOf('/')))
+        break
+      case 'sub':
+        this.#dirtySubscriptions.add(address)
+        break
+      case 'cluster':
+        this.#noteAll()
+        break
+      default:
+    }
+  }
+
+  #noteAll(): void {
+    for (const group of this.#members.keys()) this.#dirtyGroups.add(group)
+  }
+
+  #flush(): void {
+    this.#flushing = false
+    const groups = [...this.#dirtyGroups]
+    const subscriptions = [...this.#dirtySubscriptions]
+    this.#dirtyGroups.clear()
+    this.#dirtySubscriptions.clear()
+    const regrouped = new Set<DesiredStateReceiver>()
+    for (const group of groups) {
+      const before = this.#current.get(group)
+      // Most group changes affect only counters, which agents do not need.
+      if (before !== undefined && this.#renew(group).key === before.key) continue
+      const rekeyed = rekeyedOf(this.#leader.view, group)
+      for (const receiver of this.#members.get(group) ?? []) {
+        const onLink = receiver.groups.get(group)
+        if (onLink !== undefined && onLink.rekeyed < rekeyed) {
+          onLink.rekeyed = rekeyed
+          const stays = joinedVia(this.#leader.view, group, receiver.node) !== undefined
+          if (stays && !this.#regroup(receiver, regrouped)) continue
+        }
+        this.#refresh(receiver, group)
+      }
+    }
+    for (const address of subscriptions) {
+      const rest = restOf(address)
+      const slash = rest.indexOf('/')
+      const receiver = this.#nodes.get(rest.slice(slash + 1))
+      if (receiver === undefined) continue
+      const group = rest.slice(0, slash)
+      if (!receiver.groups.has(group) && joinedVia(this.#leader.view, group, receiver.node) === 'labels') {
+        if (!this.#regroup(receiver, regrouped)) continue
+        // The node has not started anything in this group, so a held rollout need not wait for its report.
+        this.#join(receiver, group).reported = true
+      }
+      this.#refresh(receiver, group)
+    }
+  }
+
+  /** Sends a receiver its groups and their keys, unless it is in `notified`. Returns false if its link is closed. */
+  #regroup(receiver: DesiredStateReceiver, notified: Set<DesiredStateReceiver>): boolean {
+    if (notified.has(receiver) || this.#sendGroups(receiver)) notified.add(receiver)
+    else this.remove(receiver)
+    return notified.has(receiver)
+  }
+
+  #refresh(receiver: DesiredStateReceiver, group: string): void {
+    const { view } = this.#leader
+    const current = this.#current.get(group) ?? this.#renew(group)
+    const record = view.get(subscriptionAddress(group, receiver.node))
+    const onLink = receiver.groups.get(group)
+    const share = shareOf(current.groupState, record, onLink?.sentCandidate ?? null)
+    if (onLink === undefined && share.removed) return
+    const known = onLink ?? this.#join(receiver, group)
+    // A held rollout withholds its candidate from nodes that have not started. Only a report shows whether this one
+    // has.
+    if (current.groupState.isHeld && !known.reported && !share.removed) return
+    const offer = this.#offerOf(current, share)
+    if (known.sent?.key === offer.key) return
+    if (!this.#send(receiver, group, bytesAfter(known.sent, offer))) return
+    known.sent = offer
+    const { candidate } = share
+    known.sentCandidate = candidate && { candidate, whileHeld: current.groupState.isHeld }
+    if (share.removed) this.#leave(receiver, group)
+  }
+
+  #send(receiver: DesiredStateReceiver, group: string, bytes: Uint8Array): boolean {
+    try {
+      this.#faults.hit('central.before-desire')
+      if (receiver.link.send(bytes.slice())) {
+        this.sent++
+        return true
+      }
+    } catch (error) {
+      this.#logger.error(
+        { err: error, group, node: receiver.node },
+        'could not send the desired state to a node; will retry',
+      )
+    }
+    const groups = this.#unsent.get(receiver) ?? new Set()
+    this.#unsent.set(receiver, groups.add(group))
+    return false
+  }
+
+  #renew(group: string): Current {
+    const { view, position } = this.#leader
+    const groupState = groupDesiredStateOf(view, group)
+    const { timeline, epoch } = position
+    const rekeyed = rekeyedOf(view, group)
+    const key = `${timeline} ${groupState.isGone} ${groupState.isHeld} ${rekeyed} ${reachOf(groupState)} ${keyOf(groupState)}`
+    const before = this.#current.get(group)
+    if (before?.key === key && before.epoch === epoch) return before
+    const renewed: Current = { groupState, key, timeline, epoch, offers: new Map() }
+    if (groupState.isGone || !this.#members.has(group)) this.#current.delete(group)
+    else this.#current.set(group, renewed)
+    return renewed
+  }
+
+  #offerOf({ groupState, offers, timeline, epoch }: Current, share: NodeShare): Offer {
+    const key = `${timeline} ${share.removed} ${keyOf({ ...share, retry: groupState.retry })}`
+    const known = offers.get(key)
+    if (known !== undefined) return known
+    const desiredState = desiredStateFrom(groupState, share, { ...this.#leader.position, timeline, epoch })
+    const traced = groupState.trace === null ? {} : { traceparent: traceparentOf(groupState.trace, key) }
+    const proven = this.#provenBy(groupState, share, { timeline, epoch })
+    const message = {
+      t: 'desire',
+      desire: desiredState,
+      ...proven,
+      ...traced,
+      ...historyField(this.#leader),
+    } as const
+    const small = this.#smallBundle(share)
+    const withBundle = small && {
+      digest: small.digest,
+      bytes: encodeCentralMessage({ ...message, bundle: small.bundle }),
+    }
+    const offer: Offer = { key, share, bytes: encodeCentralMessage(message), withBundle }
+    offers.set(key, offer)
+    return offer
+  }
+
+  /** A bundle with sealed values is never inlined. The fetch checks whether the agent may have it. */
+  #smallBundle({ candidate, committed }: NodeShare): { digest: Digest; bundle: Uint8Array } | undefined {
+    const newest = candidate ?? committed
+    if (newest === null || newest.sizeBytes > LINK_INLINE_BUNDLE_BYTES_MAX) return undefined
+    const bundle = this.#leader.cachedBlob?.(newest.digest)
+    return bundle === undefined || maySeal(bundle) ? undefined : { digest: newest.digest, bundle }
+  }
+
+  /**
+   * Signs only the group's current committed revision. An older one that a draining node retains is only for that
+   * node.
+   */
+  #provenBy(
+    groupState: GroupDesiredState,
+    share: NodeShare,
+    order: { readonly timeline: number; readonly epoch: number },
+  ) {
+    const { group, committed } = groupState
+    if (committed === null || share.committed?.revision !== committed.revision) return {}
+    return { proof: this.#proofs.of(group, order, committed) }
+  }
+
+  #join(receiver: DesiredStateReceiver, group: string): GroupOnLink {
+    const rekeyed = rekeyedOf(this.#leader.view, group)
+    const onLink: GroupOnLink = { sent: undefined, sentCandidate: null, reported: false, rekeyed }
+    receiver.groups.set(group, onLink)
+    const members = this.#members.get(group) ?? new Set()
+    this.#members.set(group, members.add(receiver))
+    return onLink
+  }
+
+  #leave(receiver: DesiredStateReceiver, group: string): void {
+    receiver.groups.delete(group)
+    const members = this.#members.get(group)
+    members?.delete(receiver)
+    if (members?.size !== 0) return
+    this.#members.delete(group)
+    this.#current.delete(group)
+    this.#proofs.forget(group)
+  }
+}
+
+function isNamed({ share }: Offer, digest: Digest): boolean {
+  return share.committed?.digest === digest || share.candidate?.digest === digest
+}
+
+/**
+ * Inlines a bundle that is new on a link, except in the first message, because a reconnecting agent has its bundles.
+ */
+function bytesAfter(sent: Offer | undefined, { bytes, withBundle }: Offer): Uint8Array {
+  return withBundle === undefined || sent === undefined || isNamed(sent, withBundle.digest)
+    ? bytes
+    : withBundle.bytes
+}
+
+/** A cohort only grows, so its size identifies its members. */
+function reachOf({ cohort }: GroupDesiredState): string {
+  return String(cohort?.members?.length ?? 'all')
+}
+
+function keyOf({
+  committed,
+  candidate,
+  retry,
+  processes = [],
+}: Pick<GroupDesiredState, 'committed' | 'candidate' | 'retry' | 'processes'>): string {
+  const base = `${retry} ${committed?.revision}:${committed?.digest} ${processes.join()}`
+  if (candidate === null) return base
+  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake } = candidate
+  const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts}`
+  return `${base} ${revision}:${digest} ${activate} ${limits}`
+}
+
+/** Returns the W3C trace context of a desired state: the job's trace, with a span that is the same on every replica. */
+function traceparentOf(trace: string, key: string): string {
+  return `00-${trace}-${digestOfBytes(Buffer.from(key)).slice(0, 16)}-01`
+}
+
+/** The fencing order that a proof covers in addition to the generation. */
+interface Order {
+  readonly timeline: number
+  readonly epoch: number
+}
+
+/** Signatures of committed revisions, computed once for all nodes. */
+export interface CommittedProofs {
+  of(group: string, order: Order, committed: Generation): Uint8Array
+  /** Drops a group's cached proof while no node needs it. */
+  forget(group: string): void
+}
+
+/** Caches the newest signature of each group that has connected nodes. */
+export function createCommittedProofs(clusterId: string, secretKey: Uint8Array): CommittedProofs {
+  const sign = createCommittedSigner(secretKey)
+  const newest = new Map<string, { readonly statement: CommittedStatement; readonly proof: Uint8Array }>()
+  return {
+    of(group, { timeline, epoch }, { revision, digest, sizeBytes }) {
+      const statement = { cluster: clusterId, group, timeline, epoch, revision, digest, sizeBytes }
+      const known = newest.get(group)
+      if (known !== undefined && isSame(known.statement, statement)) return known.proof
+      const proof = sign(statement)
+      newest.set(group, { statement, proof })
+      return proof
+    },
+
+    forget(group) {
+      newest.delete(group)
+    },
+  }
+}
+
+function isSame(one: CommittedStatement, other: CommittedStatement): boolean {
+  return (
+    one.revision === other.revision &&
+    one.digest === other.digest &&
+    one.timeline === other.timeline &&
+    one.epoch === other.epoch
+  )
+}

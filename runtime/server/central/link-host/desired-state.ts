@@ -1,0 +1,233 @@
+import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
+import type { DeclaredPolicyContext } from '../../../../actors/policy/statechart.ts'
+import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import {
+  groupAddress,
+  jobAddress,
+  nodeAddress,
+  policyAddress,
+  rolloutAddress,
+  subscriptionAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Cohort } from '../../../../actors/vocabulary/cohort.ts'
+import type { Candidate, DesiredState } from '../../../../actors/vocabulary/desired-state.ts'
+import type { Generation } from '../../../../actors/vocabulary/revision.ts'
+import { builtInPolicies } from '../../../../policies/built-in.ts'
+import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
+import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
+import { durationMs } from '../../../../actors/vocabulary/duration.ts'
+import { candidateFor, type SentCandidate } from '../../../core/leader/candidate-for.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
+
+/** The timeouts for processes if a policy does not set them. */
+const PREPARE_TIMEOUT_DEFAULT = '30s'
+const APPLY_TIMEOUT_DEFAULT = '60s'
+
+/** A group's desired state before it is narrowed to one node. Computed once for all nodes. */
+export interface GroupDesiredState {
+  readonly group: string
+  /** The group was deleted, so its nodes must drop it. */
+  readonly isGone: boolean
+  readonly committed: Generation | null
+  readonly retry: number
+  /** The candidate for a node that starts now. Null if no rollout is in progress or staging has not started. */
+  readonly candidate: Candidate | null
+  /** How long processes may take to apply the committed revision. */
+  readonly applyTimeoutMs: number
+  /** The processes that each node should run. */
+  readonly processes?: readonly string[] | undefined
+  /** The nodes that may receive the candidate. Undefined means all. */
+  readonly cohort?: Cohort | undefined
+  /** True if paused or frozen. A node that has not staged the candidate then does not start. */
+  readonly isHeld: boolean
+  /** The group's revisions. A draining node may still run an older one. */
+  readonly revisions: readonly GroupRevision[]
+  /** The W3C trace ID of the job. */
+  readonly trace: string | null
+}
+
+/** The part of a group's desired state that applies to one node. */
+export interface NodeShare {
+  readonly committed: Generation | null
+  readonly candidate: Candidate | null
+  readonly removed: boolean
+}
+
+const NOTHING: NodeShare = { committed: null, candidate: null, removed: false }
+const REMOVED: NodeShare = { committed: null, candidate: null, removed: true }
+
+/**
+ * Derives the desired state of `node` for `group` from the journal state. `sent` is the candidate last sent on the
+ * node's current link.
+ *
+ * A pause does not withdraw a candidate that the node was asked to activate, because it may already run. A candidate
+ * that was sent during a hold is not withdrawn either. The node's report may respond to an older message, and central
+ * and node would then oscillate.
+ */
+export function desiredStateOf(
+  view: StateView,
+  position: Position,
+  group: string,
+  node: string,
+  sent: SentCandidate | null = null,
+): DesiredState {
+  const groupState = groupDesiredStateOf(view, group)
+  const share = shareOf(groupState, view.get(subscriptionAddress(group, node)), sent)
+  return desiredStateFrom(groupState, share, position)
+}
+
+/** Builds the desired state that an agent receives from its share of the group's. */
+export function desiredStateFrom(
+  groupState: GroupDesiredState,
+  share: NodeShare,
+  { timeline, epoch }: Position,
+): DesiredState {
+  const { group, retry, applyTimeoutMs, processes } = groupState
+  const expected = processes === undefined || share.removed ? {} : { processes }
+  const desiredState = { group, timeline, epoch, retry, ...share, ...expected }
+  return share.committed === null ? desiredState : { ...desiredState, applyTimeoutMs }
+}
+
+/** Returns a node's groups, sorted by name. */
+export function groupsOf(view: StateView, node: string): readonly string[] {
+  const record = view.get(nodeAddress(node))
+  if (record === undefined || isDone(record)) return []
+  return Object.keys(contextOf(record).groups)
+    .filter(group => !isGone(view.get(groupAddress(group))))
+    .filter(group => !isGone(view.get(subscriptionAddress(group, node))))
+    .sort()
+}
+
+export function groupDesiredStateOf(view: StateView, group: string): GroupDesiredState {
+  const record = view.get(groupAddress(group))
+  if (record === undefined || isDone(record)) return deletedGroupState(group)
+  const context = contextOf(record)
+  const rollout = isIn(record, 'rolling') ? rolloutOf(view, context) : undefined
+  return {
+    group,
+    isGone: false,
+    committed: context.committed === null ? null : generationOf(context.committed),
+    retry: context.retry,
+    candidate: rollout === undefined ? null : candidateOf(context, rollout),
+    applyTimeoutMs: applyTimeoutOf(view, context),
+    processes: context.processes,
+    cohort: rollout?.cohort,
+    isHeld: rollout !== undefined && (rollout.paused || freezeOf(view) !== null),
+    revisions: context.revisions,
+    trace: traceOf(view, (context.candidate ?? context.committed)?.job),
+  }
+}
+
+/** Narrows a group's desired state to one node, using its subscription. */
+export function shareOf(
+  groupState: GroupDesiredState,
+  record: ActorRecord<'sub'> | undefined,
+  sent: SentCandidate | null,
+): NodeShare {
+  if (groupState.isGone || record === undefined || isGone(record)) return REMOVED
+  const subscription = contextOf(record)
+  if (isIn(record, 'draining')) return drainingShare(groupState, subscription)
+  return {
+    committed: groupState.committed,
+    candidate: candidateFor(groupState, subscription, sent),
+    removed: false,
+  }
+}
+
+/**
+ * A draining node stays on its revision and receives nothing new. The exception is a rollback, which reaches every
+ * node that has the rolled-back revision.
+ */
+function drainingShare(groupState: GroupDesiredState, { active }: SubscriptionContext): NodeShare {
+  if (active === null) return NOTHING
+  const { candidate, committed } = groupState
+  if (active === candidate?.revision) {
+    return { committed, candidate: { ...candidate, activate: true }, removed: false }
+  }
+  const known = groupState.revisions.find(({ revision }) => revision === active)
+  if (known === undefined) return NOTHING
+  return { ...NOTHING, committed: known.outcome === 'committed' ? generationOf(known) : committed }
+}
+
+function rolloutOf(view: StateView, { name, candidate }: GroupContext): RolloutContext | undefined {
+  if (candidate === null) return undefined
+  const record = view.get(rolloutAddress(name, candidate.revision))
+  if (record === undefined || isDone(record)) return undefined
+  const rollout = contextOf(record)
+  return rollout.stage ? rollout : undefined
+}
+
+function candidateOf({ candidate }: GroupContext, rollout: RolloutContext): Candidate | null {
+  if (candidate === null) return null
+  const options = rollout.policy?.options ?? {}
+  const bake = bakeRulesOf(options)
+  return {
+    ...(bake && { bake }),
+    ...generationOf(candidate),
+    activate: rollout.activate && !rollout.paused,
+    prepareTimeoutMs: durationOf(options['prepareTimeout'], PREPARE_TIMEOUT_DEFAULT),
+    applyTimeoutMs: durationOf(options['applyTimeout'], APPLY_TIMEOUT_DEFAULT),
+  }
+}
+
+/**
+ * Uses the group's current policy. The committed revision also reaches new and reconnecting nodes long after its
+ * rollout, and restored content had no rollout at all. Any policy in a chain may have set a process's timeout, so the
+ * longest wins.
+ */
+function applyTimeoutOf(view: StateView, { policy }: GroupContext): number {
+  const timeoutsMs: number[] = []
+  let next: CborValue | undefined = policy
+  for (let left = POLICY_CHAIN_MAX; next !== undefined && left > 0; left--) {
+    const options = optionsOf(view, next)
+    if (options['applyTimeout'] !== undefined)
+      timeoutsMs.push(durationOf(options['applyTimeout'], APPLY_TIMEOUT_DEFAULT))
+    next = options['then']
+  }
+  return timeoutsMs.length === 0 ? durationMs(APPLY_TIMEOUT_DEFAULT) : Math.max(...timeoutsMs)
+}
+
+/** Returns all options of a policy, given by name or inline in another policy's `then`. */
+function optionsOf(view: StateView, policy: CborValue): DeclaredPolicyContext['with'] {
+  const described = policy as unknown as string | Pick<DeclaredPolicyContext, 'uses' | 'with'>
+  if (typeof described !== 'string')
+    return { ...builtInPolicies.get(described.uses)?.defaults, ...described.with }
+  const record = view.get(policyAddress(described))
+  const declared = record === undefined || isDone(record) ? undefined : contextOf(record)
+  return { ...builtInPolicies.get(declared?.uses ?? described)?.defaults, ...declared?.with }
+}
+
+function durationOf(option: CborValue | undefined, fallback: string): number {
+  return durationMs(typeof option === 'string' ? option : fallback)
+}
+
+function generationOf({ revision, digest, sizeBytes }: Generation): Generation {
+  return { revision, digest, sizeBytes }
+}
+
+function traceOf(view: StateView, job: string | undefined): string | null {
+  const record = job === undefined ? undefined : view.get(jobAddress(job))
+  return record === undefined ? null : contextOf(record).trace
+}
+
+function isGone(record: ActorRecord | undefined): boolean {
+  return record === undefined || isDone(record)
+}
+
+function deletedGroupState(group: string): GroupDesiredState {
+  return {
+    group,
+    isGone: true,
+    committed: null,
+    retry: 0,
+    candidate: null,
+    applyTimeoutMs: durationMs(APPLY_TIMEOUT_DEFAULT),
+    isHeld: false,
+    revisions: [],
+    trace: null,
+  }
+}

@@ -1,0 +1,252 @@
+import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import {
+  CLUSTER,
+  groupAddress,
+  jobAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
+import { isOffered, type Reach } from '../../../../actors/vocabulary/cohort.ts'
+import type { TimelineCheck, TimelineDecision, TimelinePhase } from '../../../core/contract/timeline-views.ts'
+import { awaitsUser } from '../../../core/leader/awaits-user.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
+import type { JournalRecord } from '../../../journal/journal.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isIn,
+  isKind,
+} from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { decodeInputs, decodeOutputs } from '../../../core/kernel/record-codec.ts'
+import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import type { ReplayStep } from '../../../core/replay/replay.ts'
+import { AUDIT_OUTPUT } from './folded-feed.ts'
+import { statusFacts } from './group-reads.ts'
+import { stateText } from './lookup.ts'
+import { reachText } from './rollout-view.ts'
+
+/** Maximum steps retained per node. A flapping node retains its first steps and its last. */
+const STEPS_MAX = 12
+/** Maximum phases, checks and decisions retained, each. The oldest are dropped. */
+const MARKS_MAX = 500
+/** Number of records for which late nodes are traced after the rollout ends. */
+const LATE_RECORDS_MAX = 10_000
+const REASON_LENGTH_MAX = 500
+
+export interface Moment {
+  readonly seq: number
+  readonly wallMs: number
+}
+
+export interface TracedStep extends Moment {
+  readonly is: NodeRolloutStatus
+  readonly reason?: string
+}
+
+export interface TracedWave extends Moment {
+  /** The policy's offer number. Undefined if the revision went to all remaining nodes. */
+  readonly offer: number | undefined
+  readonly target: string
+  /** Targets of the waves that the policy plans after this one. */
+  readonly later: readonly string[]
+  readonly nodes: Map<string, TracedStep[]>
+}
+
+type Decision = Pick<TimelineDecision, 'action' | 'by' | 'detail'>
+
+/** Builds the timeline of one rollout from journal records. It observes the fold, so it works for every policy. */
+export class TimelineTrace {
+  readonly waves: TracedWave[] = []
+  readonly phases: TimelinePhase[] = []
+  readonly checks: TimelineCheck[] = []
+  readonly decisions: TimelineDecision[] = []
+  leftOut = 0
+  /** The last processed record, and the record in which the rollout ended. */
+  last: Moment | undefined
+  ended: (Moment & { readonly isUndone: boolean }) | undefined
+  /** True once later records can add nothing. */
+  isOver = false
+  readonly group: string
+  readonly revision: number
+  readonly #stepsByNode = new Map<string, TracedStep[]>()
+  #rollout: RolloutContext | undefined
+  #phase = ''
+  #isChecking = false
+
+  constructor(group: string, revision: number) {
+    this.group = group
+    this.revision = revision
+  }
+
+  /** `view` is the state after the step. */
+  note({ record, changes }: ReplayStep, view: StateView): void {
+    const actor = view.get(rolloutAddress(this.group, this.revision))
+    if (actor === undefined) {
+      this.isOver = true
+      return
+    }
+    const now = { seq: record.seq, wallMs: record.wallMs }
+    const rollout = contextOf(actor)
+    const subs = changes.flatMap(({ after }) =>
+      after !== undefined && isKind(after, 'sub') && contextOf(after).group === this.group ? [after] : [],
+    )
+    const wavesBefore = this.waves.length
+    if (this.ended === undefined) this.#noteOffers(now, view, rollout, subs)
+    for (const sub of subs) this.#noteNode(now, view, sub)
+    if (this.ended === undefined) {
+      this.#noteChecks(record)
+      this.#noteDecisions(record, view, actor, this.waves.slice(wavesBefore))
+      this.#notePhase(record, view, rollout)
+      if (isDone(actor) || isIn(actor, 'tracked')) this.ended = { ...now, isUndone: isIn(actor, 'undone') }
+    }
+    this.#rollout = rollout
+    this.last = now
+    const { nodes, applied, rejected } = rollout.counts
+    const isLateOver = now.seq - (this.ended?.seq ?? now.seq) >= LATE_RECORDS_MAX
+    const hasNext = (contextAt(view, groupAddress(this.group))?.lastRevision ?? 0) > this.revision
+    this.isOver = this.ended !== undefined && (hasNext || isLateOver || applied + rejected >= nodes)
+  }
+
+  #noteOffers(
+    now: Moment,
+    view: StateView,
+    rollout: RolloutContext,
+    changed: readonly ActorRecord<'sub'>[],
+  ): void {
+    if (!isReleased(rollout)) return
+    const before = this.#rollout
+    const cohort = rollout.committed ? undefined : rollout.cohort
+    const membersBefore = before?.committed === false ? before.cohort?.members : undefined
+    const isFurther = before === undefined || !isReleased(before) || cohort?.members !== membersBefore
+    for (const sub of isFurther ? view.listBelow(`sub/${this.group}/`) : changed) {
+      const { node } = contextOf(sub)
+      if (this.#stepsByNode.has(node) || !isIn(sub, 'following') || !isOffered(cohort, node)) continue
+      const steps: TracedStep[] = [{ ...now, is: 'offered' }]
+      this.#stepsByNode.set(node, steps)
+      this.#waveOf(now, rollout).nodes.set(node, steps)
+      this.#noteNode(now, view, sub)
+    }
+    // A wave may add no node, such as 10% of a small group.
+    if (cohort !== undefined && cohort.counts !== null) this.#waveOf(now, rollout)
+  }
+
+  #waveOf(now: Moment, { cohort: chosen, committed, policy }: RolloutContext): TracedWave {
+    const cohort = committed ? undefined : chosen
+    const last = this.waves.at(-1)
+    if (last !== undefined && last.offer === cohort?.offer) return last
+    const planned = policy?.options['waves'] as readonly Reach[] | undefined
+    const isPlanned = cohort !== undefined && Array.isArray(planned) && planned.length === cohort.of
+    const wave = {
+      ...now,
+      offer: cohort?.offer,
+      target: cohort === undefined ? (last === undefined ? 'all' : 'the rest') : reachText(cohort.to),
+      later: isPlanned ? planned.slice(cohort.wave).map(to => reachText(to)) : [],
+      nodes: new Map(),
+    }
+    this.waves.push(wave)
+    return wave
+  }
+
+  #noteNode(now: Moment, view: StateView, sub: ActorRecord<'sub'>): void {
+    const { node, progress, known = [] } = contextOf(sub)
+    const steps = this.#stepsByNode.get(node)
+    // Reports from a node that is on a later revision do not concern this one.
+    if (steps === undefined || (progress?.revision ?? 0) > this.revision) return
+    const is = isDone(sub) ? 'left' : nodeStatusOf(statusFacts(view, sub, undefined), this.revision)
+    if (steps.at(-1)?.is === is) return
+    const ofProgram = known.find(({ state }) => state === is)
+    const reason = (is === 'refused' ? progress?.reason : undefined) ?? ofProgram?.said
+    if (steps.length >= STEPS_MAX) steps.pop()
+    steps.push({ ...now, is, ...(reason && { reason: reason.slice(0, REASON_LENGTH_MAX).toWellFormed() }) })
+  }
+
+  /** Reads verdicts from the input, because a policy may discard a verdict in the same record that delivers it. */
+  #noteChecks({ seq, wallMs, payload }: JournalRecord): void {
+    if (!this.#isChecking) return
+    const prefix = `${policyRunAddress(this.group, this.revision)}#check.`
+    for (const { route, body } of decodeInputs(payload)) {
+      if (route !== 'effect') continue
+      const { key, event } = body as unknown as {
+        key: string
+        event: Pick<TimelineCheck, 'verdict' | 'findings'>
+      }
+      if (!key.startsWith(prefix)) continue
+      this.#keep(this.checks, { seq, at: isoTime(wallMs), verdict: event.verdict, findings: event.findings })
+    }
+  }
+
+  #noteDecisions(
+    record: JournalRecord,
+    view: StateView,
+    actor: ActorRecord<'rollout'>,
+    begun: readonly TracedWave[],
+  ): void {
+    const before = this.#rollout
+    const { job, kind, policy, paused, committed, reason } = contextOf(actor)
+    const decide = (one: Decision): void =>
+      this.#keep(this.decisions, { seq: record.seq, at: isoTime(record.wallMs), ...one })
+    const asked = before === undefined ? [] : this.#userActionsIn(record, job)
+    if (before === undefined) {
+      // A rollback carries the job of an earlier change.
+      const { by, message } = (kind !== 'restore' && job !== '' && contextAt(view, jobAddress(job))) || {}
+      decide({ action: 'start', ...(by && { by }), ...(message && { detail: message }) })
+    }
+    asked.forEach(decide)
+    if (policy === null) return
+    const by = `policy/${(before?.policy ?? policy).name}`
+    const why = reason === null ? {} : { detail: reason }
+    if (committed && before?.committed !== true) decide({ action: 'commit', by })
+    for (const { target } of begun) decide({ action: 'offer', by, detail: target })
+    if (asked.length > 0) return
+    if (paused && before?.paused !== true) decide({ action: 'pause', by, ...why })
+    // A policy that failed the rollout has a finished actor. An overridden policy is stopped and has none.
+    const isOwn = view.get(policyRunAddress(this.group, this.revision)) !== undefined
+    if (isIn(actor, 'undone')) decide({ action: 'roll-back', ...(isOwn && { by }), ...why })
+  }
+
+  /** Returns the user actions on this rollout, from the record's audit entries. */
+  #userActionsIn({ outputs }: JournalRecord, job: string): readonly Decision[] {
+    const about: Readonly<Record<string, RegExp>> = {
+      [groupAddress(this.group)]: /^rollout\./,
+      [`job/${job}`]: /^job\.cancel$/,
+      [CLUSTER]: /freeze$|thaw$/,
+    }
+    return decodeOutputs(outputs).flatMap(({ type, address, data }) => {
+      if (type !== AUDIT_OUTPUT || data['outcome'] !== 'accepted') return []
+      const { action, actor, message } = data as { action: string; actor: string; message?: string }
+      if (about[address]?.test(action) !== true) return []
+      return { action: action.slice(action.indexOf('.') + 1), by: actor, ...(message && { detail: message }) }
+    })
+  }
+
+  #notePhase({ seq, wallMs, timeMs }: JournalRecord, view: StateView, { committed }: RolloutContext): void {
+    const run = view.get(policyRunAddress(this.group, this.revision))
+    if (run === undefined || isDone(run)) return
+    this.#isChecking = contextOf(run).verdict === null
+    const isFrozen = !committed && freezeOf(view) !== null
+    const [state = ''] = isFrozen ? ['frozen'] : stateText(run).split('.')
+    const bake = Object.entries(run.deadlines).find(([timer]) => timer.startsWith('xstate.after.bake.'))?.[1]
+    const waits: Partial<TimelinePhase> =
+      isFrozen || awaitsUser(run)
+        ? { waitsFor: 'person' }
+        : { ...(bake && { waitsFor: 'bake', until: isoTime(wallMs + bake.dueMs - timeMs) }) }
+    const phase = `${state} ${waits.waitsFor} ${contextOf(run).offers}`
+    if (phase !== this.#phase) this.#keep(this.phases, { seq, at: isoTime(wallMs), state, ...waits })
+    this.#phase = phase
+  }
+
+  #keep<Mark>(marks: Mark[], mark: Mark): void {
+    if (marks.push(mark) <= MARKS_MAX) return
+    marks.shift()
+    this.leftOut++
+  }
+}
+
+/** Whether the revision has been released to any node. */
+function isReleased({ stage, committed }: RolloutContext): boolean {
+  return stage || committed
+}

@@ -1,0 +1,120 @@
+import type { Page } from 'playwright-core'
+import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
+import { paste } from '../kit/paste-line.test.kit.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
+import { InspectorUser } from './browse.ts'
+import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
+
+const testInBrowser = await testWith('chromium')
+
+const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
+
+async function reviewAndApply(page: Page, heading: string): Promise<void> {
+  await press(page, 'Review')
+  await press(page, 'Apply')
+  await page.getByRole('heading', { name: heading, exact: true, level: 1 }).waitFor()
+}
+
+const createsFirstResources: Scenario = async (t, { ben, person, page }) => {
+  await person.goTo('/begin')
+  t.deepEqual(await person.accessibilityViolations(), [])
+  await page.getByRole('link', { name: 'New ConfigSet' }).click()
+  await page.getByLabel('Path').fill('/shop')
+  await page.getByLabel('Key 1', { exact: true }).fill('greeting')
+  await page.getByLabel('Value 1', { exact: true }).fill('yes')
+  await page.getByText('greeting: "yes"').waitFor()
+  t.deepEqual(await person.accessibilityViolations(), [])
+  await reviewAndApply(page, '/shop')
+
+  await person.goTo('/begin/policy')
+  await page.getByLabel('Name', { exact: true }).fill('careful')
+  await page.getByLabel('waves', { exact: true }).fill('1, 50%, 100%')
+  await page.getByLabel('bake', { exact: true }).fill('soon')
+  await press(page, 'Review')
+  t.regex(await page.getByRole('alert').innerText(), /bake/)
+  t.deepEqual(await person.accessibilityViolations(), [])
+  await page.getByLabel('bake', { exact: true }).fill('1s')
+  await reviewAndApply(page, 'careful')
+  t.like((await ben('GET', 'policies/careful')).body, { with: { waves: [1, '50%', '100%'], bake: '1s' } })
+
+  await person.goTo('/begin/group')
+  await page.getByLabel('Name', { exact: true }).fill('shop')
+  await page.getByLabel('ConfigSets', { exact: true }).selectOption('/shop')
+  await page.getByLabel('Policy', { exact: true }).selectOption('careful')
+  await reviewAndApply(page, 'shop')
+
+  await person.goTo('/begin/config')
+  await page.getByLabel('Path').fill('/shop')
+  await press(page, 'Review')
+  await person.sees('/shop already exists')
+}
+
+const addsAMachine: Scenario = async (t, { person, page }) => {
+  await person.goTo('/groups/shop')
+  await page.getByRole('link', { name: 'Add a node' }).click()
+  await page.getByLabel('Name', { exact: true }).fill('n7')
+  await page.getByLabel('Labels').fill('zone=eu-1')
+  await press(page, 'Create join command')
+  await person.sees('works only on central’s own host')
+  t.notRegex(await page.content(), /konor\d+\.[\w-]{40}/)
+  t.deepEqual(await person.accessibilityViolations(), [])
+  await press(page, 'Show the command')
+  paste(t, await page.locator('.secret-text code').innerText())
+  await page.getByText('n7 joined and received revision').waitFor({ timeout: 90_000 })
+  await person.sees('This token is used up')
+  t.regex(page.url(), /\/begin\/machine\?group=shop$/)
+
+  await person.goTo('/begin/machine?group=*')
+  await page.getByLabel('Name', { exact: true }).fill('n8')
+  await page.getByLabel('Labels', { exact: true }).fill('role=web')
+  await press(page, 'Create join command')
+  await press(page, 'Show the command')
+  paste(t, await page.locator('.secret-text code').innerText())
+  await page.getByRole('link', { name: 'n8' }).click({ timeout: 90_000 })
+  await person.sees('Token labels: role=web')
+}
+
+const makesAndRevokesKeys: Scenario = async (t, { ben, person, page }) => {
+  await person.goTo('/keys')
+  await page.getByLabel('Name', { exact: true }).fill('board')
+  await page.getByLabel('Access', { exact: true }).selectOption('read')
+  await press(page, 'Create key')
+  await press(page, 'Show the key')
+  const key = await page.locator('.secret-text code').innerText()
+  t.deepEqual(await person.accessibilityViolations(), [])
+  await press(page, 'Done')
+  t.false((await page.content()).includes(key))
+
+  const browser = person.context.browser()
+  if (browser === null) return t.fail()
+  const reader = await InspectorUser.signIn(browser, { control: { url: person.url, apiKey: () => key } })
+  for (const path of ['/keys', '/begin/config', '/begin/machine']) {
+    await reader.goTo(path)
+    await reader.sees('Cannot continue: your API key is read-only.')
+  }
+  await reader.context.close()
+
+  const row = page.getByRole('row', { name: /^board/ })
+  await row.getByRole('button', { name: 'Revoke' }).click()
+  await press(page, 'Revoke the key board')
+  await row.getByText('revoked').waitFor()
+
+  await ben('POST', 'apply', manifests('Team devs { members: [ana] }', 'Namespace /pay { owner: devs }'))
+  await person.goTo('/keys')
+  await page.getByRole('status').getByText('it affects the whole cluster').waitFor()
+}
+
+const submitsChangeRequest: Scenario = async (_, { ben, person, page }) => {
+  await ben('POST', 'apply', manifests('Namespace /agreed { roles: { editor: [devs] }, approvals: 1 }'))
+  await person.goTo('/begin/config')
+  await page.getByLabel('Path').fill('/agreed/web')
+  await page.getByLabel('Key 1', { exact: true }).fill('limit')
+  await press(page, 'Review')
+  await press(page, 'Submit request')
+  await page.waitForURL('**/requests/*')
+  await person.sees('pending-review')
+}
+
+testInBrowser('a user sets up an empty central, adds a machine and creates keys for others', (t, chromium) =>
+  runScenarios(t, chromium, [createsFirstResources, addsAMachine, makesAndRevokesKeys, submitsChangeRequest]),
+)

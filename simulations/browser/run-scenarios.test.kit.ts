@@ -1,0 +1,31 @@
+import type { ExecutionContext } from 'ava'
+import type { Page } from 'playwright-core'
+import { type ApiCall, governed } from '../../runtime/core/governance/central.test.kit.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
+
+interface Admin {
+  readonly ben: ApiCall
+  readonly person: InspectorUser
+  readonly page: Page
+}
+
+/** A user's actions in the inspector while ben uses the API. */
+export type Scenario = (t: ExecutionContext, admin: Admin) => Promise<void>
+
+/** Runs the scenarios in order, sharing one browser and one central. */
+export async function runScenarios(
+  t: ExecutionContext,
+  chromium: string,
+  scenarios: readonly Scenario[],
+): Promise<void> {
+  t.timeout(4 * 60_000)
+  const browser = await openBrowser(t, chromium)
+  const { first: ben, url } = await governed(t)
+  const { body } = await ben('POST', 'keys', { name: 'ana' })
+  const person = await InspectorUser.signIn(browser, { control: { url, apiKey: () => body.key } })
+  for (const scenario of scenarios) {
+    await scenario(t, { ben, person, page: person.page })
+    await person.page.unrouteAll({ behavior: 'ignoreErrors' })
+    t.deepEqual(person.pageErrors, [], scenario.name)
+  }
+}

@@ -1,0 +1,27 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { findProjectRoot } from '../tidy/project-files.ts'
+import { CANARIES } from './canaries.ts'
+
+const PAGE = join('docs', 'architecture.md')
+
+test('every guarantee lists a check that detects a canary', t => {
+  const rows = readFileSync(join(findProjectRoot(), PAGE), 'utf8').matchAll(
+    /^\| (\d+) \| ([^|]+) \| (.+) \|$/gm,
+  )
+  const guarantees = [...rows].map(([, number, promise = '', checks = '']) => ({
+    number: Number(number),
+    promise,
+    checks,
+  }))
+  t.true(guarantees.length >= 12)
+  for (const { number, promise, checks } of guarantees) {
+    const broken = CANARIES.filter(canary => canary.promise === number)
+    const named = broken.filter(({ noticedBy }) => checks.includes(`\`${noticedBy}.test.ts\``))
+    t.true(named.length > 0, `${PAGE} names no check of "${promise}" that a canary breaks`)
+  }
+  const numbers = guarantees.map(({ number }) => number)
+  for (const { name, promise } of CANARIES)
+    t.true(numbers.includes(promise), `${name} breaks no promise of ${PAGE}`)
+})

@@ -1,0 +1,114 @@
+import type { Sighting } from '../cluster/simulated-process.ts'
+import { describeSighting } from './allowed-revisions.ts'
+import { everWritten, type Evidence, type Violation } from './evidence.ts'
+import type { WireEntry } from './wire-history.ts'
+
+/**
+ * Checks guarantee 4. The revisions that a process sees only increase, unless central ordered a rollback or the node
+ * reported a fallback. This requires that each revision has one content and that revision numbers are never reused.
+ */
+export function announcedRollbacks(evidence: Evidence): Violation[] {
+  return [...silentRollbacks(evidence), ...reusedRevisions(evidence), ...changedDigests(evidence)].map(
+    what => ({
+      promise: 4,
+      what,
+    }),
+  )
+}
+
+interface Report {
+  readonly group: string
+  readonly activation: number
+  readonly fallback: object | null
+}
+
+function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: Evidence): string[] {
+  const announced: Pick<Evidence['fallbacks'][number], 'node' | 'group' | 'activation'>[] = [...fallbacks]
+  for (const { inputs } of everWritten(evidence))
+    for (const { route, body } of inputs)
+      if (route === 'report')
+        for (const { fallback, group, activation } of body['groups'] as unknown as readonly Report[])
+          if (fallback !== null) announced.push({ node: String(body['node']), group, activation })
+  // After a restore, a node may rejoin a group that was deleted or that it had left.
+  const left = evidence.restores.length === 0 ? [] : wire.filter(isLeaving)
+  const last = new Map<string, Sighting>()
+  return sightings.flatMap(sighting => {
+    const { node, process, atMs, snapshot } = sighting
+    const { group, revision, activation } = snapshot
+    if (activation === 0) return []
+    // A machine with an empty disk restarts its activation count.
+    const rebuilds = rebuilt.filter(one => one.node === node && one.atMs <= atMs).length
+    const before = last.get(`${node} ${rebuilds} ${process}`)
+    last.set(`${node} ${rebuilds} ${process}`, sighting)
+    if (before === undefined) return []
+    const was = before.snapshot
+    if (activation < was.activation)
+      return [`${describeSighting(sighting)} after activation ${was.activation}`]
+    if (activation === was.activation && revision !== was.revision)
+      return [`${describeSighting(sighting)}, but that activation was revision ${was.revision} earlier`]
+    // A process may miss activations, so accept any fallback reported since its previous snapshot.
+    const isAnnounced = announced.some(
+      one =>
+        one.node === node &&
+        one.group === group &&
+        one.activation > was.activation &&
+        one.activation <= activation,
+    )
+    const hasLeft = left.some(
+      one => one.to === node && desireIn(one).group === group && one.atMs > before.atMs && one.atMs <= atMs,
+    )
+    return revision >= was.revision || isAnnounced || hasLeft
+      ? []
+      : [`${describeSighting(sighting)} after revision ${was.revision}, without a reported fallback`]
+  })
+}
+
+function isLeaving(entry: WireEntry): boolean {
+  return !entry.isSent && entry.t === 'desire' && desireIn(entry).removed
+}
+
+interface Desire {
+  readonly group: string
+  readonly removed: boolean
+  readonly timeline: number
+  readonly committed?: Named | null
+  readonly candidate?: Named | null
+}
+
+interface Named {
+  readonly revision: number
+  readonly digest: string
+}
+
+function desireIn({ body }: WireEntry): Desire {
+  return body['desire'] as unknown as Desire
+}
+
+function reusedRevisions({ records }: Evidence): string[] {
+  const newest = new Map<string, number>()
+  return records.flatMap(({ record, outputs }) =>
+    outputs.flatMap(({ type, data }) => {
+      if (type !== 'rollout.started') return []
+      const [group, revision] = [String(data['group']), Number(data['revision'])]
+      const last = newest.get(group) ?? 0
+      newest.set(group, Math.max(last, revision))
+      return revision > last ? [] : [`${group} used revision ${revision} again in record ${record.seq}`]
+    }),
+  )
+}
+
+/** Checks that all messages in one journal timeline give a revision the same digest. */
+function changedDigests({ wire }: Evidence): string[] {
+  const bundles = new Map<string, string>()
+  return wire.flatMap(entry => {
+    if (!entry.isSent || entry.t !== 'desire') return []
+    const { group, timeline, committed, candidate } = desireIn(entry)
+    return [committed, candidate].flatMap(one => {
+      if (!one) return []
+      const name = `revision ${one.revision} of ${group} in timeline ${timeline}`
+      const known = bundles.get(name) ?? one.digest
+      bundles.set(name, known)
+      return known === one.digest ? [] : [`${name} has digest ${one.digest}, but had ${known} earlier`]
+    })
+  })
+}

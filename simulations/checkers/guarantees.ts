@@ -1,0 +1,49 @@
+import { acceptedJobsEnd } from './accepted-jobs-end.ts'
+import { allowedRevisions } from './allowed-revisions.ts'
+import { announcedRollbacks } from './announced-rollbacks.ts'
+import { auditedChanges } from './audited-changes.ts'
+import { noDamageUsed, intactHashChain } from './bounds-and-damage.ts'
+import { conflictsWait } from './conflicts-wait.ts'
+import { effectsOnce } from './effects-once.ts'
+import type { Evidence, Violation } from './evidence.ts'
+import { freshReads } from './fresh-reads.ts'
+import { quorumCommits } from './quorum-commits.ts'
+import { liveNodes } from './live-nodes.ts'
+import { oneWriter } from './one-writer.ts'
+import { sameFold } from './same-fold.ts'
+import { wholeBakes } from './whole-bakes.ts'
+
+type Checker = (evidence: Evidence) => Violation[]
+
+/** Checkers that need only the journal, even one that predates the run. */
+const JOURNAL_CHECKERS: readonly Checker[] = [
+  acceptedJobsEnd,
+  quorumCommits,
+  sameFold,
+  oneWriter,
+  conflictsWait,
+  auditedChanges,
+  intactHashChain,
+]
+
+/** Checkers that also need external observations. */
+const EXTERNAL_CHECKERS: readonly Checker[] = [
+  allowedRevisions,
+  announcedRollbacks,
+  effectsOnce,
+  noDamageUsed,
+  liveNodes,
+  freshReads,
+  wholeBakes,
+]
+
+/**
+ * Returns the run's violations of the guarantees in `docs/architecture.md`. `run/calm.ts` checks guarantee 5
+ * (convergence) while the cluster settles. `isFork` means that the run continued an existing journal whose earlier
+ * history was not observed.
+ */
+export function violatedGuarantees(evidence: Evidence, isFork: boolean): Violation[] {
+  return (isFork ? JOURNAL_CHECKERS : [...JOURNAL_CHECKERS, ...EXTERNAL_CHECKERS]).flatMap(holds =>
+    holds(evidence),
+  )
+}

@@ -1,0 +1,86 @@
+import type { Evidence, ReadRecord, Violation } from './evidence.ts'
+
+interface Report {
+  readonly group: string
+  readonly progress: { readonly revision: number; readonly phase: string } | null
+}
+
+/**
+ * Checks guarantee 3 against the nodes' reports. `strong` commits only after every node has staged the revision,
+ * `eventual` after at least a third have applied it, and other policies after at least one has. `same-fold.ts` checks
+ * the full quorum, which depends on absent nodes, in each state. Also checks that a revision reported as staged
+ * survives a power loss.
+ */
+export function quorumCommits({ topology, records, wire }: Evidence): Violation[] {
+  const using = (policy: string) =>
+    new Set(topology.groups.filter(one => one.policy.uses === policy).map(({ name }) => name))
+  const [strong, quorate] = [using('strong'), using('eventual')]
+  const members = new Members()
+  /** Maps `GROUP REVISION PHASE` to the nodes that reported it. */
+  const reporters = new Map<string, Set<string>>()
+  const premature = records.flatMap(read => {
+    for (const { route, body } of read.inputs)
+      if (route === 'report')
+        for (const { group, progress } of body['groups'] as unknown as readonly Report[])
+          if (progress !== null) {
+            const key = `${group} ${progress.revision} ${progress.phase}`
+            reporters.set(key, (reporters.get(key) ?? new Set()).add(String(body['node'])))
+          }
+    const before = members.copy()
+    members.apply(read)
+    return commitsIn(read).flatMap(({ group, revision }) => {
+      const required = [...(before.get(group) ?? [])].filter(node => members.of(group).has(node))
+      const phases = strong.has(group) ? ['staged', 'activated', 'applied'] : ['applied']
+      const ready = required.filter(node =>
+        phases.some(phase => reporters.get(`${group} ${revision} ${phase}`)?.has(node)),
+      )
+      const least = quorate.has(group) ? Math.ceil(required.length / 3) : Math.min(1, required.length)
+      const needed = strong.has(group) ? required.length : least
+      if (ready.length >= needed) return []
+      return [
+        `${group} committed revision ${revision} in record ${read.record.seq} with only ${ready.length} of ${required.length} nodes`,
+      ]
+    })
+  })
+  const notDurable = wire.flatMap(one =>
+    (one.unkept ?? []).map(
+      what => `${one.from} reported ${what} as staged at ${one.atMs} ms, but it is not durable`,
+    ),
+  )
+  return [...premature, ...notDurable].map(what => ({ promise: 3, what }))
+}
+
+/** Returns a record's commits, except those that restore content, which need no acknowledgements. */
+function commitsIn({ outputs }: ReadRecord): { readonly group: string; readonly revision: string }[] {
+  return outputs
+    .filter(({ type, data }) => type === 'group.committed' && !RESTORING.has(String(data['kind'])))
+    .map(({ data }) => ({ group: String(data['group']), revision: String(data['revision']) }))
+}
+
+const RESTORING: ReadonlySet<string> = new Set(['rollback', 'restore', 'adopted'])
+
+/** Tracks group membership from the journal. */
+class Members {
+  readonly #groups = new Map<string, Set<string>>()
+
+  of(group: string): Set<string> {
+    const nodes = this.#groups.get(group) ?? new Set()
+    this.#groups.set(group, nodes)
+    return nodes
+  }
+
+  copy(): ReadonlyMap<string, ReadonlySet<string>> {
+    return new Map([...this.#groups].map(([group, nodes]) => [group, new Set(nodes)]))
+  }
+
+  apply({ outputs }: ReadRecord): void {
+    for (const { type, data } of outputs) {
+      const [group, node] = [String(data['group']), String(data['node'])]
+      if (type === 'subscription.joined' || type === 'subscription.returned') this.of(group).add(node)
+      if (type === 'subscription.left' || type === 'subscription.absent') this.of(group).delete(node)
+      if (type === 'group.deleted') this.of(group).clear()
+      if (type === 'node.draining' || type === 'node.removed')
+        for (const nodes of this.#groups.values()) nodes.delete(node)
+    }
+  }
+}

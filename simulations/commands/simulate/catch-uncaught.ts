@@ -1,0 +1,34 @@
+import process from 'node:process'
+import { setImmediate as turn } from 'node:timers/promises'
+import { simulate, type SimulationResult } from '../../run/simulate.ts'
+
+/** Number of stack lines to report, including the message. */
+const STACK_LINES_MAX = 4
+
+/**
+ * Like `simulate`, but reports uncaught exceptions and unhandled rejections as violations. Otherwise they would
+ * terminate the process without naming the seed.
+ */
+export const simulateCaught: typeof simulate = async (...args): Promise<SimulationResult> => {
+  const strays: unknown[] = []
+  const catchOne = (stray: unknown): void => void strays.push(stray)
+  process.on('unhandledRejection', catchOne)
+  process.on('uncaughtException', catchOne)
+  try {
+    const result = await simulate(...args)
+    // Node emits unhandled rejections after the microtask queue drains.
+    await turn()
+    const messages = new Set(strays.map(textOf))
+    const violations = [...messages].map(text => ({ promise: 0, what: `uncaught ${text}` }))
+    return violations.length === 0 ? result : { ...result, violations: [...violations, ...result.violations] }
+  } finally {
+    process.off('unhandledRejection', catchOne)
+    process.off('uncaughtException', catchOne)
+  }
+}
+
+/** Returns the error's message and the top of its stack. */
+function textOf(stray: unknown): string {
+  if (!(stray instanceof Error)) return String(stray)
+  return (stray.stack ?? stray.message).split('\n').slice(0, STACK_LINES_MAX).join('\n')
+}

@@ -1,0 +1,77 @@
+import type { AdminOperation, OperationKind } from './admin-operation.ts'
+
+type Sentence<Kind extends OperationKind> = (
+  operation: Extract<AdminOperation, { readonly kind: Kind }>,
+) => string
+
+const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
+  change: ({ path, value, behave, sizeBytes }) =>
+    `changes ${path} to value ${value}${behaviourClause(behave)}${sizeBytes > 1_000 ? `, ${sizeBytes} bytes` : ''}`,
+  apply: ({ paths, value, allOrNothing }) =>
+    `applies a file that sets ${paths.join(' and ')} to value ${value}` +
+    (allOrNothing === undefined ? '' : `, all or nothing${behaviourClause(allOrNothing.behave)}`),
+  'remove-key': ({ path }) => `removes a key from ${path}`,
+  rollback: ({ group, back }) =>
+    `rolls back ${group}${back === 0 ? '' : ` to the ${ordinal(back)} previous revision`}`,
+  control: ({ group, action, look }) =>
+    look === undefined
+      ? `requests to ${action} the rollout of ${group}`
+      : `finds a rollout to ${action}, starting with ${group}`,
+  cancel: ({ mode, look }) => `${look === undefined ? '' : 'lists running jobs and '}cancels a job (${mode})`,
+  freeze: ({ forMs }) => `freezes the cluster for ${Number((forMs / 1_000).toFixed(1))} s`,
+  drain: ({ node }) => `drains ${node}`,
+  'remove-node': ({ node }) => `removes ${node}`,
+  'join-node': ({ node, groups }) => `adds ${node} to ${groups.join(' and ')}`,
+  leave: ({ node }) => `stops the agent of ${node} for a while`,
+  'revoke-token': () => 'revokes a token',
+  'stop-process': ({ process }) => `stops ${process} for a while`,
+  race: ({ key, admins }) => `${admins} admins race for the key ${key}`,
+  twice: ({ path, value }) => `changes ${path} to value ${value}, and sends the request twice`,
+  'late-token': ({ node, group }) => `adds ${node} to ${group} with an expired token`,
+  'join-again': ({ node }) => `sets up another machine with the name ${node}`,
+  rejoin: ({ node }) => `removes ${node} and reinstalls its machine`,
+  'delete-path': ({ path }) => `deletes ${path}`,
+  'delete-group': ({ group }) => `deletes ${group}, and declares it again`,
+  bulk: ({ path, sizeBytes }) => `grows ${path} to ${sizeBytes} bytes`,
+  contend: ({ wishes, freezeAfterMs }) =>
+    `and other admins concurrently set ${wishes.map(({ paths, value }) => `${paths.join(' and ')} to value ${value}`).join(', ')}` +
+    (freezeAfterMs > 0 ? ', and the cluster is frozen meanwhile' : ''),
+  'old-write': ({ writers }) =>
+    `and other admins (${writers} in total) write based on the same outdated state`,
+  'retry-job': () => 'retries a job',
+}
+
+/** Trace phrases for each process behaviour. */
+const BEHAVIOUR_PHRASES: Readonly<Record<string, string>> = {
+  reject: 'reject',
+  'refuse-to-prepare': 'reject during staging',
+  hang: 'never acknowledge',
+  crash: 'crash on',
+  'crash-loop': 'crash on whenever they read it',
+  'crash-later': 'accept and then crash on repeatedly',
+  'crash-slowly': 'accept and crash on later, under a supervisor with backoff',
+  'fail-probe': 'accept and then fail their liveness probe on',
+}
+
+/** Describes an operation for the trace. */
+export function describeOperation(operation: AdminOperation): string {
+  const { id, atMs: _, patience: __, by: ___, kind, ...detail } = operation
+  const sentence = SENTENCES[kind] as ((operation: AdminOperation) => string) | undefined
+  if (sentence !== undefined) return `${id}: ${sentence(operation)}`
+  const fields = Object.entries(detail).map(
+    ([name, value]) => `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`,
+  )
+  return `${id}: ${[kind, ...fields].join(', ')}`
+}
+
+function behaviourClause(behave: string): string {
+  const [how = '', who] = behave.split(':')
+  const phrase = BEHAVIOUR_PHRASES[how]
+  return phrase === undefined
+    ? ''
+    : `, which ${who === undefined ? 'processes' : `processes named ${who}`} ${phrase}`
+}
+
+function ordinal(count: number): string {
+  return ['', 'first', 'second', 'third'][count] ?? `${count}th`
+}
