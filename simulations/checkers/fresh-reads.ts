@@ -18,7 +18,7 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
         initial => findImpossible(age, initial) === undefined,
       )
       const what = `reads and writes of ${key} are not linearizable: ${age.map(describeOperation).join('; ')}`
-      return [...(isFit ? [] : [{ promise: 13, what }]), ...checkVersions(key, age)]
+      return [...(isFit ? [] : [{ promise: 16, what }]), ...checkVersions(key, age)]
     })
   })
 }
@@ -48,7 +48,7 @@ function checkVersions(key: string, operations: Operations): Violation[] {
       ? []
       : [
           {
-            promise: 13,
+            promise: 16,
             what: `version ${version} of ${key} was both ${String(known)} and ${String(did.value)}`,
           },
         ]

@@ -19,7 +19,7 @@ interface Advance {
 }
 
 /**
- * Promise 13: no wave starts and nothing commits while a process on the candidate has been up for less than the bake.
+ * Guarantee 13: no wave starts and nothing commits while a process on the candidate has been up for less than the bake.
  * Without faults, the bake is the time just before the advance. A fault can delay the report of a later restart, so
  * under faults any earlier whole bake counts.
  */

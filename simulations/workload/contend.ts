@@ -1,11 +1,11 @@
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
-import type { Prepared } from '../../runtime/core/leader/leader.ts'
 import { prepareEntries } from '../../runtime/core/leader/prepare-apply.ts'
 import { webhooksOf } from '../cluster/simulated-receiver.ts'
 import type { AdminOperation } from './admin-operation.ts'
 import type { AdminContext } from './edge-operations.ts'
 import type { ContendedChange } from './contention.ts'
+import type { Prepared } from '../../runtime/core/leader/preparation.ts'
 
 type Of<Kind extends AdminOperation['kind']> = Extract<AdminOperation, { readonly kind: Kind }>
 

@@ -33,9 +33,9 @@ const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
   'delete-path': ({ path }) => `deletes ${path}`,
   'delete-group': ({ group }) => `deletes ${group}, and declares it again`,
   bulk: ({ path, sizeBytes }) => `grows ${path} to ${sizeBytes} bytes`,
-  contend: ({ wishes, freezeAfterMs }) =>
+  contend: ({ wishes, freezeForMs }) =>
     `and other admins concurrently set ${wishes.map(({ paths, value }) => `${paths.join(' and ')} to value ${value}`).join(', ')}` +
-    (freezeAfterMs > 0 ? ', and the cluster is frozen meanwhile' : ''),
+    (freezeForMs > 0 ? ', and the cluster is frozen meanwhile' : ''),
   'old-write': ({ writers }) =>
     `and other admins (${writers} in total) write based on the same outdated state`,
   'retry-job': () => 'retries a job',

@@ -33,12 +33,17 @@ export const gossipUdpBench: Bench = {
 }
 
 function figuresOf(size: Size, { ours, serf }: Duel): Figure[] {
-  const time = (what: string, pick: (round: KillRound) => number, goals: Goal[], peer = serf): Figure => ({
+  const time = (
+    what: string,
+    pick: (round: KillRound) => number,
+    goals: Goal[],
+    isCompared = true,
+  ): Figure => ({
     name: `${size.members}: ${what}, mean`,
     unit: 'ms',
     ours: meanOf(ours.rounds.map(pick)),
-    ...baselineOf(peer, side => meanOf(side.rounds.map(pick))),
-    goals: peer === undefined ? goals.filter(({ of }) => of !== 'ratio') : goals,
+    ...baselineOf(isCompared ? serf : undefined, side => meanOf(side.rounds.map(pick))),
+    goals: serf === undefined ? goals.filter(({ of }) => of !== 'ratio') : goals,
   })
   const [meanMs, p99Ms] = size.firstMs
   return [
@@ -50,7 +55,7 @@ function figuresOf(size: Size, { ours, serf }: Duel): Figure[] {
     time('first detection → all agree', round => round.agreementMs, [
       { of: 'p99', atMost: size.agreementMs },
     ]),
-    time('join → seen by all', round => round.joinMs, [{ of: 'p99', atMost: size.joinMs }], undefined),
+    time('join → seen by all', round => round.joinMs, [{ of: 'p99', atMost: size.joinMs }], false),
     ...idleFigures(size, ours, serf),
     {
       name: `${size.members}: declared dead while alive`,

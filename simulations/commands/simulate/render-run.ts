@@ -21,6 +21,9 @@ const GUARANTEES: readonly string[] = [
   'a crashed node is detected, and a live node is not declared offline',
   'every change has one audit record',
   'corrupt data is detected and never used, and resource use is bounded',
+  'a wave does not advance before its processes have baked',
+  "one team's commands never change another team's state",
+  'reading values requires a role',
   'fresh reads and writes of a key are linearizable',
 ]
 

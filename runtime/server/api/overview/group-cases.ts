@@ -42,7 +42,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
         ? undefined
         : one('rollout-refused', { ...about, reason: refusing, verbs: ['abort'] })
     const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
-    const waits = `${progressText(group)}; ${why ?? `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`}`
+    const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
     const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
     return refusing === undefined
       ? one('rollout-waits', { ...about, reason: waits, verbs })
