@@ -1,17 +1,16 @@
 import { keyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { isName, isPersonName } from '../../../../actors/vocabulary/names.ts'
-import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
+import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { currentRecord, isLockedOut } from '../../../core/governance/person.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import type { KeyContext } from '../../../../actors/key/statechart.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { KEYS_MAX } from '../../../core/leader/commands/keys.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { newId, submitPlain, type WritesContext } from './writes-context.ts'
+import { newId, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /** Maximum teams per key. */
 const TEAMS_MAX = 100
@@ -36,9 +35,7 @@ export function keyWrites(
           'KONOR_ENGINE_INVALID',
           `${JSON.stringify(person)} is not a valid user name: ${PERSON_RULE}`,
         )
-      const isAllowed =
-        caller.scopes.includes('admin') && !authorizeCommand(leader, inputOf(caller, 'create-key', {}))
-      if (isAllowed) await revokeExpiredKeys(context, name)
+      if (isAuthorized(context, caller, 'create-key', {})) await revokeExpiredKeys(context, name)
       const fresh = newId(clock, random)
       const { body } = await submitPlain(context, caller, 'create-key', {
         name,
@@ -90,7 +87,9 @@ function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeAp
       const name = nameOfPerson(id)
       const record = name === undefined ? leader.view.get(keyAddress(id)) : undefined
       // Revoking is idempotent. A repeat writes no record and does not fail.
-      if (name === undefined ? record !== undefined && isDone(record) : isLockedOut(leader.view, name)) return
+      const isRevoked =
+        name === undefined ? record !== undefined && isDone(record) : isLockedOut(leader.view, name)
+      if (isRevoked && isAuthorized(context, caller, 'revoke-key', {})) return
       if (name !== undefined) return void (await submitPlain(context, caller, 'revoke-person', { name }))
       if (record === undefined && currentRecord(leader.view, id) !== undefined)
         throw new KonorError(

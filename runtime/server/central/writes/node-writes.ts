@@ -1,11 +1,10 @@
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { blockerAt } from '../../../core/leader/blockers.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import { contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
-import { submitPlain, type WritesContext } from './writes-context.ts'
+import { submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 
 type NodeWrites = Pick<
   ControlWrites,
@@ -16,9 +15,8 @@ const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
 
 /** Writes for nodes and for the whole cluster. */
 export function nodeWrites(context: WritesContext): NodeWrites {
-  // An unauthorized caller must be denied even if nothing would change.
-  const mayControl = (name: string, { principal }: Caller): boolean =>
-    blockerAt(context.leader, principal, nodeAddress(name)) === undefined
+  const mayControl = (node: string, caller: Caller): boolean =>
+    isAuthorized(context, caller, 'drain-node', { node })
   return {
     async drainNode(name, caller) {
       // Draining is idempotent. A repeat writes no record and does not fail.

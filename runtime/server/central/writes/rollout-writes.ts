@@ -2,9 +2,8 @@ import { groupAddress, jobAddress } from '../../../../actors/vocabulary/addresse
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { RolloutWrites } from '../../../core/contract/writes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { type JobRequest, plainJob } from '../../../core/leader/prepare-apply.ts'
+import { plainJob } from '../../../core/leader/prepare-apply.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare-held.ts'
 import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
@@ -12,7 +11,8 @@ import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/lookup.ts'
 import { withBlobs } from './preview.ts'
 import { refuseFirstRevisionUndo, refuseUndecryptable, undoTarget } from './undo-target.ts'
-import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
+import { jobRequest, submitJob, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
+import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
@@ -25,7 +25,8 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       }
       const holder = groupNamed(leader.view, group)?.holder
       // Pausing is idempotent. A repeat writes no record and does not fail.
-      const isDone = action === 'pause' && isPaused(context, group)
+      const isDone =
+        action === 'pause' && isPaused(context, group) && isAuthorized(context, caller, 'control', { group })
       const answer = isDone
         ? undefined
         : await submitPlain(context, caller, 'control', {

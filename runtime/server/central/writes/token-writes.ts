@@ -5,7 +5,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { decodeToken } from '../../../../actors/vocabulary/token.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
-import { newId, submitPlain, type WritesContext } from './writes-context.ts'
+import { newId, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 
 /** Default lifetime of a join token. */
@@ -54,7 +54,8 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
     async revokeToken(id, caller) {
       const record = leader.view.get(tokenAddress(id))
       // Revoking is idempotent. A repeat writes no record and does not fail.
-      if (record !== undefined && isIn(record, 'revoked')) return
+      const isRevoked = record !== undefined && isIn(record, 'revoked')
+      if (isRevoked && isAuthorized(context, caller, 'revoke-token', { id })) return
       await submitPlain(context, caller, 'revoke-token', { id })
     },
   }

@@ -2,8 +2,7 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import type { Preparation, Prepared, Recorded, SealingLeader } from '../../../core/leader/leader.ts'
-import type { JobRequest } from '../../../core/leader/prepare-apply.ts'
+import type { Recorded, SealingLeader } from '../../../core/leader/leader.ts'
 import { type Idempotency, receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -12,7 +11,30 @@ import type { CommandName } from '../../../core/leader/commands/commands.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { TokenMint } from './token-mint.ts'
-import type { LeadingModule } from '../module.ts'
+import type { Preparation, Prepared, JobRequest, PreparedOrder } from '../../../core/leader/preparation.ts'
+import type { ControlWrites } from '../../../core/contract/writes.ts'
+import type { DiffView } from '../../../core/contract/reads.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
+
+/** The part of a module that takes part in writes. */
+export interface WriteHooks {
+  writes?(context: WritesContext): Partial<ControlWrites>
+  /** Adds to the diff of a preview. A read-only caller has no `admin` scope. */
+  extendDiff?(
+    context: WritesContext,
+    caller: Caller,
+    diff: DiffView,
+    apply: PreviewedApply,
+  ): Promise<DiffView>
+  /** Retries a job that the module ran. Returns undefined for any other job. */
+  retryJob?(context: WritesContext, id: string, caller: Caller): Promise<JobView> | undefined
+}
+
+export interface PreviewedApply {
+  readonly documents: readonly ManifestDocument[]
+  readonly orders: readonly PreparedOrder[]
+}
 
 export interface WritesContext {
   readonly leader: SealingLeader
@@ -23,7 +45,7 @@ export interface WritesContext {
   readonly isLinked?: (node: string) => boolean
   /** Parses large manifests. Defaults to parsing inline. */
   readonly readManifests?: ReadManifests
-  readonly modules: readonly LeadingModule[]
+  readonly modules: readonly WriteHooks[]
   /** Provides views of the resources that were just written. */
   readonly reads: Pick<Control, 'job' | 'node' | 'request'>
 }
@@ -124,4 +146,19 @@ export function newId(clock: Clock, random: Random): string {
   }
   for (const byte of random.bytes(16)) id += CROCKFORD[byte % 32] ?? '0'
   return id
+}
+
+/**
+ * Whether the fold would authorize this command. An idempotent write skips its record only if this holds, so that an
+ * unauthorized caller is denied even when nothing would change.
+ */
+export function isAuthorized(
+  { leader }: WritesContext,
+  caller: Caller,
+  route: CommandName,
+  body: object,
+): boolean {
+  return (
+    caller.scopes.includes('admin') && authorizeCommand(leader, inputOf(caller, route, body)) === undefined
+  )
 }
