@@ -1,6 +1,5 @@
 // RBAC rules for the platform's documents and commands.
 import type { InputRefusal } from '../../actors/vocabulary/instruction.ts'
-import type { DocumentRule } from '../core/leader/module.ts'
 import { checkOwnedDocument, checkOffer } from '../core/leader/commands/owner-rights.ts'
 import { checkedByHandler, firstOf, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
 import { SYNC_KIND } from '../core/governance/synced.ts'
@@ -25,6 +24,7 @@ import { setsOf, checkGroup } from '../core/leader/commands/group-rights.ts'
 import { SINCE } from '../../actors/vocabulary/fold-version.ts'
 import { checkOutputs } from '../core/leader/commands/approvals.ts'
 import { ownerOf } from '../core/governance/access.ts'
+import type { DocumentRule } from '../core/leader/commands/command.ts'
 
 type Refused = InputRefusal | undefined
 

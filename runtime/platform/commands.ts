@@ -1,4 +1,3 @@
-import type { Command } from '../core/leader/commands/commands.ts'
 import { checkReveal } from '../core/leader/commands/control-rights.ts'
 import { checkPreview, checkControlDeployment, checkUpgrade } from './access-rules.ts'
 import { previewCommand, pullStateCommand } from './deployments/audit-commands.ts'
@@ -6,6 +5,7 @@ import { stackFactsCommand, controlStackCommand } from './deployments/commands.t
 import { syncCommand } from './sources/commands.ts'
 import { controlUpgradeCommand, upgradeStepCommand } from './deployments/upgrades/commands.ts'
 import type { CommandHandler } from '../core/kernel/input.ts'
+import type { Command } from '../core/leader/commands/command.ts'
 
 export type PlatformCommand =
   | 'preview'

@@ -1,6 +1,5 @@
 import { OUTPUTS_ACTION, SEAL_ACTION, WITHDRAW_ACTION } from '../core/leader/commands/declare-body.ts'
 import { documentAt } from '../core/leader/edited-set.ts'
-import type { ApplyHooks, FoldHooks } from '../core/leader/module.ts'
 import { checkDeclaration, DOCUMENT_RULES } from './access-rules.ts'
 import { placeOrder } from './deployments/commands.ts'
 import { ordersOf, refuseEditedOutputs, withOutputsKept } from './deployments/orders.ts'
@@ -11,6 +10,8 @@ import { checkSources, releaseDocuments } from './sources/commands.ts'
 import { refuseUnsuitablePolicies } from './deployments/upgrades/upgrade-policy.ts'
 import { deploymentWarnings } from './deployments/warnings.ts'
 import { withOfferFiles } from './offers/offer-files.ts'
+import type { ApplyHooks } from '../core/leader/preparation.ts'
+import type { FoldHooks } from '../core/leader/commands/command.ts'
 
 export const foldHooks: FoldHooks = {
   authorize: checkSources,

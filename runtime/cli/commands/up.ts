@@ -65,11 +65,8 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       const identity = await identityProvider(settings, ports.clock, reloads)
       const traces = await openTraces(settings, ports, reloads)
       const auditLog = await openAuditLog(settings, ports)
-      const { REGISTRY, KINDS_URL } = await import('../../modules.ts')
       const all = {
         ...options,
-        registry: REGISTRY,
-        kindsUrl: KINDS_URL,
         auditLog,
         ...(identity === undefined ? {} : { identity }),
         ...(traces === undefined ? {} : { tracer: traces.tracer }),
@@ -117,7 +114,12 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
 }
 
 /** Loads the NATS client only on demand. */
-async function start(options: CentralOptions, shared: SharedJournal | undefined): Promise<RunningCentral> {
+async function start(
+  given: Omit<CentralOptions, 'registry'>,
+  shared: SharedJournal | undefined,
+): Promise<RunningCentral> {
+  const { REGISTRY, KINDS_URL } = await import('../../modules.ts')
+  const options = { ...given, registry: REGISTRY, kindsUrl: KINDS_URL }
   for (const warning of proxyWarnings(process.env)) options.logger.warn({}, warning)
   if (shared === undefined) {
     const { startCentral } = await import('../../server/central/start-central.ts')

@@ -5,17 +5,19 @@ import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { startCentral } from '../../server/central/start-central.ts'
 import { createKonor } from '../../../simulations/commands/konor.ts'
-import { array, closed, text } from '../manifest/json-schema.ts'
+import { array, closed, text, integer } from '../manifest/json-schema.ts'
 import { nameSchema } from '../manifest/schemas.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { plainKind } from './plain-kind.ts'
-import { Registry } from '../leader/registry.ts'
 import { REGISTRY } from '../../modules.ts'
+import { createRegistry } from '../leader/registry.ts'
+import { updateSpec } from '../leader/commands/update-spec.ts'
+import { operatorsOnly } from '../leader/commands/role-checks.ts'
 
-// Two kinds that exist only in this file.
+// Three kinds that exist only in this file.
 
 const crew = plainKind<{ readonly members: readonly string[] }>({
   kind: 'Crew',
@@ -34,7 +36,24 @@ const berth = plainKind<{ readonly crew: string }>({
   references: [{ at: 'crew', kind: 'crew', needs: 'viewer' }],
 })
 
-const registry = new Registry([...REGISTRY.modules, { kinds: [crew, berth] }])
+const counter = plainKind<{ readonly value: number }>({
+  kind: 'Counter',
+  plural: 'counters',
+  namedBy: 'name',
+  spec: closed({ value: integer }),
+  columns: [{ title: 'VALUE', cell: ({ value }) => value }],
+  actions: [{ name: 'increment', summary: 'Add one to a counter', command: 'increment-counter' }],
+})
+
+const increment = updateSpec<{ value: number }>('counter', 'increment', ({ value }) => ({ value: value + 1 }))
+
+const registry = createRegistry([
+  ...REGISTRY.modules,
+  {
+    kinds: [crew, berth, counter],
+    commands: () => ({ 'increment-counter': { scope: 'admin', authorize: operatorsOnly, apply: increment } }),
+  },
+])
 
 const MANIFEST = `apiVersion: konorkestra/v1
 kind: Berth
@@ -150,3 +169,33 @@ test.serial('deletion uses compare-and-swap and protects referenced resources', 
   await konor('apply', '-f', file, '--wait')
   t.is((await api('GET', 'crews/night')).body.version, 3)
 })
+
+test.serial(
+  "a kind's action runs once per idempotency key, is authorized and audited, and replays",
+  async t => {
+    const home = tempDir(t)
+    const file = join(home, 'counter.yaml')
+    const declare = (value: number) =>
+      writeFileSync(
+        file,
+        `{ apiVersion: konorkestra/v1, kind: Counter, metadata: { name: a }, spec: { value: ${value} } }`,
+      )
+    declare(0)
+    const first = await central(t, join(home, 'data'))
+    await first.konor('apply', '-f', file, '--wait')
+    t.is(await first.konor('counter', 'increment', 'a'), 'counter/a: increment succeeded\n')
+    const once = { 'idempotency-key': 'k' }
+    t.like(await first.api('POST', 'counters/a/increment', once), { status: 200, body: { value: 2 } })
+    t.like(await first.api('POST', 'counters/a/increment', once), { status: 200, body: { value: 2 } })
+    t.is((await first.api('POST', 'counters/b/increment')).status, 404)
+    const { key } = JSON.parse(await first.konor('key', 'create', 'viewer', '--read-only', '-o', 'json'))
+    t.is((await first.api('POST', 'counters/a/increment', { 'x-api-key': key })).status, 403)
+    await first.close()
+
+    const { api, konor } = await central(t, join(home, 'data'))
+    t.like((await api('GET', 'counters/a')).body, { value: 2, version: 3 })
+    t.is((await api('GET', 'audit?action=counter.increment&resource=counter/a')).body.items.length, 2)
+    declare(2)
+    t.is(await konor('diff', '-f', file), 'no changes\n')
+  },
+)

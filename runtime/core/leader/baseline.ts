@@ -12,8 +12,8 @@ import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import type { Preparation } from './leader.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
+import type { Preparation } from './preparation.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,

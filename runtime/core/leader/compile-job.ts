@@ -17,13 +17,14 @@ import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { deltaHint } from './documents-to-changes.ts'
-import { BlobsNeeded, type Preparation } from './leader.ts'
+import { BlobsNeeded } from './leader.ts'
 import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from './state-queries.ts'
 import { refuseTooFar, refuseTooWide } from './job-limits.ts'
 import { isRolledBack, runningGroups } from './baseline.ts'
 import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Preparation } from './preparation.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
 export interface CompiledJob {

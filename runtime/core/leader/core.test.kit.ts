@@ -30,13 +30,14 @@ import type { ApplyOptions } from '../contract/writes.ts'
 import { openKernel } from './open-kernel.ts'
 import { pureSteps } from './pure-steps.ts'
 import { inputOf } from './input-of.ts'
-import { type JobRequest, plainJob, prepareApply } from './prepare-apply.ts'
+import { plainJob, prepareApply } from './prepare-apply.ts'
 import { prepareRetry } from './prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
 import type { CommandName } from './commands/commands.ts'
 import { KINDS } from '../../kinds.ts'
 import { REGISTRY } from '../../modules.ts'
 import type { PlatformCommand } from '../../platform/commands.ts'
+import type { JobRequest } from './preparation.ts'
 
 export const ADMIN: Caller = { principal: 'key/admin', scopes: ['admin'] }
 /** The root key, which Namespaces do not restrict. */

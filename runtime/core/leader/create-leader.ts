@@ -9,9 +9,10 @@ import type { AppendRequest, Journal } from '../../journal/journal.ts'
 import { BlobCache, NeededBlobs } from './blobs.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
-import type { Folded, LeaderOptions, Preparation, Prepared, Recorded, RunningLeader } from './leader.ts'
+import type { Folded, LeaderOptions, Recorded, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
-import { Registry } from './registry.ts'
+import type { Preparation, Prepared } from './preparation.ts'
+import type { Registry } from './module.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
 export const INPUTS_WAITING_MAX = 10_000

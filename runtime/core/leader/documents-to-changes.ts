@@ -27,10 +27,10 @@ import {
 } from '../manifest/manifest-document.ts'
 import { referencesOf } from '../manifest/references.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
-import type { Preparation } from './leader.ts'
 import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from './commands/declare-body.ts'
 import { plannedSelectors, selectorOf } from './selection.ts'
 import { liveVersions } from './baseline.ts'
+import type { Preparation } from './preparation.ts'
 
 /** The head of a path with its content. It is empty if the path was never declared. */
 export interface DeclaredSet {

@@ -4,8 +4,8 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { ADMIN, declare, NODE, TestCore } from './core.test.kit.ts'
-import type { Prepared } from './leader.ts'
 import { plainJob, prepareDeleteSet, prepareEntries } from './prepare-apply.ts'
+import type { Prepared } from './preparation.ts'
 
 const MINUTE_MS = 60_000
 

@@ -5,8 +5,8 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { declaredSet } from './documents-to-changes.ts'
-import type { Preparation } from './leader.ts'
 import { entriesAt, baselineOf, withEdit } from './baseline.ts'
+import type { Preparation } from './preparation.ts'
 
 /** A path that a caller changes by keys or by version instead of with a document. */
 export interface PathRequest {

@@ -9,8 +9,9 @@ import {
   type TaskKind,
   type TaskOutput,
 } from '../manifest/evaluation.ts'
-import { BlobsNeeded, type Preparation, type Prepared } from './leader.ts'
+import { BlobsNeeded } from './leader.ts'
 import { authorizeCommand } from './commands/authorize.ts'
+import type { Preparation, Prepared } from './preparation.ts'
 
 /** Maximum number of times that a request is prepared again because the state changed during its evaluation. */
 const ROUNDS_MAX = 32

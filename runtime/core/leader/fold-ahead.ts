@@ -14,9 +14,10 @@ import type { Output, Reply } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { BlobsNeeded, type LeaderOptions, type Preparation, type Prepared, type Recorded } from './leader.ts'
+import { BlobsNeeded, type LeaderOptions, type Recorded } from './leader.ts'
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'
+import type { Preparation, Prepared } from './preparation.ts'
 
 /** Soft size limit of one append. The rest of the batch goes into the next append. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024

@@ -11,7 +11,7 @@ import type { Random } from '../../lib/ports/random.ts'
 import { BlobCache } from './blobs.ts'
 import type { Folded, Leader, Recorded } from './leader.ts'
 import { ElectionTimer } from './lease.ts'
-import { Registry } from './registry.ts'
+import type { Registry } from './module.ts'
 
 /**
  * No record has this ID. A definite "not found" proves that the journal has just accepted a message from this central.

@@ -5,8 +5,8 @@ import { APPEND_BYTES_MAX, type Blob } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import { BLOB_CACHE_BYTES_MAX, NEEDED_BYTES_MAX } from './blobs.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
-import type { Preparation } from './leader.ts'
 import { inputOf } from './input-of.ts'
+import type { Preparation } from './preparation.ts'
 
 const MIB = 1024 * 1024
 const BLOB_BYTES = 16 * MIB

@@ -1,6 +1,6 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { Blob, Journal } from '../../journal/journal.ts'
+import type { Journal } from '../../journal/journal.ts'
 import type { Input, Output } from '../kernel/input.ts'
 import type { Position, StateView } from '../kernel/kernel-state.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -12,34 +12,9 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import type { Faults } from '../../lib/ports/fault-points.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
-import type { Evaluate, Evaluator } from '../manifest/evaluation.ts'
-import { Registry } from './registry.ts'
-
-/** An input and the blobs that it references. They become durable together with its record. */
-export interface Prepared {
-  readonly input: Input
-  readonly blobs?: readonly Blob[]
-}
-
-/** The context of `prepare`: the state immediately before the input is folded, and the blobs in memory. */
-export interface Preparation {
-  readonly registry: Registry
-  readonly view: StateView
-  readonly position: Position
-  /** The leader's wall clock. */
-  readonly wallMs: number
-  /** Seals values that must not be stored in plaintext. */
-  readonly seals: Seals
-  /**
-   * Returns a blob's bytes. If they are not in memory, it throws `BlobsNeeded`, and `prepare` runs again once they are
-   * loaded.
-   */
-  blob(digest: Digest): Uint8Array
-  /**
-   * Evaluates a rule or schema. The first output may be assumed, in which case `prepare` runs again with the real one.
-   */
-  readonly evaluate: Evaluate
-}
+import type { Evaluator } from '../manifest/evaluation.ts'
+import type { Registry } from './module.ts'
+import type { Preparation, Prepared } from './preparation.ts'
 
 /** The result of an input whose record is durable. */
 export interface Recorded {

@@ -4,7 +4,7 @@ import type { Checkpoint, Journal } from '../../journal/journal.ts'
 import { type Kernel, Trail } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
-import { Registry } from './registry.ts'
+import type { Registry } from './module.ts'
 
 export interface OpenedKernel {
   readonly kernel: Kernel

@@ -2,7 +2,6 @@ import type { JobInput, JobKind } from '../../../actors/job/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
-import type { Caller } from '../contract/caller.ts'
 import type { ApplyOptions, EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
@@ -29,7 +28,6 @@ import {
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
-import type { Preparation, Prepared } from './leader.ts'
 import { groupNamed } from './state-queries.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
@@ -45,24 +43,12 @@ import {
 import { authorizeCommand } from './commands/authorize.ts'
 import { pathsToRedeclare } from './redeclare.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
-import type { PreparedOrder } from './module.ts'
+import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
 
 /** How each job action treats sealed values. */
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
   [SEAL_ACTION]: 'renew',
   [ROLLBACK_ACTION]: 'keep',
-}
-
-/**
- * The state-independent part of a job. The input is rebuilt from it at each fold attempt until its record is durable.
- */
-export interface JobRequest {
-  readonly id: string
-  readonly caller: Caller
-  readonly action: string
-  readonly options: ApplyOptions
-  /** As in `CompileRequest`. */
-  readonly skipsPolicyIfSame?: true
 }
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */

@@ -8,10 +8,10 @@ import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
 import { blockerAt } from './blockers.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
-import type { Preparation, Prepared } from './leader.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
-import { jobOf, type JobRequest, prepareApply } from './prepare-apply.ts'
+import { jobOf, prepareApply } from './prepare-apply.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
+import type { Preparation, Prepared, JobRequest } from './preparation.ts'
 
 /* The two ways to resolve a held path: roll the head out again, or declare the running version as the head. */
 

@@ -22,9 +22,9 @@ import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
 import { compileJob, type CompiledJob, sharedOutcomes, type CompileRequest } from './compile-job.ts'
 import { changeOf, declaredSet } from './documents-to-changes.ts'
-import type { Preparation } from './leader.ts'
 import { packPlan } from './commands/declare-body.ts'
 import { baselineOf } from './baseline.ts'
+import type { Preparation } from './preparation.ts'
 
 /**
  * Evaluates a policy's calendar. Time zone rules vary between machines and over time, so they stay outside the fold,

@@ -6,8 +6,9 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import type { Folded, Leader, Preparation, Prepared, Recorded } from './leader.ts'
+import type { Folded, Leader, Recorded } from './leader.ts'
 import { startStepRunner, type StepExecutor, type StepRunner } from './step-runner.ts'
+import type { Preparation, Prepared } from './preparation.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 60
 /** A small retry budget, so that permanent failures are as common as a full journal. */

@@ -9,7 +9,8 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import type { Faults } from '../../lib/ports/fault-points.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
-import type { Leader, Preparation } from './leader.ts'
+import type { Leader } from './leader.ts'
+import type { Preparation } from './preparation.ts'
 
 /** Maximum number of attempts before an effect fails permanently. */
 export const ATTEMPTS_MAX = 12

@@ -4,7 +4,7 @@ import type { Checkpoint } from '../../journal/journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'
 import { READ_AHEAD_RECORDS, recordedHashes } from './records-ahead.ts'
 import { type Pace, Replay, type ReplayedJournal } from './replay.ts'
-import { Registry } from '../leader/registry.ts'
+import type { Registry } from '../leader/module.ts'
 
 export interface ReplayOptions {
   /** Replays and verifies every record from the first, instead of starting at a checkpoint. */

@@ -3,12 +3,12 @@ import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/address
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import { createMemoryHealthStore } from '../health/memory-health-store.ts'
-import type { Preparation } from '../../core/leader/leader.ts'
 import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { createCheckStep } from './check-step.ts'
 import { probeName } from './check.ts'
 import { MeasuredStore, BUCKET_MS } from './measured-store.ts'
+import type { Preparation } from '../../core/leader/preparation.ts'
 
 const GROUP = 'web'
 const COMMITTED = 4

@@ -11,9 +11,8 @@ import { contextAt } from '../../core/kernel/actor-record.ts'
 import { type RunnerFeature, STATE_LENGTH_MAX } from '../../network/links/runner-protocol.ts'
 import { openPart, sealPart } from '../../lib/sealing/engine-state.ts'
 import { stateScope } from '../../lib/sealing/seals.ts'
-import type { Preparation } from '../../core/leader/leader.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
-import type { PreparedOrder } from '../../core/leader/module.ts'
+import type { Preparation, PreparedOrder } from '../../core/leader/preparation.ts'
 
 const FLAG_ENGINES: Readonly<Record<keyof OrderFlags, { flag: string; engines: readonly EngineName[] }>> = {
   replace: { flag: '--replace', engines: ['terraform', 'pulumi', ...CLUSTER_ENGINES] },

@@ -27,7 +27,6 @@ import {
   documentDigest,
 } from '../../core/leader/documents-to-changes.ts'
 import { acceptedValues, refuseUnfitValues, withDefaults } from '../offers/form-values.ts'
-import type { Preparation } from '../../core/leader/leader.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
@@ -35,8 +34,8 @@ import type { OrderOptions } from '../../core/contract/writes.ts'
 import { pointerOf } from '../../core/manifest/json-pointer.ts'
 import { overriddenChoice } from '../offers/fixed-values.ts'
 import { withOrderOptions } from './order-flags.ts'
-import type { PreparedOrder } from '../../core/leader/module.ts'
 import { labelsAbove } from '../rules/rules.ts'
+import type { Preparation, PreparedOrder } from '../../core/leader/preparation.ts'
 
 /** One version of an offer, as stored in its blob. */
 export interface OfferContent {

@@ -22,9 +22,9 @@ import { isSealed, SEALED_KEY, type SealedValue } from '../../lib/sealing/sealed
 import { currentOutputsDigest, isOutdated } from './dependencies.ts'
 import { declaredSet } from '../../core/leader/documents-to-changes.ts'
 import { acceptedValues, refuseUnfitValues } from '../offers/form-values.ts'
-import type { Preparation } from '../../core/leader/leader.ts'
 import { type OfferContent, offerIn } from './orders.ts'
 import { noSuchOutput } from './references.ts'
+import type { Preparation } from '../../core/leader/preparation.ts'
 
 /** Maximum JSON length of an operation's resolved values. A `stack` actor stores several operations in the state. */
 const RESOLVED_LENGTH_MAX = 64 * 1024

@@ -8,7 +8,6 @@ import type { Caller } from '../../core/contract/caller.ts'
 import type { SourceProblem, SyncView } from '../../core/contract/source-views.ts'
 import { declaredDocument, documentDigest, sealedPlain } from '../../core/leader/documents-to-changes.ts'
 import { inputOf } from '../../core/leader/input-of.ts'
-import type { Preparation, Prepared } from '../../core/leader/leader.ts'
 import { prepareApply } from '../../core/leader/prepare-apply.ts'
 import { type DeclareBody, type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
 import { hasBelow } from '../../core/leader/commands/in-use.ts'
@@ -22,6 +21,7 @@ import { jobRequest, type WritesContext } from '../../server/central/writes/writ
 import { type CheckedFiles, type GoodFile, problemAt, problemsOf } from './check-files.ts'
 import { isDeclared, planSync } from './plan-sync.ts'
 import type { PlatformCommand } from '../commands.ts'
+import type { Preparation, Prepared } from '../../core/leader/preparation.ts'
 
 export interface SyncRequest {
   readonly source: string

@@ -18,8 +18,9 @@ import { createReads } from './reads/create-reads.ts'
 import { type SharedLease, takeLead } from './take-lead.ts'
 import { createWrites } from './writes/create-writes.ts'
 import { createTokenMint } from './writes/token-mint.ts'
-import { mergeParts, type ServerRegistry } from './module.ts'
+import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
+import { mergeParts } from './merge-parts.ts'
 
 export interface ComposedCentral {
   readonly registry: ServerRegistry

@@ -13,8 +13,8 @@ import { HealthFleet } from '../../monitoring/health/health-fleet.ts'
 import { principalOfVouched } from './reads/key-reads.ts'
 import type { ControlWrites, ModuleWrites } from '../../core/contract/writes.ts'
 import { hasNewClaims } from './writes/person-writes.ts'
-import { mergeParts } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
+import { mergeParts } from './merge-parts.ts'
 
 /**
  * Returns a follower's `Control`. Reads use the folded state, which may lag behind the leader. Writes throw the

@@ -5,8 +5,8 @@ import { isGoverned, ownerOf } from '../../governance/access.ts'
 import { isPerson, personOf } from '../../governance/person.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { type Command } from './commands.ts'
 import { operatorsOnly } from './role-checks.ts'
+import type { Command } from './command.ts'
 
 export interface RegisteredState {
   readonly view: StateView

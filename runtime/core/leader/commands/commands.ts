@@ -1,10 +1,9 @@
 // Every input that the state machine accepts. A command that users can send does not compile without an access rule.
 
-import type { CommandHandler } from '../../kernel/input.ts'
 import { checkDeclared } from './declare-rights.ts'
 import { checkPolicyDeletion } from './owner-rights.ts'
 import { checkRollback } from './group-rights.ts'
-import { type AccessRule, checkedByHandler, operatorsOnly } from './role-checks.ts'
+import { checkedByHandler, operatorsOnly } from './role-checks.ts'
 import {
   checkCancel,
   checkEveryGroup,
@@ -48,19 +47,8 @@ import { allowPersonCommand, meetCommand, revokePersonCommand } from './users.ts
 import { requestCommand } from './requests.ts'
 import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
 import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
-import type { FoldHooks } from '../module.ts'
 import { declareCommand } from './declare.ts'
-
-/** `scope` defines who may send the command: a user with write access, an agent, or the leader. */
-export type Command =
-  | {
-      readonly scope: 'admin'
-      readonly authorize: AccessRule
-      readonly apply: CommandHandler
-      /** A control command stops or rolls back work. The leader accepts it even when its queue is full. */
-      readonly isControl?: true
-    }
-  | { readonly scope: 'node' | 'system'; readonly apply: CommandHandler }
+import type { FoldHooks, Command } from './command.ts'
 
 const COMMANDS = {
   announce: { scope: 'admin', authorize: operatorsOnly, apply: announceCommand },

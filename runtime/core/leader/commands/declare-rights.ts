@@ -26,7 +26,7 @@ import { checkApprovals } from './approvals.ts'
 import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts'
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
 import { checkReferences } from './reference-rights.ts'
-import type { FoldHooks } from '../module.ts'
+import type { FoldHooks } from './command.ts'
 
 export function checkDeclared(
   hooks: readonly FoldHooks[],

@@ -38,8 +38,8 @@ import {
 import { updateOpenRequests, whyNotPublish } from './requests.ts'
 import { refuse } from './refusals.ts'
 import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
-import type { FoldHooks } from '../module.ts'
 import { firstOf } from './role-checks.ts'
+import type { FoldHooks } from './command.ts'
 
 /** Maximum number of open jobs. Central rejects further applies with a retryable error. */
 export const JOBS_OPEN_MAX = 10_000

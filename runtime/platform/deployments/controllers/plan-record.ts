@@ -5,7 +5,6 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { changesText, countChanges, type PlanNote } from '../../../../actors/vocabulary/engine-plan.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import { sealedCopy, whyPushIsRisky } from '../order-flags.ts'
 import { checkOutputs } from '../../../core/leader/commands/approvals.ts'
@@ -14,6 +13,7 @@ import { personOf } from '../../../core/governance/person.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { PlanResult } from '../../../network/links/runner-protocol.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /** The `stack` actor stores the first changes and notes of a plan. The plan's blob has all of them. */
 export const CHANGES_KEPT_MAX = 50

@@ -16,10 +16,10 @@ import { countChanges, diagnosticText } from '../../../../actors/vocabulary/engi
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
-import type { Preparation, Prepared, SealingLeader } from '../../../core/leader/leader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
 import type { OfferContent } from '../orders.ts'
-import { type JobRequest, prepareApply, prepareDeleteSet } from '../../../core/leader/prepare-apply.ts'
+import { prepareApply, prepareDeleteSet } from '../../../core/leader/prepare-apply.ts'
 import { resolveOrder } from '../resolve-order.ts'
 import {
   type DeclareBody,
@@ -48,6 +48,7 @@ import { newId } from '../../../server/central/writes/writes-context.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
 import { sealedCopy } from '../order-flags.ts'
+import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 
 /** The length of the digest prefix that the state stores for each output. */
 const MARK_LENGTH = 16

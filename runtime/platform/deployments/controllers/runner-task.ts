@@ -2,7 +2,7 @@
 
 import type { Order, SealedCopy, StackContext } from '../../../../actors/stack/context.ts'
 import { withFixedValues } from '../../offers/fixed-values.ts'
-import type { Preparation, SealingLeader } from '../../../core/leader/leader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { offerIn } from '../orders.ts'
 import { withoutOrderOptions } from '../order-flags.ts'
 import { appliedValues, openedValues } from '../resolve-order.ts'
@@ -12,6 +12,7 @@ import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { targetField } from './deliveries.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { Undeclared } from '../writes/engine-previews.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 interface TaskRequest extends Pick<Task, 'id' | 'do' | 'path'>, Undeclared {
   readonly order: Order

@@ -4,13 +4,13 @@ import type { TurnContext } from '../../../../actors/turn/statechart.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { OfferPin } from '../../../../actors/vocabulary/offer-pin.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { orderAt } from '../orders.ts'
 import type { UpgradeStep } from '../upgrades/commands.ts'
 import { refuseDenied } from '../../rules/rules.ts'
 import { whyNotRollBack } from '../upgrades/upgrade-status.ts'
 import { rollbackTargetOf } from '../upgrades/upgrade-waves.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 export const UPGRADER = { principal: 'system', scopes: ['admin', 'system'] } as const
 

@@ -6,7 +6,6 @@ import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/k
 import { dependencyWaitOf } from '../dependencies.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import type { UpgradeStep } from '../upgrades/commands.ts'
 import {
   isLeftFailed,
@@ -25,6 +24,7 @@ import { FOLLOWING_MAX } from './follow-outputs.ts'
 import { UpgradeDriftGuard, type UpgradeDriftGuardOptions } from './upgrade-drift-guard.ts'
 import { rollbackStep, upgradeStep, UPGRADER } from './upgrade-orders.ts'
 import type { PlatformCommand } from '../../commands.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /**
  * Maximum number of open operations per upgrade. Each is a job, and plans that wait for approval must not exhaust the

@@ -6,8 +6,7 @@ import { forgettingText } from '../../../core/contract/deployment-views.ts'
 import type { DeploymentWrites } from '../../../core/contract/writes.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
-import { type JobRequest, plainJob, prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { plainJob, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { refuseUsedDeployment } from '../references.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { isUnknown } from '../commands.ts'
@@ -27,6 +26,7 @@ import {
 } from '../../../server/central/writes/writes-context.ts'
 import { withoutOrderOptions } from '../order-flags.ts'
 import type { PlatformCommand } from '../../commands.ts'
+import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 
 export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites, 'pullState' | 'pushState'> {
   const { leader, reads } = context

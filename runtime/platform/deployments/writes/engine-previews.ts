@@ -19,12 +19,11 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Task } from '../../../network/links/runner-protocol.ts'
 import { type ManifestDocument, plainOf } from '../../../core/manifest/manifest-document.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
-import { submitPlain } from '../../../server/central/writes/writes-context.ts'
+import { submitPlain, type PreviewedApply } from '../../../server/central/writes/writes-context.ts'
 import type { PreviewBody } from '../audit-commands.ts'
-import type { PreparedOrder } from '../../../core/leader/module.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
-import type { PreviewedApply } from '../../../server/central/module.ts'
 import type { PlatformCommand } from '../../commands.ts'
+import type { PreparedOrder } from '../../../core/leader/preparation.ts'
 
 /** Maximum concurrent plans per diff. Matches a runner's concurrency. */
 const PREVIEWS_AT_ONCE = 8

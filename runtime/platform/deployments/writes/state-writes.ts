@@ -2,9 +2,7 @@ import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DeploymentWrites } from '../../../core/contract/writes.ts'
-import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
 import { openedState, sealedState, withoutOrderOptions } from '../order-flags.ts'
-import type { JobRequest } from '../../../core/leader/prepare-apply.ts'
 import { isUnknown } from '../commands.ts'
 import { prepareOrder, stackNamed } from './deployment-writes.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
@@ -15,6 +13,7 @@ import {
   type WritesContext,
 } from '../../../server/central/writes/writes-context.ts'
 import type { PlatformCommand } from '../../commands.ts'
+import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 
 /** Implements `konor state pull` and `konor state push`. */
 export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pullState' | 'pushState'> {

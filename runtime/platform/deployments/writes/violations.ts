@@ -3,13 +3,13 @@ import type { Violation } from '../../../core/contract/platform-views.ts'
 import { personOf } from '../../../core/governance/person.ts'
 import type { PlainDocument } from '../../../core/manifest/manifest-document.ts'
 import { refuseUnfitValues } from '../../offers/form-values.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { orderOf } from '../orders.ts'
 import { allowedNeed, refuseCycle } from '../references.ts'
 import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
 import { quotasExceeded } from '../quotas.ts'
 import { denialsOf, denialText } from '../../rules/rules.ts'
 import { checkOrder } from '../../access-rules.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /** Runs each check of an apply and collects all violations. A real apply stops at the first one. */
 export function violationsOf(

@@ -61,9 +61,9 @@ function routesOf(
 
   for (const { name: action, summary, command } of actions) {
     const schema = routeSchema({ access: 'command', tag, summary, params, answers: { 200: ref(kind) } })
-    app.post<ByName>(`${url}/:name/${action}`, { schema }, async request => {
+    app.post<ByName>(`${url}/:name/${action}`, { schema }, async (request, reply) => {
       await control.runAction(command, request.params.name, callerOf(request))
-      return one(control, request.params.name)
+      return one(await readsAt(context, request, reply), request.params.name)
     })
   }
 

@@ -2,7 +2,7 @@ import type { JobInput } from '../../../../actors/job/context.ts'
 import { groupAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
-import type { Leader, Prepared } from '../../../core/leader/leader.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
 import { plainJob } from '../../../core/leader/prepare-apply.ts'
 import {
   type AdoptBody,
@@ -18,6 +18,7 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { SurveyResult } from '../link-host/survey.ts'
 import { newId } from '../writes/writes-context.ts'
+import type { Prepared } from '../../../core/leader/preparation.ts'
 
 const SYSTEM = {
   principal: 'system',

@@ -6,7 +6,7 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Instruction, InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import type { Folded, Leader, Preparation, Prepared, Recorded } from '../../../core/leader/leader.ts'
+import type { Folded, Leader, Recorded } from '../../../core/leader/leader.ts'
 import { type Blob, type Journal, RECORD_ID_CHARS_MAX } from '../../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
 import { createStatechartRegistry } from '../../../core/kernel/machine.ts'
@@ -16,6 +16,7 @@ import { encodeInputs, encodeOutputs } from '../../../core/kernel/record-codec.t
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import { REGISTRY } from '../../../modules.ts'
+import type { Preparation, Prepared } from '../../../core/leader/preparation.ts'
 
 /** The body of a `do` command. It holds raw instructions, so that a test can send any event to any actor. */
 export interface DoCommandBody {

@@ -3,7 +3,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import { type Pace, Replay, type ReplayedJournal } from '../../../core/replay/replay.ts'
 import { openReplay, refuseBeyondHead } from '../../../core/replay/open-replay.ts'
-import { Registry } from '../../../core/leader/registry.ts'
+import type { Registry } from '../../../core/leader/module.ts'
 
 /** Maximum cached states. They share unchanged data. */
 export const PAST_STATES_MAX = 16

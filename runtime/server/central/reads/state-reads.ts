@@ -17,7 +17,6 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { listActors } from './actor-reads.ts'
 import { createConfigReads } from './config-reads.ts'
-import type { DecodedBlobs } from './decoded-blobs.ts'
 import { createEffectiveReads } from './effective-reads.ts'
 import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
@@ -28,17 +27,13 @@ import { nodeMap } from './node-map.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
-import type { TimeReference } from './rollout-view.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import type { Evaluator } from '../../../core/manifest/evaluation.ts'
-import { type ServerRegistry, mergeParts } from '../module.ts'
+import { type ServerRegistry, type ReadContext } from '../module.ts'
+import { mergeParts } from '../merge-parts.ts'
 
-export interface StateSources {
-  readonly state: PositionedState
-  readonly blobs: DecodedBlobs
+export interface StateSources extends ReadContext {
   readonly summaries: JobSummaries
-  /** Maps journal time to wall clock time, for deadlines. */
-  now(): TimeReference
   /** The current wall clock time. An idle cluster may have written no record for weeks. */
   wallMs(): number
   readonly registry: ServerRegistry

@@ -8,8 +8,8 @@ import { rolloutWrites } from './rollout-writes.ts'
 import { sealWrites } from './seal-writes.ts'
 import { tokenWrites } from './token-writes.ts'
 import { type WritesContext, submitPlain } from './writes-context.ts'
-import { mergeParts } from '../module.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
+import { mergeParts } from '../merge-parts.ts'
 
 /** Implements the write side of `Control`. Each method submits one input and resolves when its record is durable. */
 export function createWrites(context: WritesContext): ControlWrites {

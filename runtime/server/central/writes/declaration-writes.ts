@@ -4,9 +4,7 @@ import type { JobView } from '../../../core/contract/views.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import { declaredGroups } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
 import {
-  type JobRequest,
   plainJob,
   type PreparedApply,
   prepareApply,
@@ -28,6 +26,7 @@ import { plainSecretsLeft, rulesChanged, existingValueWarnings, moduleWarnings }
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
 import { type CheckSources, previewWrites } from './preview-writes.ts'
 import { withAttachedFiles } from './read-ahead.ts'
+import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,

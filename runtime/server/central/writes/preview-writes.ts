@@ -2,7 +2,7 @@ import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { ApplyOptions, ControlWrites, DryRunView } from '../../../core/contract/writes.ts'
-import type { Preparation, SealingLeader } from '../../../core/leader/leader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { syncedOf } from '../../../core/governance/synced.ts'
@@ -15,6 +15,7 @@ import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import { firstOf } from '../../../core/leader/commands/role-checks.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (

@@ -19,7 +19,7 @@ import {
   plannedDocuments,
   sealedDocuments,
 } from '../../../core/leader/documents-to-changes.ts'
-import { BlobsNeeded, type Preparation, type SealingLeader } from '../../../core/leader/leader.ts'
+import { BlobsNeeded, type SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
 import { idleSelectors, movesOf, specOfSelector } from '../../../core/leader/selection.ts'
@@ -40,6 +40,7 @@ import { shownAddress } from '../../../lib/sealing/sealed-address.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { Evaluations } from '../../../core/leader/evaluations.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid

@@ -3,7 +3,7 @@ import type { ManifestDocument, ManifestSource } from '../../../core/manifest/ma
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { refuseRefuted } from './refuse-refuted.ts'
 import type { WritesContext } from './writes-context.ts'
-import { Registry } from '../../../core/leader/registry.ts'
+import type { Registry } from '../../../core/leader/module.ts'
 
 /** Parses manifests. Throws if they are invalid. */
 export type ReadSources = (sources: readonly ManifestSource[]) => readonly ManifestDocument[]

@@ -6,7 +6,7 @@ import { refuseTooManyBytes } from '../../../core/manifest/manifest-bounds.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import type { Kind } from '../../../core/kinds/kind.ts'
-import { Registry } from '../../../core/leader/registry.ts'
+import type { Registry } from '../../../core/leader/module.ts'
 
 /** Longer texts are parsed in a worker thread. A shorter text parses faster than a thread starts. */
 const THREAD_LENGTH_MIN = 256 * 1024

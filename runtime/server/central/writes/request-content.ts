@@ -8,7 +8,6 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import type { Preparation, Prepared } from '../../../core/leader/leader.ts'
 import { headOf } from '../../../core/leader/compile-job.ts'
 import { editedSet, pathRequestOf } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
@@ -21,6 +20,7 @@ import type { ManifestDocument } from '../../../core/manifest/manifest-document.
 import type { ReadSources } from './read-ahead.ts'
 import { refuseInvalidEntries } from './refusals.ts'
 import { sealedContent } from './sealed-content.ts'
+import type { Preparation, Prepared } from '../../../core/leader/preparation.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20

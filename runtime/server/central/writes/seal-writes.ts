@@ -4,7 +4,6 @@ import { isGoverned } from '../../../core/governance/access.ts'
 import { personOf } from '../../../core/governance/person.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { editedSet } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
@@ -17,6 +16,7 @@ import type { SealWrites } from '../../../core/contract/writes.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000

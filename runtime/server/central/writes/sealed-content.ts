@@ -1,7 +1,6 @@
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import { withSealed } from '../../../core/leader/edited-set.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { liveVersions } from '../../../core/leader/baseline.ts'
 import { type SealEntriesOptions, sealEntries } from '../../../core/governance/seal-entries.ts'
 import type { SchemaSpec } from '../../../core/governance/vocabulary.ts'
@@ -13,6 +12,7 @@ import { sealsAnything } from '../../../core/manifest/schema-notes.ts'
 import { yamlText } from '../../../lib/ports/yaml-text.ts'
 import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { ReadSources } from './read-ahead.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /**
  * Seals the values in a change request before it is stored, because others can read drafts.

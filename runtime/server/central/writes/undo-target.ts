@@ -4,11 +4,11 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
-import type { Preparation } from '../../../core/leader/leader.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /**
  * Returns the undo target if the previous revision differs only by re-encryption, which users do not want to undo.

@@ -5,10 +5,9 @@ import type { InputRefusal, Stamp } from '../../../../actors/vocabulary/instruct
 import type { Input, CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { whyNotCaller } from './caller-status.ts'
-import { type Command } from './commands.ts'
 import { authorizeCommand } from './authorize.ts'
-import type { FoldHooks } from '../module.ts'
 import { firstOf } from './role-checks.ts'
+import type { Command, FoldHooks } from './command.ts'
 
 type Commands = ReadonlyMap<string, Command>
 

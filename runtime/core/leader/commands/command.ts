@@ -1,0 +1,43 @@
+// The types of commands, and of the hooks through which a module takes part in them.
+import type { Input, CommandHandler } from '../../kernel/input.ts'
+import type { Person } from '../../governance/person.ts'
+import type { AccessRule } from './role-checks.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import type { InputRefusal, Instruction } from '../../../../actors/vocabulary/instruction.ts'
+import type { DeclareBody, DocumentChange } from './declare-body.ts'
+
+/** `scope` defines who may send the command: a user with write access, an agent, or the leader. */
+export type Command =
+  | {
+      readonly scope: 'admin'
+      readonly authorize: AccessRule
+      readonly apply: CommandHandler
+      /** A control command stops or rolls back work. The leader accepts it even when its queue is full. */
+      readonly isControl?: true
+    }
+  | { readonly scope: 'node' | 'system'; readonly apply: CommandHandler }
+
+/**
+ * Hooks that run inside the fold. They must be pure. A change of their result needs a new fold version. A check returns
+ * undefined to allow the input.
+ */
+export interface FoldHooks {
+  /** Runs for every input, after the scope and RBAC checks. */
+  authorize?(view: StateView, input: Input): InputRefusal | undefined
+  /** RBAC rules for declaring or deleting a document, by its singular kind. Without a rule, only operators may. */
+  readonly documentRules?: Readonly<Record<string, DocumentRule>>
+  /** RBAC rule for a whole declaration. It runs after the document rules. */
+  authorizeDeclaration?(view: StateView, person: Person, body: DeclareBody): InputRefusal | undefined
+  /** Admission control for a declaration, such as a quota. It applies to every caller. */
+  admit?(view: StateView, by: string, body: DeclareBody): InputRefusal | undefined
+  /** Returns instructions that run after a declaration has stored its documents. */
+  afterDocuments?(view: StateView, body: DeclareBody): readonly Instruction[]
+  /** Returns instructions that run after a declaration has created its job. */
+  afterJob?(view: StateView, body: DeclareBody): readonly Instruction[]
+}
+
+export type DocumentRule = (
+  view: StateView,
+  person: Person,
+  change: DocumentChange,
+) => InputRefusal | undefined

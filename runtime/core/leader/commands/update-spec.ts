@@ -1,0 +1,35 @@
+import { documentAddress } from '../../../../actors/vocabulary/address.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { Stamp } from '../../../../actors/vocabulary/instruction.ts'
+import type { CommandHandler } from '../../kernel/input.ts'
+import type { ActionBody } from '../../kinds/kind.ts'
+import { declaredDocument } from '../documents-to-changes.ts'
+import { declareDocument } from './declare-body.ts'
+import { replayedResult, storeReceipt } from './idempotency.ts'
+import { notFound } from './refusals.ts'
+
+/**
+ * Returns the handler of an action that writes a new version of a plain document. The handler is audited as
+ * `KIND.ACTION` and honors idempotency keys. `update` must be pure, and its result must satisfy the kind's schema.
+ */
+export function updateSpec<Spec extends object>(
+  kind: string,
+  action: string,
+  update: (spec: Spec, at: Stamp) => Spec,
+): CommandHandler {
+  return (view, input, at, position) => {
+    const replayed = replayedResult(view, input, position)
+    if (replayed !== undefined) return replayed
+    const { name } = input.body as unknown as ActionBody
+    const audit = { action: `${kind}.${action}`, resource: documentAddress(kind, name), detail: {} }
+    const document = declaredDocument(view, kind, name)
+    if (document === undefined) return notFound(kind, name, audit)
+    const { labels, namespace, head } = document
+    const spec = update(document.spec as Spec, at) as Readonly<Record<string, CborValue>>
+    const content = { ...(namespace !== undefined && { namespace }), labels, spec }
+    const declare = { ...content, digest: digestOf(content) }
+    const change = declareDocument(view, { kind, name, base: head.version, declare }, input.by, '')
+    return { audit, instructions: [change, ...storeReceipt(view, input, position, {})], reply: null }
+  }
+}
