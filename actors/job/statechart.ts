@@ -16,6 +16,7 @@ import {
   WIDE_PLAN_GROUPS,
   withOutcome,
 } from './context.ts'
+import { mayRelease, release } from './early-release.ts'
 import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
 
 /** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
@@ -353,20 +354,6 @@ function compactWidePlan(context: Context, { fold = 0 }: Stamp): Partial<Context
 function withoutGroups(plan: JobPlan, shared: readonly JobOutcome[]): JobPlan {
   const names = new Set(shared.map(({ group }) => group))
   return { ...plan, groups: plan.groups.filter(({ group }) => !names.has(group)) }
-}
-
-function mayRelease({ onFailure, outcomes }: Context, { fold = 0 }: Stamp): boolean {
-  return fold >= SINCE.groupsReleasedEarly && onFailure === 'keep' && tallyOf(outcomes).unstarted === 0
-}
-
-/** Caches each job's locks as a set. They never change, and the job checks one whenever a group finishes. */
-const lockSets = new WeakMap<readonly string[], ReadonlySet<string>>()
-
-function release({ id, locks }: Context, group: string): readonly Instruction[] {
-  const resource = `group/${group}`
-  const held = lockSets.get(locks) ?? new Set(locks)
-  lockSets.set(locks, held)
-  return held.has(resource) ? [send(lockAddress(resource), { type: 'RELEASE', job: id })] : []
 }
 
 function pending(group: string): JobOutcome {

@@ -13,7 +13,7 @@ import type { Program } from './engine-process.ts'
 
 /**
  * An adapter for a provisioning tool. An engine holds no state in memory. All data about a deployment is in its
- * workplace files, so the agent may restart between any two calls. `conformance.test.kit.ts` tests this for every engine.
+ * workplace files, so the agent may restart between any two calls. `conformance.test.kit.ts` tests every engine.
  */
 export interface Engine {
   /** The state file's name, for a tool that requires a specific one. Default: `state`. */

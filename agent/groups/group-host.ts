@@ -1,5 +1,5 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { type CommandOrder, compareOrder } from '../../actors/vocabulary/command-order.ts'
+import type { CommandOrder } from '../../actors/vocabulary/command-order.ts'
 import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupReport, ProcessReport } from '../../actors/vocabulary/report.ts'
@@ -8,6 +8,7 @@ import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { type AgentStore, RetryingWriter } from '../store/agent-store.ts'
 import type { BundleSource } from './bundle-source.ts'
+import { CommandFence } from './command-fence.ts'
 import { GroupCell, GroupCells, GROUPS_MAX } from './group-cell.ts'
 import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
@@ -62,8 +63,7 @@ export class GroupHost implements GroupService {
     record => new GroupCell(record, this.#options.clock, (cell, action) => this.#perform(cell, action)),
   )
   readonly #servedListeners = new Set<(group: string) => void>()
-  #order: CommandOrder
-  #commands: Promise<void> = Promise.resolve()
+  readonly #fence: CommandFence
   readonly #writes: RetryingWriter
   #stopped = false
   /** Called when a cell may have settled. Wakes `start`. */
@@ -73,8 +73,7 @@ export class GroupHost implements GroupService {
     this.#options = options
     const { clock, logger } = options
     this.#writes = new RetryingWriter({ clock, logger, onBlocked: () => this.#onProgress() })
-    const { timeline, epoch } = options.store.state
-    this.#order = { timeline, epoch }
+    this.#fence = new CommandFence(options.store, this.#writes)
   }
 
   /** Loads the stored groups. Resolves when every group serves what it can without central. */
@@ -120,7 +119,7 @@ export class GroupHost implements GroupService {
 
   /** Handles the start of a link. Rejects with `KONOR_AGENT_FENCED` if the sender is not the newest central. */
   welcomed(welcome: WelcomeMessage): Promise<void> {
-    return this.#command(welcome, () => {
+    return this.#fence.run(welcome, () => {
       for (const group of welcome.groups) this.joined(group)
       for (const cell of this.#cells.values()) {
         if (welcome.orphaned?.includes(cell.group) === true) continue
@@ -132,7 +131,7 @@ export class GroupHost implements GroupService {
 
   /** Handles a desired state. Rejects with `KONOR_AGENT_FENCED` if its epoch is older than an accepted one. */
   desired(desire: DesiredState, traceparent?: string, signature?: Uint8Array): Promise<void> {
-    return this.#command(desire, () => {
+    return this.#fence.run(desire, () => {
       const isServed = this.joined(desire.group)
       const cell = this.#cells.get(desire.group)
       if (!isServed || cell === undefined) return
@@ -150,7 +149,7 @@ export class GroupHost implements GroupService {
     verifyProof(this.#options.store.state.cluster, group, proof)
     const cell = this.#member(group)
     let isNew = false
-    await this.#command(proof, () => {
+    await this.#fence.run(proof, () => {
       const before = cell.state.desire
       cell.dispatch({ type: 'PEER_COMMITTED', proof })
       isNew = cell.state.desire !== before
@@ -165,7 +164,7 @@ export class GroupHost implements GroupService {
   }
 
   linkDown(): void {
-    this.#commands = this.#commands.then(() => {
+    this.#fence.enqueue(() => {
       for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_DOWN' })
     })
   }
@@ -281,6 +280,7 @@ export class GroupHost implements GroupService {
   /** Stops all timers and new writes. Writes in progress still complete. */
   async stop(): Promise<void> {
     this.#stopped = true
+    this.#fence.stop()
     this.#writes.stop()
     for (const cell of this.#cells.values()) cell.stop()
     this.#onProgress()
@@ -372,32 +372,6 @@ export class GroupHost implements GroupService {
     }
     cell.dispatch({ type: 'PERSISTED' })
     this.#onProgress()
-  }
-
-  /**
-   * Runs central's commands serially and fences stale ones. A higher timeline or epoch is persisted before its command
-   * runs.
-   */
-  #command(order: CommandOrder, take: () => void): Promise<void> {
-    const { timeline, epoch } = order
-    const done = this.#commands.then(async () => {
-      const against = compareOrder(order, this.#order)
-      if (against < 0)
-        throw new KonorError(
-          'KONOR_AGENT_FENCED',
-          `rejected a stale command from timeline ${timeline}, epoch ${epoch}: already accepted timeline ${this.#order.timeline}, epoch ${this.#order.epoch}`,
-        )
-      if (against > 0) {
-        const change = this.#writes.untilWritten(() =>
-          this.#options.store.update(state => ({ ...state, timeline, epoch })),
-        )
-        if (!(await change)) return
-        this.#order = { timeline, epoch }
-      }
-      if (!this.#stopped) take()
-    })
-    this.#commands = done.catch(() => undefined)
-    return done
   }
 
   async #until(condition: () => boolean): Promise<void> {

@@ -11,7 +11,8 @@ import { type AgentStore, openAgentStore } from '../store/agent-store.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
 import { groupTagsOf } from './seen-members.ts'
 import { MEMBERS_KEPT_MAX } from './known-members.ts'
-import { MEMBERS_SETTLE_MS, MEMBERS_WRITE_MS, Membership, REJOIN_MS, RETRIES } from './membership.ts'
+import { MEMBERS_SETTLE_MS, MEMBERS_WRITE_MS } from './known-members.ts'
+import { Membership, REJOIN_MS, RETRIES } from './membership.ts'
 import { FakeGossipNetwork } from './fake-host.test.kit.ts'
 
 const KEY = new Uint8Array(32).fill(5)

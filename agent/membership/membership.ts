@@ -2,7 +2,6 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
-import { isLive } from '../../runtime/network/gossip/core/member-record.ts'
 import { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
 import {
   createMemberIdentity,
@@ -25,7 +24,7 @@ import {
 } from './gossip-host.ts'
 import { groupTagsOf } from './seen-members.ts'
 import { HeartbeatSource } from './heartbeat-source.ts'
-import { membersToKeep, selectSeeds } from './known-members.ts'
+import { KnownMembers, selectSeeds } from './known-members.ts'
 import { MembershipLog } from './membership-log.ts'
 
 /** Timeout for a graceful leave. After it, the other members detect this node as failed instead. */
@@ -34,10 +33,6 @@ export const LEAVE_TIMEOUT_MS = 3_000
 export const RETRIES: Backoff = { minMs: 1_000, maxMs: 60_000 }
 /** Interval between join attempts, each with new seeds, while no member has been found. */
 export const REJOIN_MS = 30_000
-/** Debounce delay before membership changes are persisted. */
-export const MEMBERS_SETTLE_MS = 2_000
-/** Minimum interval between writes of member addresses, however much the cluster churns. */
-export const MEMBERS_WRITE_MS = 60_000
 
 export interface MembershipOptions {
   readonly store: AgentStore
@@ -71,7 +66,7 @@ export class Membership {
   readonly #heartbeats: HeartbeatSource | undefined
   readonly #log: MembershipLog
   #wanted: WantedGossip = { invitation: null, bundleKeys: [] }
-  #members: readonly string[] = []
+  readonly #members: KnownMembers
   #localHost: string | undefined
   #host: GossipHost | undefined
   /** The invitation that the running member uses. */
@@ -86,16 +81,20 @@ export class Membership {
   #isStopped = false
   #failures = 0
   #cancelRetry: CancelTimer = () => {}
-  #cancelMembersWrite: CancelTimer | undefined
-  #membersStoredAtMs = -Infinity
   #onLeft: () => void = () => {}
   readonly #hostListeners = new Set<(host: GossipHost) => void>()
 
   constructor(options: MembershipOptions) {
-    const { store, clock, logger, heartbeat } = options
+    const { store, clock, random, logger, heartbeat } = options
     this.#options = options
     this.#identity = createMemberIdentity(store.identity.secretKey)
     this.#log = new MembershipLog(logger)
+    this.#members = new KnownMembers({
+      clock,
+      random,
+      host: () => this.#host,
+      onChange: () => this.#settle(),
+    })
     if (heartbeat === undefined) return
     const onRead = (bytes: Uint8Array): void => this.#host?.describe({ heartbeat: bytes })
     this.#heartbeats = new HeartbeatSource({ clock, logger, read: heartbeat, onRead })
@@ -118,7 +117,7 @@ export class Membership {
 
   /** The stored member addresses and central's seeds. */
   get knownAddresses(): readonly string[] {
-    return [...new Set([...this.#members, ...(this.#wanted.invitation?.seeds ?? [])])]
+    return [...new Set([...this.#members.addresses, ...(this.#wanted.invitation?.seeds ?? [])])]
   }
 
   get heartbeat(): Uint8Array | undefined {
@@ -132,7 +131,7 @@ export class Membership {
   start(): void {
     const { gossip, bundleKeys } = this.#options.store.state
     this.#wanted = { invitation: gossip?.invitation ?? null, bundleKeys }
-    this.#members = gossip?.members ?? []
+    this.#members.addresses = gossip?.members ?? []
     this.#heartbeats?.start()
     this.#settle()
   }
@@ -181,7 +180,7 @@ export class Membership {
 
   /** Leaves gracefully, waiting at most `LEAVE_TIMEOUT_MS`, and stops the member. */
   async leave(): Promise<void> {
-    this.#updateStoredMembers()
+    this.#members.refresh()
     await this.#settling
     this.#stop()
     if (this.#host !== undefined) await this.#leaveGracefully(this.#host)
@@ -198,7 +197,7 @@ export class Membership {
     this.#isStopped = true
     this.#heartbeats?.stop()
     this.#cancelRetry()
-    this.#cancelMembersWrite?.()
+    this.#members.stop()
   }
 
   #want(change: Partial<WantedGossip>): void {
@@ -289,7 +288,7 @@ export class Membership {
   #toStored(state: NodeState): NodeState {
     const { invitation, bundleKeys } = this.#wanted
     const address = this.#host?.address ?? state.gossip?.address ?? null
-    const gossip = invitation === null ? null : { invitation, address, members: this.#members }
+    const gossip = invitation === null ? null : { invitation, address, members: this.#members.addresses }
     return { ...state, gossip, bundleKeys }
   }
 
@@ -358,7 +357,7 @@ export class Membership {
     if (event.type === 'SELF_LEFT') this.#onLeft()
     if (event.type === 'PROBE_ENDED') this.#options.onProbed?.(event.reached !== undefined, event.roundTripMs)
     if (event.type === 'MEMBER_CONFLICT' && event.reason === 'own-epoch-behind') this.#onEpochBehind()
-    if (event.type.startsWith('MEMBER_')) this.#membersChanged()
+    if (event.type.startsWith('MEMBER_')) this.#members.refreshSoon()
   }
 
   /**
@@ -368,29 +367,6 @@ export class Membership {
   #onEpochBehind(): void {
     if (this.#isServed !== true) return
     this.#isEpochBehind = true
-    this.#settle()
-  }
-
-  #membersChanged(): void {
-    if (this.#cancelMembersWrite !== undefined || this.#isStopped) return
-    const { clock } = this.#options
-    const nextMs = this.#membersStoredAtMs + MEMBERS_WRITE_MS - clock.monotonicMs()
-    this.#cancelMembersWrite = clock.startTimer(Math.max(MEMBERS_SETTLE_MS, nextMs), () => {
-      this.#cancelMembersWrite = undefined
-      this.#updateStoredMembers()
-    })
-  }
-
-  #updateStoredMembers(): void {
-    if (this.#host === undefined) return
-    this.#membersStoredAtMs = this.#options.clock.monotonicMs()
-    const { member } = this.#host
-    const living = [...member.records()].filter(one => isLive(one) && one.id !== member.self.id)
-    const addresses = living.map(({ address }) => address)
-    const members = membersToKeep(this.#members, addresses, this.#options.random)
-    // Order is irrelevant, and the random sample matters only while the list has room.
-    if (isSame(members.toSorted(), this.#members.toSorted())) return
-    this.#members = members
     this.#settle()
   }
 }

@@ -11,7 +11,7 @@ import {
   until,
   lenientClock,
 } from './command-run.test.kit.ts'
-import { RESTARTS_MAX, STEADY_MS } from './run-command.ts'
+import { RESTARTS_MAX, STEADY_MS } from './restart-budget.ts'
 
 /** A service that writes its value and process ID and keeps running. */
 const SERVICE = 'echo "$RATE_LIMIT $$" >> "$OUT"; exec sleep 600'

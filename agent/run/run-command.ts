@@ -1,7 +1,6 @@
 import { constants } from 'node:os'
 import { basename } from 'node:path'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { backoffMs } from '../../runtime/lib/ports/backoff.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
@@ -12,6 +11,7 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { lastVariables } from './last-variables.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
+import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { ReportFile } from './report-file.ts'
 import { isHookNotRunnable } from './hook-command.ts'
 import { processSignals } from './run-signals.ts'
@@ -25,11 +25,6 @@ import {
 } from './running-command.ts'
 import { SupervisedCommand } from './supervised-command.ts'
 
-/** Maximum consecutive restarts after crashes. The count resets after `STEADY_MS` of uptime or a successful change. */
-export const RESTARTS_MAX = 10
-/** Ten restarts span at least a minute, which is enough for a database to recover. */
-const RESTARTS = { minMs: 250, maxMs: 30_000 }
-export const STEADY_MS = 30_000
 /** The default window over which all instances of a process restart after a change. */
 const SPREAD_MS = 6_000
 /** The delay before a failed `--verify` is retried, if there was no revision to restore. */
@@ -60,6 +55,7 @@ class CommandRun {
   readonly #command: SupervisedCommand
   readonly #reports: ReportFile | undefined
   readonly #relay: SignalRelay
+  readonly #restarts: RestartBudget
   #client: SocketClient | undefined
   #connecting: Promise<void> | undefined
   /** Aborted when the run ends, which cancels any wait for the agent. */
@@ -72,8 +68,6 @@ class CommandRun {
   #isResponding = false
   #worked = false
   #finished = false
-  #crashes = 0
-  #startedMs = 0
   #hasReportedKill = false
   #finish: (result: unknown) => void = () => undefined
   /** Set while a change waits for its staggered restart. */
@@ -87,6 +81,7 @@ class CommandRun {
     this.#delivery = deliveryOf(options)
     this.#clock = options.clock ?? nodeClock
     this.#random = options.random ?? nodeRandom
+    this.#restarts = new RestartBudget(this.#clock, this.#random)
     this.#print = options.say ?? printRunNote
     this.#reports = options.report === true ? this.#openReports() : undefined
     const ours = options.environment ?? process.env
@@ -227,7 +222,7 @@ class CommandRun {
   }
 
   async #startWith(last: Readonly<Record<string, string>>): Promise<void> {
-    this.#startedMs = this.#clock.monotonicMs()
+    this.#restarts.noteStart()
     try {
       await this.#command.beginWith(last)
       this.#worked = true
@@ -293,14 +288,14 @@ class CommandRun {
   async #apply(snapshot: Snapshot, how: 'begin' | 'change'): Promise<void> {
     this.#cancelTimer()
     this.#desired = snapshot
-    if (this.#command.running) this.#resetCrashesIfSteady()
-    this.#startedMs = this.#clock.monotonicMs()
+    if (this.#command.running) this.#restarts.resetIfSteady()
+    this.#restarts.noteStart()
     this.#reports?.pause()
     try {
       await this.#command[how](snapshot)
       // The command runs with new values, so reset the crash count. A rejected change and its rollback then leave no
       // trace.
-      if (snapshot.activation !== this.#delivered?.activation) this.#crashes = 0
+      if (snapshot.activation !== this.#delivered?.activation) this.#restarts.reset()
       this.#delivered = snapshot
       this.#worked = true
     } catch (thrown) {
@@ -334,13 +329,8 @@ class CommandRun {
       this.#client?.status({ state: 'failed', said: await this.#command.describeExit() })
       await this.#abandon()
     }
-    this.#resetCrashesIfSteady()
+    this.#restarts.resetIfSteady()
     this.#scheduleRestart(exitCodeOf(exit))
-  }
-
-  /** Resets the crash count after `STEADY_MS` of uptime. */
-  #resetCrashesIfSteady(): void {
-    if (this.#clock.monotonicMs() - this.#startedMs > STEADY_MS) this.#crashes = 0
   }
 
   /** Disconnects without `bye`, so that the agent's boot-loop guard counts a crash. */
@@ -354,18 +344,16 @@ class CommandRun {
     if (this.#isOver) return
     const isDown = !this.#command.running
     if (!isDown && this.#client !== undefined) return
-    this.#crashes++
+    this.#restarts.noteCrash()
     if (isDown && !this.#worked) return this.#finish(result)
-    if (isDown && this.#crashes > RESTARTS_MAX) {
+    if (isDown && this.#restarts.isExhausted) {
       const last = result instanceof KonorError ? result.message : `it exited with ${String(result)}`
       this.#print(`giving up after ${RESTARTS_MAX} failed restarts in a row: ${last}`)
       return this.#finish(result)
     }
     if (result instanceof KonorError) this.#print(`${result.message}: retrying`)
-    // Equal jitter: wait at least half the backoff, or bad luck could exhaust all restarts in seconds.
-    const delayMs = backoffMs(RESTARTS, this.#crashes, (1 + this.#random.fraction()) / 2)
     this.#cancelTimer()
-    this.#cancelTimer = this.#clock.startTimer(delayMs, () => void this.#restart())
+    this.#cancelTimer = this.#clock.startTimer(this.#restarts.nextDelayMs(), () => void this.#restart())
   }
 
   async #restart(): Promise<void> {

@@ -200,7 +200,7 @@ export const CANARIES: readonly Canary[] = [
     name: 'a deposed central is obeyed',
     harm: 'a node follows a deposed leader',
     promise: 8,
-    file: 'agent/groups/group-host',
+    file: 'agent/groups/command-fence',
     before: 'if (against < 0)',
     after: 'if (against < -1)',
     noticedBy: 'agent/agent',

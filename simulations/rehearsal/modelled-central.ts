@@ -1,10 +1,7 @@
 import { derivedRing } from '../../runtime/lib/sealing/key-ring.ts'
 import { Seals } from '../../runtime/lib/sealing/seals.ts'
 import { kindOf, restOf } from '../../actors/vocabulary/address.ts'
-import {
-  createCommittedProofs,
-  DesiredStateFeed,
-} from '../../runtime/server/central/link-host/desired-state-feed.ts'
+import { DesiredStateFeed } from '../../runtime/server/central/link-host/desired-state-feed.ts'
 import { reportInput } from '../../runtime/server/central/link-host/inputs.ts'
 import { SWEEP_INTERVAL_MS } from '../../runtime/server/central/link-host/link-host-options.ts'
 import {
@@ -33,6 +30,7 @@ import { ModelledGossip } from './modelled-gossip.ts'
 import { ModelledLink } from './modelled-link.ts'
 import type { ModelledNode } from './modelled-node.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
+import { createCommittedProofs } from '../../runtime/server/central/link-host/committed-proofs.ts'
 
 /** One-way latency between central and a node. */
 const LATENCY_MS = 0.5

@@ -8,7 +8,7 @@ import type {
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
-import { sceneOf } from './rollout-harness.ts'
+import { sceneOf } from './scene.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy, type ModelCheckOptions } from './model-check-policy.ts'
 

@@ -12,9 +12,9 @@ import {
   type ModelNode,
   policyOf,
   rolloutOf,
-  sceneOf,
   type RolloutHarness,
 } from './rollout-harness.ts'
+import { sceneOf } from './scene.ts'
 
 /** A state in the search graph, with a link to the trace that reaches it. */
 export interface SearchNode {

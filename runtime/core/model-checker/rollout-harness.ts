@@ -10,8 +10,6 @@ import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
 import type { ProgressPhase } from '../../../actors/vocabulary/report.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
-import type { Scene, SceneNodeStatus } from '../contract/verdict-views.ts'
-import { activePaths } from '../drawing/statechart-graph.ts'
 import { candidateFor } from '../leader/candidate-for.ts'
 import { chooseFor } from '../leader/pure-steps.ts'
 import { policyMachines } from '../leader/statecharts.ts'
@@ -64,7 +62,6 @@ const RUN = policyRunAddress(GROUP, REVISION)
 const MESSAGES_MAX = 1_000
 /** Intents that extend the candidate to more nodes. */
 const ADVANCES: ReadonlySet<string> = new Set(['OFFER', 'STAGE', 'COMMIT', 'PROCEED'])
-const SCENE_NODES_MAX = 12
 const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
 
 /**
@@ -220,21 +217,6 @@ export function offerTo(play: ModelState, { node, counted }: ModelNode): 'nothin
   const wish = { candidate, cohort: rollout.cohort, isHeld: rollout.paused }
   const offered = candidateFor(wish, { node, active: counted.active, progress: counted.progress }, null)
   return offered === null ? 'nothing' : offered.activate ? 'run' : 'stage'
-}
-
-/** Summarizes a state for a drawing. */
-export function sceneOf(play: ModelState): Scene {
-  const nodes = play.nodes
-    .slice(0, SCENE_NODES_MAX)
-    .map(one => ({ node: one.node, is: nodeStatusOf(play, one) }))
-  return { states: activePaths(play.run.value), nodes }
-}
-
-function nodeStatusOf(play: ModelState, node: ModelNode): SceneNodeStatus {
-  const phase = node.counted.progress?.phase
-  if (node.counted.offline) return 'offline'
-  if (phase === 'staged' || phase === 'applied' || phase === 'rejected') return phase
-  return offerTo(play, node) === 'nothing' ? 'waiting' : 'offered'
 }
 
 /** Returns the name or duration of a deadline, such as `bake` or `10m`. */

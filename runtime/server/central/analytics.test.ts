@@ -4,8 +4,7 @@ import type { AddressInfo } from 'node:net'
 import test from 'ava'
 import { SKEW } from '../../monitoring/health/anomalies/skewed-versions.ts'
 import { otherVersions } from '../../monitoring/health/other-versions.ts'
-import { encodeStatistics, type Statistics } from '../../network/links/statistics-codec.ts'
-import type { Condition, Finding } from '../../monitoring/health/watch-conditions.ts'
+import type { Finding } from '../../monitoring/health/watch-conditions.ts'
 import { webhookOf } from '../../lib/webhook/webhook.ts'
 import { postOverHttp } from '../../lib/webhook/delivery.ts'
 import { ADMIN, declare, NODE, SYSTEM, TestCore } from '../../core/leader/core.test.kit.ts'
@@ -16,75 +15,15 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
-import { openAnalytics, type CentralAnalyticsOptions } from './open-analytics.ts'
+import { startAnalytics } from './analytics.test.kit.ts'
+import { openAnalytics } from './open-analytics.ts'
 
-const EVALUATION_MS = 10_000
 const PAGE = { limit: 100 }
-
-const SELF: Statistics = {
-  loopLagP99Ms: 2,
-  loopLagMaxMs: 5,
-  load1: 0.5,
-  cpuShare: 0.1,
-  rssBytes: 64 * 1_048_576,
-  memoryFreeBytes: 4e9,
-  memoryTotalBytes: 8e9,
-  peerRoundTripMs: 1,
-  peerLoss: 0,
-  version: '1',
-  platform: 'cloud',
-  uptimeMs: 1_000,
-  processes: 1,
-}
-
-/** Starts a real leader with analytics and one group of three nodes, on a virtual clock. */
-async function start(
-  analytics: CentralAnalyticsOptions = {},
-  journal = new MemoryJournal(),
-  conditions: readonly Condition[] = [],
-) {
-  const core = await TestCore.start(journal)
-  const opened = openAnalytics({ clock: core.clock, logger: silentLogger, analytics })
-  if (core.leader.view.count('group') === 0) {
-    await core.apply(declare('one'))
-    await core.quiet()
-    await core.join('web', 'n1', 'n2', 'n3')
-  }
-  const started = opened.start(core.leader, 0, conditions)
-  /** Sends a heartbeat from each named node and then runs one evaluation, `rounds` times. */
-  const sendHeartbeats = async (
-    rounds: number,
-    nodes: readonly string[],
-    changes: Partial<Statistics> = {},
-  ) => {
-    for (let current = 0; current < rounds; current++) {
-      const heartbeat = encodeStatistics({ ...SELF, ...changes })
-      for (const node of nodes) opened.sink.received({ node, via: 'link', heartbeat })
-      core.clock.advanceBy(EVALUATION_MS)
-      await core.quiet()
-    }
-  }
-  const raised = () =>
-    core.leader.view.list('alert').flatMap(record => {
-      const { kind, subject, clearedAtMs } = contextOf(record)
-      return clearedAtMs === null ? [`${kind} ${subject}`] : []
-    })
-  return {
-    core,
-    journal,
-    reads: started.reads,
-    sink: opened.sink,
-    step: opened.postingFor(core.leader, 'c1').webhook,
-    started,
-    hear: sendHeartbeats,
-    raised,
-  }
-}
 
 const ALL = ['n1', 'n2', 'n3']
 
 test('a node is healthy only with recent heartbeats, and unknown otherwise', async t => {
-  const { reads, hear: sendHeartbeats, sink } = await start()
+  const { reads, sendHeartbeats, sink } = await startAnalytics()
   const states = () => reads.fleetHealth(PAGE, 'name').items.map(({ name, state }) => `${name} ${state}`)
   t.deepEqual(states(), ['n1 unknown', 'n2 unknown', 'n3 unknown'])
   await sendHeartbeats(1, ['n1'])
@@ -101,7 +40,7 @@ test('a node is healthy only with recent heartbeats, and unknown otherwise', asy
 })
 
 test("a node's history is available at each resolution, and invalid ranges are rejected", async t => {
-  const { reads, hear: sendHeartbeats, core } = await start()
+  const { reads, sendHeartbeats, core } = await startAnalytics()
   await sendHeartbeats(13, ALL, { peerRoundTripMs: 4 })
   const fine = await reads.nodeHealth('n1', { resolution: '10s' })
   t.is(fine.history.buckets.length, 13)
@@ -123,7 +62,7 @@ test("a node's history is available at each resolution, and invalid ranges are r
 })
 
 test('a silent group raises one alert, which clears when heartbeats resume', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   await sendHeartbeats(8, ALL)
   t.deepEqual(raised(), [])
   await sendHeartbeats(10, ['n1'])
@@ -137,7 +76,7 @@ test('a silent group raises one alert, which clears when heartbeats resume', asy
 })
 
 test('each rolled-back change raises its own alert until a newer change starts', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   await core.applied('web', 1, ...ALL)
   for (const [value, revision] of [
     ['two', 2],
@@ -164,7 +103,7 @@ test('each rolled-back change raises its own alert until a newer change starts',
 })
 
 test('a rollout that waits for a user raises an alert until a user acts', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   const spec = { uses: 'canary', with: { cohort: 1, bake: '1m', then: 'eventual' } }
   const policy = { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'watched' }, spec }
   const publish = (value: string) => core.apply(`${JSON.stringify(policy)}\n---${declare(value, 'watched')}`)
@@ -190,7 +129,7 @@ test('a rollout that waits for a user raises an alert until a user acts', async 
 })
 
 test('a stopped process raises an alert until it runs again', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   const billing = { process: 'billing', instance: '1', revision: 1, sinceMs: 0 }
   await core.applied('web', 1, ...ALL)
   core.programs.set('n2', [{ ...billing, state: 'gone' }])
@@ -210,7 +149,7 @@ test('a stopped process raises an alert until it runs again', async t => {
 test('a condition raises an alert while it holds, and an unknown result changes nothing', async t => {
   let current = (): readonly Finding[] | undefined => undefined
   const condition = { kind: 'low-disk', whyOver: 'there is room again', evaluate: () => current() }
-  const { core, hear: sendHeartbeats, raised, reads } = await start({}, new MemoryJournal(), [condition])
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics({}, new MemoryJournal(), [condition])
   const raisedAfter = async (answer: typeof current) => {
     current = answer
     await sendHeartbeats(1, ALL)
@@ -232,7 +171,7 @@ test('a condition raises an alert while it holds, and an unknown result changes 
 test("live nodes on a version other than central's raise one alert after a grace period", async t => {
   let nowMs = 0
   const condition = otherVersions('0.2.0', { monotonicMs: () => nowMs })
-  const { core, hear: sendHeartbeats, raised, reads } = await start({}, new MemoryJournal(), [condition])
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics({}, new MemoryJournal(), [condition])
   await core.liveness('offline', 'n3')
   await sendHeartbeats(1, ALL)
   t.deepEqual(raised(), [])
@@ -252,11 +191,7 @@ test("live nodes on a version other than central's raise one alert after a grace
 test('a thousand open alerts neither block nor delay the next one', async t => {
   const storm = Array.from({ length: 1_200 }, (_, index) => ({ subject: `group/g${index}`, summary: 'x' }))
   const others: Finding[] = []
-  const {
-    core,
-    hear: sendHeartbeats,
-    raised,
-  } = await start({}, new MemoryJournal(), [
+  const { core, sendHeartbeats, raised } = await startAnalytics({}, new MemoryJournal(), [
     { kind: 'storm', whyOver: '', evaluate: () => storm },
     { kind: 'other', whyOver: '', evaluate: () => others },
   ])
@@ -277,7 +212,7 @@ test('a thousand open alerts neither block nor delay the next one', async t => {
 })
 
 test('a degraded group raises an alert', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   await core.apply(declare('two'))
   await core.quiet()
   await core.applied('web', 2, ...ALL)
@@ -293,7 +228,7 @@ test('a degraded group raises an alert', async t => {
 })
 
 test('replaced nodes do not make a group silent, but losing all of its nodes does', async t => {
-  const { core, hear: sendHeartbeats, raised } = await start()
+  const { core, sendHeartbeats, raised } = await startAnalytics()
   await sendHeartbeats(10, ['n1'])
   t.deepEqual(raised(), ['silent-group group/web'])
   const lose = async (...nodes: readonly string[]) => {
@@ -313,7 +248,7 @@ test('replaced nodes do not make a group silent, but losing all of its nodes doe
 })
 
 test('a flapping node and a rising round-trip time raise alerts for that node', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   await sendHeartbeats(40, ALL)
   for (const to of ['suspect', 'alive', 'suspect', 'alive', 'suspect', 'alive']) {
     await core.submit(SYSTEM, 'liveness', { changes: [{ node: 'n2', to }] })
@@ -328,7 +263,7 @@ test('a flapping node and a rising round-trip time raise alerts for that node', 
 })
 
 test('mixed agent versions in a group raise an alert after a grace period', async t => {
-  const { core, hear: sendHeartbeats, raised, reads } = await start()
+  const { core, sendHeartbeats, raised, reads } = await startAnalytics()
   const key = core.leader.view.list('node').map(record => contextOf(record).key)[0]
   await core.submit(NODE, 'hello', {
     key,
@@ -371,7 +306,10 @@ test('an alert survives a restart without being raised again, and pending webhoo
   }
   const journal = new MemoryJournal()
   // The test leader runs no webhooks, so deliveries stay pending as if central had crashed here.
-  const before = await start({ ...analytics, webhooks: { ...analytics.webhooks, targets: [] } }, journal)
+  const before = await startAnalytics(
+    { ...analytics, webhooks: { ...analytics.webhooks, targets: [] } },
+    journal,
+  )
   const alert = { change: 'raise', kind: 'silent-group', subject: 'group/web', severity: 'critical' }
   const content = { summary: 'nothing is heard', evidence: {}, targets: [hook.id] }
   await before.started.stop()

@@ -178,21 +178,7 @@ function JoinCommand({ made: { id, token, address, group, machine } }: { readonl
           </p>
         )}
       </div>
-      {known?.state === 'active' && (
-        <div class="actions">
-          <Action
-            verb="revoke"
-            object={`token ${id}`}
-            label="Revoke"
-            effect="No more nodes can join with this token. Nodes that have joined are not affected."
-            command={`konor token revoke ${id}`}
-            act={() => send('DELETE', `/tokens/${encodeURIComponent(id)}`)}
-          />
-          <span>
-            Expires at <Time at={known.expiresAt} />
-          </span>
-        </div>
-      )}
+      {known?.state === 'active' && <RevokeToken token={known} />}
       {known !== undefined && known.used > 0 && (
         <p>
           Next, start a process with this configuration on the node:{' '}
@@ -200,6 +186,24 @@ function JoinCommand({ made: { id, token, address, group, machine } }: { readonl
         </p>
       )}
     </section>
+  )
+}
+
+function RevokeToken({ token: { id, expiresAt } }: { readonly token: TokenView }) {
+  return (
+    <div class="actions">
+      <Action
+        verb="revoke"
+        object={`token ${id}`}
+        label="Revoke"
+        effect="No more nodes can join with this token. Nodes that have joined are not affected."
+        command={`konor token revoke ${id}`}
+        act={() => send('DELETE', `/tokens/${encodeURIComponent(id)}`)}
+      />
+      <span>
+        Expires at <Time at={expiresAt} />
+      </span>
+    </div>
   )
 }
 

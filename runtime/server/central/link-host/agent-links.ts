@@ -16,7 +16,8 @@ import type { Seals } from '../../../lib/sealing/seals.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { ChunkLimiter } from './chunk-limiter.ts'
-import { createCommittedProofs, DesiredStateFeed } from './desired-state-feed.ts'
+import { createCommittedProofs } from './committed-proofs.ts'
+import { DesiredStateFeed } from './desired-state-feed.ts'
 import {
   type AppsListener,
   CONNECTIONS_MAX,
@@ -166,7 +167,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   /** Returns false if the node is not connected. */
   send(node: string, message: CentralMessage): boolean {
     const session = this.#welcomed.get(node)
-    session?.tell(message)
+    session?.send(message)
     return session !== undefined
   }
 
@@ -291,7 +292,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     for (const session of this.#welcomed.values()) {
       if (this.#sentCentrals.get(session) === centrals) continue
       this.#sentCentrals.set(session, centrals)
-      session.tell({ t: 'centrals', addresses: centrals.split(',').toSorted() })
+      session.send({ t: 'centrals', addresses: centrals.split(',').toSorted() })
     }
   }
 

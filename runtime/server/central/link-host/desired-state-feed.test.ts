@@ -4,7 +4,7 @@ import { ADMIN, declare } from '../../../core/leader/core.test.kit.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
 import type { DesiredStateMessage } from '../../../network/links/protocol.ts'
 import { keyPairOf, settle, TestHost } from './link-host.test.kit.ts'
-import { createCommittedProofs } from './desired-state-feed.ts'
+import { createCommittedProofs } from './committed-proofs.ts'
 
 const { publicKey, secretKey } = keyPairOf('central')
 

@@ -11,8 +11,7 @@ import { maySeal } from '../../../lib/sealing/sealed-value.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { historyField } from '../../../core/leader/own-history.ts'
-import type { Generation } from '../../../../actors/vocabulary/revision.ts'
-import { type CommittedStatement, createCommittedSigner } from '../../../network/links/committed-proof.ts'
+import type { CommittedProofs } from './committed-proofs.ts'
 import {
   desiredStateFrom,
   type GroupDesiredState,
@@ -262,11 +261,12 @@ export class DesiredStateFeed {
     const groupState = groupDesiredStateOf(view, group)
     const { timeline, epoch } = position
     const rekeyed = rekeyedOf(view, group)
-    const key = `${timeline} ${groupState.isGone} ${groupState.isHeld} ${rekeyed} ${reachOf(groupState)} ${keyOf(groupState)}`
+    const { isGone, isHeld } = groupState
+    const key = `${timeline} ${isGone} ${isHeld} ${rekeyed} ${reachOf(groupState)} ${keyOf(groupState)}`
     const before = this.#current.get(group)
     if (before?.key === key && before.epoch === epoch) return before
     const renewed: Current = { groupState, key, timeline, epoch, offers: new Map() }
-    if (groupState.isGone || !this.#members.has(group)) this.#current.delete(group)
+    if (isGone || !this.#members.has(group)) this.#current.delete(group)
     else this.#current.set(group, renewed)
     return renewed
   }
@@ -371,46 +371,4 @@ function keyOf({
 /** Returns the W3C trace context of a desired state: the job's trace, with a span that is the same on every replica. */
 function traceparentOf(trace: string, key: string): string {
   return `00-${trace}-${digestOfBytes(Buffer.from(key)).slice(0, 16)}-01`
-}
-
-/** The fencing order that a proof covers in addition to the generation. */
-interface Order {
-  readonly timeline: number
-  readonly epoch: number
-}
-
-/** Signatures of committed revisions, computed once for all nodes. */
-export interface CommittedProofs {
-  of(group: string, order: Order, committed: Generation): Uint8Array
-  /** Drops a group's cached proof while no node needs it. */
-  forget(group: string): void
-}
-
-/** Caches the newest signature of each group that has connected nodes. */
-export function createCommittedProofs(clusterId: string, secretKey: Uint8Array): CommittedProofs {
-  const sign = createCommittedSigner(secretKey)
-  const newest = new Map<string, { readonly statement: CommittedStatement; readonly proof: Uint8Array }>()
-  return {
-    of(group, { timeline, epoch }, { revision, digest, sizeBytes }) {
-      const statement = { cluster: clusterId, group, timeline, epoch, revision, digest, sizeBytes }
-      const known = newest.get(group)
-      if (known !== undefined && isSame(known.statement, statement)) return known.proof
-      const proof = sign(statement)
-      newest.set(group, { statement, proof })
-      return proof
-    },
-
-    forget(group) {
-      newest.delete(group)
-    },
-  }
-}
-
-function isSame(one: CommittedStatement, other: CommittedStatement): boolean {
-  return (
-    one.revision === other.revision &&
-    one.digest === other.digest &&
-    one.timeline === other.timeline &&
-    one.epoch === other.epoch
-  )
 }

@@ -107,7 +107,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     // The history guard logs these once, because the agents reconnect every few seconds.
     if (!isOfHistory)
       this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'closed a link')
-    this.#send({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
+    this.send({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
     this.link.close(new KonorError(code, message))
   }
 
@@ -121,7 +121,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   /** Sends new gossip keys. The agent handles messages in order, so its pong also acknowledges the keys. */
   sendGossipKeys(notice: Uint8Array, keyStage: number): void {
     this.link.send(notice)
-    this.#send({ t: 'ping', n: keyStage })
+    this.send({ t: 'ping', n: keyStage })
   }
 
   /** Resets the rate limit counter after a sweep. */
@@ -129,12 +129,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     this.#messages = 0
   }
 
-  tell(message: CentralMessage): void {
-    this.#send(message)
-  }
-
   probe(): void {
-    this.#send({ t: 'ping', n: 0 })
+    this.send({ t: 'ping', n: 0 })
   }
 
   giveUp(silentMs: number): void {
@@ -203,7 +199,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   }
 
   #ping({ n, heartbeat }: PingMessage, node: string): void {
-    this.#send({ t: 'pong', n, ...historyField(this.#host.leader) })
+    this.send({ t: 'pong', n, ...historyField(this.#host.leader) })
     this.#host.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
   }
 
@@ -242,7 +238,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       if (code === 'KONOR_LINK_ATTEMPTS' || ++this.#failures >= REDEEM_FAILURES_PER_LINK_MAX)
         return this.refuse(code, why, token)
       this.#host.counters.refused++
-      this.#send({ t: 'refused', code, message: why, final: false, about: token })
+      this.send({ t: 'refused', code, message: why, final: false, about: token })
     }
   }
 
@@ -283,7 +279,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     this.regroups = hello.regroups === true
     const welcome = welcomeOf(this.#host, node, keeps)
     this.#sendOrClose(welcome)
-    if (this.#host.membership !== undefined) this.#send({ t: 'ping', n: this.#host.membership.keyStage })
+    if (this.#host.membership !== undefined) this.send({ t: 'ping', n: this.#host.membership.keyStage })
     logger.info({ node, groups: welcome.groups.length, version: hello.version }, 'agent connected')
     this.#host.feed.add(this)
   }
@@ -315,7 +311,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     }
     counters.reports++
     if (this.#isEnded) return
-    this.#send({ t: 'recorded', seq: message.seq })
+    this.send({ t: 'recorded', seq: message.seq })
     feed.reported(
       this,
       message.groups.map(({ group }) => group),
@@ -342,12 +338,12 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   #sendValueKeys(message: AskValueKeys, node: string): void {
     const { leader, seals } = this.#host
     const keys = seals === undefined ? [] : valueKeysFor(leader.view, seals, node, message)
-    this.#send({ t: 'value-keys', keys })
+    this.send({ t: 'value-keys', keys })
   }
 
   #refuseFetch({ digest }: FetchMessage, code: ErrorCode, message: string): void {
     this.#host.counters.refused++
-    this.#send({ t: 'refused', code, message, final: false, about: digest })
+    this.send({ t: 'refused', code, message, final: false, about: digest })
   }
 
   #refuseUnknown(): void {
@@ -392,7 +388,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
    * Sends a small message, best effort. A full queue means that the peer is not reading, and it will repeat its
    * request.
    */
-  #send(message: CentralMessage): void {
+  send(message: CentralMessage): void {
     this.link.send(encodeCentralMessage(message))
   }
 }
