@@ -73,7 +73,7 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
           const view = { receiver: receiver.name, type: receiver.type }
           const { isTaken, said: outcome, status } = await send(receiver, notification)
           const isRefused = !isTaken && status !== undefined && status < 500
-          if (receiver.type !== 'pagerduty' || isRefused) return { ...view, taken: isTaken, answer: outcome }
+          if (!receiver.opensIncidents || isRefused) return { ...view, taken: isTaken, answer: outcome }
           // A test must not leave an incident open, and a trigger with a lost response may have opened one.
           const end = await send(receiver, { ...notification, event: 'over' })
           const left = isTaken && !end.isTaken ? ', so resolve the incident manually' : ''

@@ -1,4 +1,5 @@
 import test from 'ava'
+import { parseMailSettings } from './adapters/mail.ts'
 import { parseReceivers } from './receivers.ts'
 
 const parse = (text: string) => parseReceivers(text, 'r.yaml', () => '')
@@ -29,9 +30,18 @@ test('an empty map configures no receivers', t => {
   t.deepEqual(parse('{}'), [])
 })
 
-test('mail uses TLS by default, and a password is not converted to a number', t => {
-  t.like(parse(mail('server: "x.invalid:587", user: u, password: 007')), [
-    { tls: 'starttls', login: { pass: '007' } },
-  ])
-  t.like(parse(mail('server: "x.invalid:465"')), [{ tls: 'tls' }])
+test('mail uses TLS by default', t => {
+  const settingsOf = (values: object) =>
+    parseMailSettings({
+      values: { from: 'a@x.invalid', to: 'b@x.invalid', ...values },
+      refuse: why => t.fail(why),
+      readFile: () => '',
+    })
+  t.like(settingsOf({ server: 'x.invalid:587' }), { tls: 'starttls' })
+  t.like(settingsOf({ server: 'x.invalid:465' }), { tls: 'tls' })
+})
+
+test('a value that looks like a number stays a string', t => {
+  t.notThrows(() => parse(mail('server: "x.invalid:587", user: u, password: 007')))
+  t.notThrows(() => parse(`a: { type: pagerduty, routingKey: ${'7'.padStart(32, '0')} }`))
 })

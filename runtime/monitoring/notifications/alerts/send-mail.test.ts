@@ -7,24 +7,24 @@ import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { postOverHttp } from '../../../lib/webhook/delivery.ts'
 import { PASSWORD, startMailServer } from './mail-server.test.kit.ts'
-import type { MailChannel } from './receivers.ts'
+import { parseReceivers } from './receivers.ts'
 import { sendNotification } from './send-notification.ts'
-import { heloOf, sendMail } from './send-mail.ts'
+import { heloOf, type MailSettings, sendMail } from './send-mail.ts'
 
 const testWithOpenssl = await testWith('openssl')
 const MAIL = { id: 'two', follows: 'one', subject: 'a\r\nBcc: c@x.invalid', text: 'b\n.\nQUIT\n', atMs: 0 }
 
-function send(port: number, channel: Partial<MailChannel>) {
+function send(port: number, channel: Partial<MailSettings>) {
   const login = { user: 'konor', pass: PASSWORD }
   const usual = { host: '127.0.0.1', port, login, from: 'konor@x.invalid', to: ['ops@x.invalid'] }
-  return sendMail({ type: 'mail', tls: 'starttls', ...usual, ...channel }, MAIL, new AbortController().signal)
+  return sendMail({ tls: 'starttls', ...usual, ...channel }, MAIL, new AbortController().signal)
 }
 
 testWithOpenssl(
   'mail is sent over STARTTLS or TLS, and its text cannot inject headers',
   async (t, openssl) => {
     const { cert, key } = selfSigned(openssl, tempDir(t))
-    const scenario = async (tls: MailChannel['tls']) => {
+    const scenario = async (tls: MailSettings['tls']) => {
       const { port, mails, logins } = await startMailServer(t, { cert, key, secure: tls === 'tls' })
       t.like(await send(port, { tls, ca: String(cert) }), { isTaken: true })
       t.deepEqual(logins, [{ isSecure: true }])
@@ -87,14 +87,8 @@ test('a server may take ten minutes to confirm a mail', async t => {
       })
     },
   })
-  const channel = {
-    type: 'mail',
-    host: '127.0.0.1',
-    port,
-    tls: 'none',
-    from: 'a@x.invalid',
-    to: ['b@x.invalid'],
-  } as const
+  const file = `ops: { type: mail, server: "127.0.0.1:${port}", tls: none, from: a@x.invalid, to: b@x.invalid }`
+  const [receiver] = parseReceivers(file, 'receivers.yaml', () => '')
   const incident = {
     kind: 'low-disk',
     fromSeq: 1,
@@ -120,7 +114,5 @@ test('a server may take ten minutes to confirm a mail', async t => {
     post: postOverHttp,
     closing: new AbortController().signal,
   }
-  t.like(await sendNotification({ ...channel, name: 'ops', severity: 'warning' }, notification, options), {
-    isTaken: true,
-  })
+  t.like(receiver && (await sendNotification(receiver, notification, options)), { isTaken: true })
 })

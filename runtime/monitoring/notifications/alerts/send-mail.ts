@@ -1,11 +1,23 @@
 import MailComposer from 'nodemailer/lib/mail-composer'
 import SMTPConnection from 'nodemailer/lib/smtp-connection'
 import type { DeliveryResult } from '../../../lib/webhook/delivery.ts'
-import type { MailChannel } from './receivers.ts'
 
 /** No mail is sent before the greeting, so an attempt that ends there causes no duplicate. */
 const CONNECT_TIMEOUT_MS = 10_000
 const GREETING_TIMEOUT_MS = 60_000
+
+export interface MailSettings {
+  readonly host: string
+  readonly port: number
+  readonly tls: 'starttls' | 'tls' | 'none'
+  /** The CA certificate in PEM. Defaults to the system's trust store. */
+  readonly ca?: string
+  /** The name that central sends in `EHLO`. */
+  readonly helo?: string
+  readonly login?: { readonly user: string; readonly pass: string }
+  readonly from: string
+  readonly to: readonly string[]
+}
 
 export interface Mail {
   /** The same on every attempt, so that mail clients deduplicate it. */
@@ -25,11 +37,11 @@ interface MailFault extends Error {
 
 /** Submits a mail to the server. Never throws. Reports only status codes, because server messages quote addresses. */
 export async function sendMail(
-  channel: MailChannel,
+  settings: MailSettings,
   mail: Mail,
   signal: AbortSignal,
 ): Promise<DeliveryResult> {
-  const { host, port, tls, ca, login, from, to } = channel
+  const { host, port, tls, ca, login, from, to } = settings
   const connection = new SMTPConnection({
     host,
     port,
@@ -40,9 +52,9 @@ export async function sendMail(
     ignoreTLS: tls === 'none',
     ...(ca === undefined ? {} : { tls: { ca } }),
   })
-  connection.name = heloOf(channel, connection.name)
+  connection.name = heloOf(settings, connection.name)
   try {
-    const message = await compose(channel, mail)
+    const message = await compose(settings, mail)
     signal.throwIfAborted()
     const refused = await new Promise<number>((resolve, reject) => {
       const then = (next: () => void) => (fault?: Error | null) => (fault ? reject(fault) : next())
@@ -71,12 +83,12 @@ export async function sendMail(
  * Returns the name for `EHLO`. Without a fully qualified host name, nodemailer defaults to `[127.0.0.1]`, which relays
  * such as Google's reject. The sender's domain is used instead.
  */
-export function heloOf({ helo, from }: Pick<MailChannel, 'helo' | 'from'>, machineName: string): string {
+export function heloOf({ helo, from }: Pick<MailSettings, 'helo' | 'from'>, machineName: string): string {
   const isLocal = /^(\[127\.|localhost\.)/i.test(machineName)
   return helo ?? (isLocal ? from.slice(from.indexOf('@') + 1) : machineName)
 }
 
-function compose({ from, to }: MailChannel, { id, follows, subject, text, atMs }: Mail): Promise<Buffer> {
+function compose({ from, to }: MailSettings, { id, follows, subject, text, atMs }: Mail): Promise<Buffer> {
   const messageId = (own: string): string => `<${own}${from.slice(from.indexOf('@'))}>`
   return new MailComposer({
     from: { name: 'Konorkestra', address: from },

@@ -1,5 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { FleetOrder, HealthRange } from '../../../core/contract/analytics-views.ts'
+import { RECEIVER_TYPES } from '../../../monitoring/notifications/alerts/receivers.ts'
 import type { ApiContext } from '../api-context.ts'
 import { requireListed, listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
@@ -172,7 +173,7 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
 function testRoute(app: FastifyInstance, { control }: ApiContext): void {
   const answer = object({
     receiver: text("the receiver's name, or the ID and host of a webhook"),
-    type: oneOf('slack', 'teams', 'pagerduty', 'mail', 'webhook'),
+    type: oneOf(...RECEIVER_TYPES, 'webhook'),
     taken: boolean,
     answer: text("the receiver's response, or the reason for the failure"),
   })
