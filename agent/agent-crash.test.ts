@@ -100,6 +100,6 @@ for (const death of ['before', 'torn', 'after'] as const)
     const died = await Promise.all(
       Array.from({ length: CHANGES_MAX }, (_, change) => dieAt(t, change + 1, death)),
     )
-    t.true(died.filter(Boolean).length >= 12, 'the sweep hardly died')
-    t.false(died.at(-1), 'the sweep ends before the way does: raise CHANGES_MAX')
+    t.true(died.filter(Boolean).length >= 12, 'too few runs of the sweep crashed')
+    t.false(died.at(-1), 'the sweep ends before the scenario does: raise CHANGES_MAX')
   })

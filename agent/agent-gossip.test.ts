@@ -92,13 +92,13 @@ async function clusterOf(t: ExecutionContext, names: readonly string[]) {
     const node = new TestNode(t, central, name)
     nodes.push(node)
     await node.start()
-    await pollUntil(`${name} takes part`, () => node.agent.gossipAddress !== undefined)
+    await pollUntil(`${name} joins gossip`, () => node.agent.gossipAddress !== undefined)
     // Like central, seed the next node with an existing member.
     central.gossip = { ...central.gossip, seeds: [nodes[0]?.address ?? ''] }
   }
   await allAlive(nodes)
   // The first message to a member waits for a handshake. An agent that stops immediately may exit before it completes.
-  await pollUntil('all have spoken with each other', () =>
+  await pollUntil('all members have exchanged packets', () =>
     nodes.every(({ host }) => host.rotation(Infinity).peers === nodes.length - 1),
   )
   return { central, nodes }
@@ -131,7 +131,9 @@ test('agents that restart while central is unreachable find each other', async t
   await Promise.all(nodes.map(({ agent }) => agent.stop()))
   await central.close()
   await Promise.all(nodes.map(node => node.start({ tokens: [] })))
-  await pollUntil('all take part', () => nodes.every(({ agent }) => agent.gossipAddress !== undefined))
+  await pollUntil('all agents join gossip', () =>
+    nodes.every(({ agent }) => agent.gossipAddress !== undefined),
+  )
   await allAlive(nodes)
   t.true(nodes.every(({ agent }) => agent.link !== 'up'))
 })
@@ -154,7 +156,7 @@ test('keys rotate while agents run, and an offline agent rejoins with the keys i
   t.is(n1.sees(n2.address), 'alive')
   t.is(n2.sees(former), 'left')
   await offline.start({ tokens: [] })
-  await pollUntil('it takes part', () => offline.agent.gossipAddress !== undefined)
+  await pollUntil('the agent joins gossip', () => offline.agent.gossipAddress !== undefined)
   await allAlive(nodes)
   t.deepEqual(offline.host.keyring.state, n1.host.keyring.state)
 })
@@ -165,7 +167,7 @@ test('wrong gossip keys affect only gossip, and the correct keys restore it', as
   central.gossip = { ...right, keys: [keyOf(t, 'wrong')] }
   const stranger = new TestNode(t, central, 'n3')
   await stranger.start()
-  await pollUntil('it takes part', () => stranger.agent.gossipAddress !== undefined)
+  await pollUntil('the agent joins gossip', () => stranger.agent.gossipAddress !== undefined)
   await pollUntil('it was refused', () => (nodes[0]?.host.stats.channel.refused['unknown-key'] ?? 0) > 0)
   t.deepEqual(stranger.agent.members, [])
   t.is(stranger.agent.link, 'up')
@@ -184,13 +186,13 @@ test("a member's tags reveal its groups to members that have the group keys", as
   central.groups = ['web', 'db']
   central.bundleKeys = [web, db]
   central.cut()
-  await pollUntil('both groups are told', () => tagsSeen() === groupTagsOf([web, db]))
+  await pollUntil('both groups are advertised', () => tagsSeen() === groupTagsOf([web, db]))
   central.desire('db', { removed: true })
-  await pollUntil('one group is told', () => tagsSeen() === groupTagsOf([web]))
+  await pollUntil('one group is advertised', () => tagsSeen() === groupTagsOf([web]))
   central.groups = []
   central.bundleKeys = []
   central.cut()
-  await pollUntil('none is told', () => tagsSeen() === groupTagsOf([]))
+  await pollUntil('no group is advertised', () => tagsSeen() === groupTagsOf([]))
   t.is(n2.sees(n1.address), 'alive')
 })
 
@@ -200,7 +202,9 @@ test('a node that central no longer knows leaves gossip, and stays out after a r
   if (!n1 || !n2) return t.fail()
   central.expels = 'KONOR_ENGINE_UNKNOWN_IDENTITY'
   central.cut()
-  await pollUntil('both fell silent', () => nodes.every(({ agent }) => agent.gossipAddress === undefined))
+  await pollUntil('both agents stop gossiping', () =>
+    nodes.every(({ agent }) => agent.gossipAddress === undefined),
+  )
   await n2.agent.stop()
   await n2.start({ tokens: [] })
   t.is(n2.agent.gossipAddress, undefined)
@@ -218,7 +222,7 @@ test('statistics are sent with link pings and gossip packets', async t => {
   const received: number[][] = []
   const node = new TestNode(t, central, 'n2')
   await node.start({ heartbeat: () => heartbeat })
-  await pollUntil('a ping has them', () =>
+  await pollUntil('a ping carries the statistics', () =>
     central.received.some(message => message.t === 'ping' && message.heartbeat?.[2] === 3),
   )
   const listener = new TestNode(t, central, 'n3')
@@ -236,7 +240,7 @@ test('statistics are sent with link pings and gossip packets', async t => {
     },
   })
   // The first node has no custom heartbeat, so it sends its own measurements.
-  await pollUntil('a member heard them', () => received.some(bytes => bytes.join() === '1,2,3'))
+  await pollUntil('a member receives the statistics', () => received.some(bytes => bytes.join() === '1,2,3'))
   t.is(nodes.length, 1)
 })
 
@@ -244,7 +248,7 @@ test('a wildcard bind advertises the address that reaches central, with the boun
   const { central, nodes } = await clusterOf(t, ['n1'])
   const wild = new TestNode(t, central, 'n2')
   await wild.start({ gossip: '0.0.0.0:0' })
-  await pollUntil('it takes part', () => wild.agent.gossipAddress !== undefined)
+  await pollUntil('the agent joins gossip', () => wild.agent.gossipAddress !== undefined)
   t.regex(wild.address, /^127\.0\.0\.1:[1-9]/)
   await allAlive([...nodes, wild])
 })

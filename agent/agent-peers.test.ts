@@ -77,7 +77,7 @@ class World {
     for (const name of names) {
       const agent = await this.agent(name)
       agents.push(agent)
-      await pollUntil(`${name} takes part`, () => agent.gossipAddress !== undefined)
+      await pollUntil(`${name} joins gossip`, () => agent.gossipAddress !== undefined)
       this.#seed ??= agent.gossipAddress
       if (this.central.gossip && this.#seed)
         this.central.gossip = { ...this.central.gossip, seeds: [this.#seed] }

@@ -238,7 +238,7 @@ test('the applied revision is served even if the disk rejects all writes', async
   const full = new DyingDisk(1, 'before')
   const started = await start({ disk: full })
   t.like(started.groups.state('web'), { revision: 1, stale: true })
-  t.is(started.groups.state('db'), undefined, 'its way back must be written first')
+  t.is(started.groups.state('db'), undefined, 'its rollback must be written first')
   t.is(started.link, 'down')
 })
 
@@ -283,7 +283,7 @@ test('a central with an older epoch is fenced, also after a restart', async t =>
   central.epoch = 6
   central.groups = ['web']
   central.desire('web', { committed: central.generation(2, { a: 2 }) })
-  await pollUntil('the new leader is obeyed', () => isAt(2))
+  await pollUntil('the agent follows the new leader', () => isAt(2))
 })
 
 test('reports are resent until central records them', async t => {
@@ -310,7 +310,7 @@ test('an agent restored from an old data directory continues above its highest r
   central.reportSeq = undefined
   await start()
   await pollUntil('it is reported', () => phase(central) === 'applied')
-  t.true(Math.min(...central.seqs) > forgotten, 'it knows so at its next start, too')
+  t.true(Math.min(...central.seqs) > forgotten, 'the agent still knows this after a restart')
 })
 
 test('a rejected token stops an agent that has no other, but a node with groups keeps running', async t => {

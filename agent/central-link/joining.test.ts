@@ -87,7 +87,7 @@ test('an agent finds an announced central that is not in its token, also after a
   t.teardown(() => another.close())
   central.sendCentrals(another.address)
   central.desire('web', { committed: central.generation(1, { 'rate-limit': 100 }) })
-  await pollUntil('it took all that was said', () => central.reports.get('web')?.active === 1)
+  await pollUntil('the agent has handled all messages', () => central.reports.get('web')?.active === 1)
   await central.close()
   await pollUntil('the other one welcomed it', () => another.links === 1 && agent.link === 'up')
   await agent.stop()
@@ -106,9 +106,15 @@ test('an agent follows a central that moves twice, and uses the old address unti
     central.sendCentrals(next)
     const generation = central.generation(index + 1, { place: index })
     central.desire('web', { committed: generation })
-    await pollUntil('it took all that was said', () => central.reports.get('web')?.active === index + 1)
+    await pollUntil(
+      'the agent has handled all messages',
+      () => central.reports.get('web')?.active === index + 1,
+    )
     central.cut()
-    await pollUntil('it is back where central still is', () => central.links === 1 && agent.link === 'up')
+    await pollUntil(
+      "the agent reconnects to central's unchanged address",
+      () => central.links === 1 && agent.link === 'up',
+    )
     await central.close()
     central = new TestCentral()
     central.groups.push('web')

@@ -72,7 +72,7 @@ export class ClientProgram {
   }
 
   #nextLine(pollOptions: PollOptions = {}): Promise<Line> {
-    return this.#child.waitUntil('it says a line', () => this.#lines.shift(), pollOptions)
+    return this.#child.waitUntil('the process prints a line', () => this.#lines.shift(), pollOptions)
   }
 }
 

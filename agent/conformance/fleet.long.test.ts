@@ -22,7 +22,7 @@ const declare =
   missing.length === 0 ? test : testWithout(`No fleet of programs: there is no ${missing.join()} here.`)
 
 declare(
-  'what is called applied was said by a program: a dead one is waited for by name, a refusal names its node',
+  'a revision is applied only on acknowledgement, a dead process is awaited by name, and a rejection names its node',
   async t => {
     t.timeout(5 * 60_000)
     const waves = { waves: [1, '100%'], bake: '1s', applyTimeout: '20s' }
@@ -44,14 +44,16 @@ declare(
         .flatMap(({ processes }) => processes.map(({ process, state }) => `${process} ${state}`))
 
     t.is((await control.put(`${GROUP}/limit`, 1))?.state, 'succeeded')
-    await pollUntil('three nodes have applied it, and four have it', async () => {
+    await pollUntil('three nodes have applied the revision, and four have received it', async () => {
       const { counts } = await control.group(GROUP)
       return counts.has === 4 && counts.applied === 3 && counts.programs === 3
     })
     t.deepEqual([await programsOf('n2'), await programsOf('n4')], [['n2 running'], []])
 
     await programs.get('n3')?.kill()
-    await pollUntil('the program is missed', async () => (await programsOf('n3')).includes('n3 gone'))
+    await pollUntil('the process is reported missing', async () =>
+      (await programsOf('n3')).includes('n3 gone'),
+    )
     const job = await control.submit({
       method: 'PUT',
       path: `/api/v1/config/${GROUP}/limit`,

@@ -50,7 +50,7 @@ export async function runMixedGroup(t: ExecutionContext): Promise<void> {
       }
       for (const program of programs.values())
         await pollUntil(
-          `${order} is taken back`,
+          `${order} is rolled back`,
           async () => (await program.request(`get ${name}`)) !== `"${order}"`,
         )
       t.is((await control.put(`${GROUP}/${name}`, 'behave'))?.state, 'succeeded')

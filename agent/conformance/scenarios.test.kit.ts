@@ -31,12 +31,12 @@ const FIRST = generation(1, 1, {
 
 /** The scenarios that every SDK must pass, by title. */
 export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>> = {
-  'first values, changes, refusals before and after, a clean end': appliesChanges,
-  'frames in pieces and several at once': readsFrames,
-  'a bundle in pieces, with a push in between': fetchesBundles,
-  'a restart of the agent: last good, then what was missed': survivesRestarts,
-  'no agent at the start: defaults, then values': startsWithoutAgent,
-  'an agent whose directory was restored, then lost: what it serves counts, whatever its numbers':
+  'receives values and changes, rejects in both phases, and exits cleanly': appliesChanges,
+  'reads split and coalesced frames': readsFrames,
+  'fetches a bundle in chunks while a push arrives': fetchesBundles,
+  'keeps its last good values across an agent restart, then catches up': survivesRestarts,
+  'starts with defaults without an agent, then receives values': startsWithoutAgent,
+  'follows an agent whose data was restored and then lost, regardless of its numbers':
     survivesActivationReset,
 }
 
@@ -84,7 +84,7 @@ async function appliesChanges(t: ExecutionContext, language: Language): Promise<
   t.regex(String(after['reason']), /the pool is broken/)
   connection.push('change', GROUP, generation(2, 5, { 'rate-limit': 2000 }).state)
   t.like(await connection.expectAck(), { phase: 'applied', activation: 5, outcome: 'ok' })
-  t.is(await program.request('state'), '2 5 fresh', 'a way back has a higher activation and a lower revision')
+  t.is(await program.request('state'), '2 5 fresh', 'a rollback has a higher activation and a lower revision')
   await end(t, context)
 }
 
@@ -163,7 +163,7 @@ async function startsWithoutAgent(t: ExecutionContext, language: Language): Prom
   t.regex(
     await program.request('changes'),
     /^added:api-version /,
-    'who began with defaults hears of the values',
+    'a process that started with defaults receives the values',
   )
   await end(t, { agent, talk: connection, program, hello })
 }
@@ -195,7 +195,7 @@ async function survivesActivationReset(t: ExecutionContext, language: Language):
   const fresh = await welcomed({ ...generation(0, 0, {}).state, stale: true, owesAck: false })
   fresh.push('prepare', GROUP, generation(1, 1, { number: 1 }).state)
   t.like(await fresh.expectAck(), { phase: 'prepare', activation: 1, outcome: 'ok' })
-  t.is(await program.request('get number'), '5', 'a node that has nothing yet takes nothing away')
+  t.is(await program.request('get number'), '5', 'a node without a revision does not clear the values')
   fresh.push('change', GROUP, generation(1, 1, { number: 1 }).state)
   await expectApplied(fresh, 1)
 
@@ -204,7 +204,11 @@ async function survivesActivationReset(t: ExecutionContext, language: Language):
   t.like(await fresh.expectAck(), { activation: 3, outcome: 'rejected' })
   const again = await welcomed(generation(3, 2, refused).state)
   const ack = await again.expectAck()
-  t.like(ack, { phase: 'applied', activation: 2, outcome: 'rejected' }, 'the program has not taken it since')
+  t.like(
+    ack,
+    { phase: 'applied', activation: 2, outcome: 'rejected' },
+    'the process has not acknowledged it since',
+  )
   t.regex(String(ack['reason']), /the pool is broken/)
   again.push('change', GROUP, generation(4, 4, { number: 4 }).state)
   await expectApplied(again, 4)

@@ -83,9 +83,9 @@ export class ScriptedConnection {
   /** Returns the next request, which must have this `op`. Responds to any `ping` in between. */
   async expect(op: string): Promise<Fields> {
     for (;;) {
-      const request = await pollUntil(`the program says ${op}`, () => this.#requests.shift(), POLL_OPTIONS)
+      const request = await pollUntil(`the process sends ${op}`, () => this.#requests.shift(), POLL_OPTIONS)
       if (request['op'] === op) return request
-      if (request['op'] !== 'ping') throw new Error(`awaited ${op}, came ${JSON.stringify(request)}`)
+      if (request['op'] !== 'ping') throw new Error(`expected ${op}, received ${JSON.stringify(request)}`)
       this.respond(request)
     }
   }
@@ -124,7 +124,7 @@ export class ScriptedConnection {
   }
 
   async closed(): Promise<void> {
-    await pollUntil('the program lets go of the socket', () => this.#ended, POLL_OPTIONS)
+    await pollUntil('the process closes the socket', () => this.#ended, POLL_OPTIONS)
   }
 }
 

@@ -50,7 +50,7 @@ export function engineConformance(
     t.is(outputs['host'], 'small.db.example')
     t.is(openValue(KEY, 'password', outputs['password'] as SealedValue), PASSWORD)
     t.regex(log.join('\n'), /password is \(sensitive\)/)
-    t.deepEqual((await apply()).result, result, 'the same task again is answered, and not done')
+    t.deepEqual((await apply()).result, result, 'a repeated task returns its result without running again')
     t.like(await plan(), { result: { is: 'planned', changes: [] } })
     t.deepEqual((await apply()).result, result, 'an empty plan gives the outputs')
     t.like(await plan({ note: 'x' }), { result: { counts: { change: 1, replace: 0 } } })

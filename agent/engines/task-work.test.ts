@@ -71,7 +71,7 @@ test('a deployment that a restored central has forgotten is not created twice', 
   t.deepEqual(world.effects(), ['made'])
 })
 
-withTerraform('a module cannot take its state away by an override file', async t => {
+withTerraform('a module cannot redirect its state with an override file', async t => {
   const own = { 'db/zzz_override.tf': 'terraform {\n  backend "local" { path = "mine" }\n}\n' }
   const { plan } = runnerOf(t, 'terraform', terraformEngine(terraform ?? ''), own)
   t.regex(JSON.stringify((await plan()).result), /"failed".*its own backend/)

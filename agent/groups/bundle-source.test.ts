@@ -57,7 +57,7 @@ test('without a key the bundle is unavailable, and ciphertext is never served as
   t.like(
     await bundles.obtain('shop', GENERATION, false),
     { kind: 'offline' },
-    'a central that is away refuses nothing',
+    'an unreachable central does not count as a rejection',
   )
 })
 

@@ -271,7 +271,7 @@ test('with an instant disk, applied implies that every required acknowledgement 
     }),
     { numRuns: 150 * RUNS_FACTOR, seed: 1 },
   )
-  t.true(seen > 25, 'the law was hardly tested')
+  t.true(seen > 25, 'too few cases exercised the property')
 })
 
 test('after a crash at any point the node serves what was applied, and never reuses an activation number', t => {

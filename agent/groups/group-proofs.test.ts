@@ -238,7 +238,7 @@ test('no sequence of peer offers makes a node regress or run a revision that cen
     }),
     { numRuns: 150 * RUNS_FACTOR },
   )
-  t.true(taken > 50 * RUNS_FACTOR, `the law was hardly tested: ${taken}`)
+  t.true(taken > 50 * RUNS_FACTOR, `too few cases exercised the property: ${taken}`)
 })
 
 const central = keyPairOfSeed(new Uint8Array(32).fill(3))
@@ -279,5 +279,9 @@ test('a held signed revision is accepted again, and one that differs in any fiel
     const error = t.throws(() => readProof(cluster, desired, signed, held))
     t.true(isKonorError(error, 'KONOR_AGENT_BAD_PROOF'))
   }
-  t.throws(() => readProof(null, desire, signature, held), undefined, 'who has joined nothing pins no key')
+  t.throws(
+    () => readProof(null, desire, signature, held),
+    undefined,
+    'a node that has not joined pins no key',
+  )
 })

@@ -50,7 +50,7 @@ export class FakeGossipHost {
     const { options, others } = this
     const { self } = this.#member
     const unused = (): never => {
-      throw new Error('a quiet host has no streams')
+      throw new Error('a fake host has no streams')
     }
     return {
       address: options.bind,

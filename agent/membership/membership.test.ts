@@ -64,7 +64,7 @@ async function setup(t: ExecutionContext, bind?: string) {
       membership.start()
       membership.linked(LINK)
       membership.welcomed({ groups: ['web'], gossip: INVITATION })
-      await pollUntil('it takes part', () => membership.host)
+      await pollUntil('the agent joins gossip', () => membership.host)
       await pollUntil('its address is kept', () => store.state.gossip?.address)
     },
   }
@@ -76,12 +76,12 @@ test('with a full disk the node waits, and joins gossip only after its invitatio
   membership.start()
   membership.linked(LINK)
   membership.invited(INVITATION)
-  await pollUntil('the disk refused', () => warnings.length > 0)
+  await pollUntil('the write failed', () => warnings.length > 0)
   t.is(warnings[0]?.code, 'KONOR_AGENT_DISK')
   t.is(network.hosts.length, 0)
   fill(false)
   clock.advanceBy(RETRIES.minMs)
-  await pollUntil('it takes part', () => membership.host)
+  await pollUntil('the agent joins gossip', () => membership.host)
   await pollUntil('its address is kept', () => store.state.gossip?.address === '10.0.0.9:7602')
   const { gossip } = (await open()).state
   t.deepEqual(gossip?.invitation.seeds, INVITATION.seeds)
@@ -95,7 +95,7 @@ test('a running member installs a rotated key at once, even if the disk write fa
   const before = keyring.state.primary
   fill(true)
   membership.invited({ ...INVITATION, keys: [new Uint8Array(32).fill(6), KEY] })
-  await pollUntil('the disk refused', () => warnings.length > 0)
+  await pollUntil('the write failed', () => warnings.length > 0)
   t.not(keyring.state.primary, before)
   t.true(keyring.state.keyIds.includes(before))
 })
@@ -121,7 +121,7 @@ test('the --gossip address is retried until it is free, and the failure is logge
   t.is(network.refused.length, 2, 'the second wait is longer')
   network.taken.clear()
   clock.advanceBy(RETRIES.minMs)
-  await pollUntil('it takes part', () => membership.host)
+  await pollUntil('the agent joins gossip', () => membership.host)
   t.is(network.last.options.bind, '10.0.0.7:5000')
 })
 
@@ -162,7 +162,7 @@ test('a node that lost boot counts rejoins with an epoch later than all of them'
   await begin()
   await store.update(state => ({ ...state, boot: 40 }))
   membership.welcomed({ groups: ['web'], gossip: INVITATION })
-  await pollUntil('another one took its place', () => network.hosts.length === 2)
+  await pollUntil('a new member replaced it', () => network.hosts.length === 2)
   t.deepEqual(
     network.hosts.map(({ epoch, isClosed, hasLeft }) => ({ epoch, isClosed, hasLeft })),
     [
@@ -176,12 +176,12 @@ test("a node stops gossiping while its copy is served, and the served one overri
   const { membership, network, begin } = await setup(t)
   await begin()
   network.last.emit({ type: 'MEMBER_CONFLICT', id: 'n1', reason: 'own-epoch-behind' })
-  await pollUntil('a newer life took its place', () => network.hosts.length === 2)
+  await pollUntil('a later epoch replaced it', () => network.hosts.length === 2)
   membership.displaced()
-  await pollUntil('it fell silent', () => network.last.isClosed)
-  t.false(network.last.hasLeft, 'it does not say farewell for the other')
+  await pollUntil('the member stopped', () => network.last.isClosed)
+  t.false(network.last.hasLeft, 'it does not announce a leave for the other agent')
   membership.welcomed({ groups: ['web'] })
-  await pollUntil('it takes part again', () => network.hosts.length === 3)
+  await pollUntil('the agent rejoins gossip', () => network.hosts.length === 3)
   t.deepEqual(
     network.hosts.map(({ epoch }) => epoch),
     [1, 2, 3],
@@ -225,7 +225,7 @@ test('a node that finds no member retries until it finds one', async t => {
   clock.advanceBy(REJOIN_MS)
   membership.welcomed({ groups: ['web'], bundleKeys: [{ group: 'web', key: KEY }] })
   const tags = groupTagsOf([{ group: 'web', key: KEY }])
-  await pollUntil('it took what came later', () => network.last.described.includes(tags))
+  await pollUntil('it applied the later invitation', () => network.last.described.includes(tags))
   t.is(asked.length, 2)
 })
 
@@ -235,14 +235,14 @@ test('an expelled node leaves gracefully and forgets keys and members, and rejoi
   membership.welcomed({ groups: ['web'], bundleKeys: [{ group: 'web', key: KEY }] })
   await pollUntil('the key is kept', () => store.state.bundleKeys.length === 1)
   membership.expelled()
-  await pollUntil('it fell silent', () => network.last.isClosed)
+  await pollUntil('the member stopped', () => network.last.isClosed)
   t.true(network.last.hasLeft)
   t.is(membership.host, undefined)
   t.is(store.state.gossip, null)
   t.deepEqual(store.state.bundleKeys, [])
   membership.invited(INVITATION)
   await pollUntil('it is back', () => membership.host)
-  t.is(network.last.epoch, 2, 'what left comes back as a newer life')
+  t.is(network.last.epoch, 2, 'a member that left rejoins with a later epoch')
 })
 
 test('keys of groups that the node has left are dropped, even if central sends no keys', async t => {

@@ -51,7 +51,7 @@ test('a node that lost central polls peers after a delay, adopts a newer signed 
   await a.receiveCommitted(two)
   b.disconnect()
   world.clock.advanceBy(PEER_POLL_DELAY_MS - 1)
-  t.is(world.asked.length, 0, 'a link that is lost for a moment is nobody else’s business')
+  t.is(world.asked.length, 0, 'a brief link loss causes no peer requests')
   await world.until('b serves 2', () => b.revision() === 2)
   t.true(b.groups.state('web')?.stale)
   t.like(b.peers.stats, { taken: 1, fetched: 1, refused: {} })
@@ -104,7 +104,7 @@ test('a revision that central did not sign for this group, or that is outdated, 
   for (const [name, lie] of Object.entries(lies)) liar(world, name, { proof: lie })
   node.disconnect()
   const counted = () => Object.values(node.peers.stats.refused).reduce((sum, count) => sum + count, 0)
-  await world.until('each was met', () => new Set(world.asked).size === Object.keys(lies).length)
+  await world.until('each peer was contacted', () => new Set(world.asked).size === Object.keys(lies).length)
   await world.until('and refused', () => counted() > 30)
   t.is(node.revision(), 2)
   t.is(node.groups.state('db'), undefined)
@@ -143,7 +143,7 @@ test('a peer that sends wrong bytes costs one attempt, and the next peer supplie
   t.is(node.revision(), 1)
   liar(world, 'honest', { proof, bundle: piecesOf(world, bytes) })
   await world.until('one is honest', () => node.revision() === 2)
-  t.deepEqual(node.record?.refused, [], 'what peers could not give is not the fault of the revision')
+  t.deepEqual(node.record?.refused, [], 'a failed peer fetch does not count against the revision')
 })
 
 test("an impossible size, multiple signed revisions or noise count as the peer's fault", async t => {
@@ -166,7 +166,7 @@ test("an impossible size, multiple signed revisions or noise count as the peer's
     throw new RangeError('a defect of the network, not a coded error')
   })
   node.disconnect()
-  await world.until('all are met', () => {
+  await world.until('all peers are contacted', () => {
     const { refused } = node.peers.stats
     return (refused['KONOR_AGENT_BAD_PEER'] ?? 0) > 6 && (refused['other'] ?? 0) > 2
   })
@@ -202,7 +202,7 @@ test('a candidate is never shared with peers, either as a signed revision or by 
   await pollUntil('a runs the candidate', () => a.revision() === 2)
   await b.groups.desired({ ...desire, committed: one.generation, candidate })
   b.disconnect()
-  await world.until('b has asked for long', () => world.asked.length > 20)
+  await world.until('b has been requesting it for a long time', () => world.asked.length > 20)
   t.is(b.revision(), 1)
   t.is(a.peers.stats.bundlesServed, 0)
   // The bundle is shared as soon as central has signed it.
@@ -229,7 +229,7 @@ test('a node that lacks the committed bundle fetches it from a peer or from cent
   const received = b.groups.desired({ ...desire, committed: three.generation })
   b.disconnect()
   await received
-  await world.until('nobody has it', () => world.asked.length > 30)
+  await world.until('no peer has it', () => world.asked.length > 30)
   t.is(b.revision(), 2)
   b.fromCentral.set(three.generation.digest, three.bytes)
   await b.connect()

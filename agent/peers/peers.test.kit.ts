@@ -98,7 +98,7 @@ export class PeerWorld {
   }
 
   request(to: string, name: string, payload: Uint8Array): AsyncIterable<Uint8Array> {
-    if (name !== PEER_REQUEST) throw new Error(`nobody serves ${name}`)
+    if (name !== PEER_REQUEST) throw new Error(`no agent serves ${name}`)
     this.asked.push(to)
     return this.#answers.get(to)?.(payload) ?? nothing()
   }

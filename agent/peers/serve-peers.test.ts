@@ -51,7 +51,7 @@ test('a request decrypts only with its group key, and never if it was altered', 
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), bytes => openRequest(bytes, [groupKey]) === undefined),
   )
-  for await (const _ of service.answer(random.bytes(90))) t.fail('noise was answered')
+  for await (const _ of service.answer(random.bytes(90))) t.fail('a malformed request got a response')
 })
 
 test('a signed revision round-trips, and a chunk is valid only for its request and position', async t => {
@@ -84,9 +84,9 @@ test('concurrent transfers and their rate are bounded, and an abandoned transfer
   t.is((await ask().next()).done, true)
   let begun = 0
   for (const piece of first) void piece.then(({ done }) => (begun += done === true ? 0 : 1))
-  await pollUntil('the first piece goes at once', () => begun === 1)
+  await pollUntil('the first piece is sent immediately', () => begun === 1)
   clock.advanceBy((PEER_CHUNK_BYTES / SERVED_BYTES_PER_SECOND) * 1_000)
-  await pollUntil('the next when it is its turn', () => begun === TRANSFERS_OUT_MAX)
+  await pollUntil('the next piece is sent in turn', () => begun === TRANSFERS_OUT_MAX)
   await answers[0]?.return?.()
   let isServed = false
   void ask()

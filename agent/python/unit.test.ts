@@ -8,7 +8,7 @@ const python = findProgram('python3')
 const declare =
   python === undefined ? testWithout('The tests in Python do not run: there is no python3.') : test
 
-declare('the tests in Python pass', async t => {
+declare('the Python unit tests pass', async t => {
   const run = promisify(execFile)(python ?? '', ['-B', '-m', 'unittest', 'discover', '-s', 'tests'], {
     cwd: 'agent/python',
     env: { ...process.env, PYTHONPATH: 'src' },

@@ -63,33 +63,30 @@ const SERVERS: Readonly<Record<string, (address: string) => readonly string[]>> 
     'gevent',
     'shop:app',
   ],
-  'uWSGI, which tells Python of no fork': address => [...UWSGI, address],
+  'uWSGI, which does not notify Python of a fork': address => [...UWSGI, address],
 }
 
 for (const [name, command] of Object.entries(SERVERS))
-  declare(
-    `a preloaded worker hears of changes and leaves in good order: ${name}`,
-    async (t: ExecutionContext) => {
-      const { path, groups } = await serveGroups(t)
-      groups.activate('g', { seats: 10 })
-      const address = `127.0.0.1:${await freePort()}`
-      const server = python(t, command(address), path)
-      const ask = async (page: string): Promise<string> => (await fetch(`http://${address}/${page}`)).text()
-      const answer = (page: string, wanted: string): Promise<unknown> =>
-        server.waitUntil(`/${page} answers ${wanted}`, async () => (await ask(page).catch(String)) === wanted)
-      await answer('', '10 fresh')
-      groups.activate('g', { seats: 11 })
-      await answer('', '11 fresh')
-      await answer('heard', '[11]')
-      await groups.until(() => groups.count('acknowledged') >= 2)
-      t.is(groups.count('registered'), 2, 'the worker is an instance of its own')
-      server.signal('SIGTERM')
-      await pollUntil('the server ended', () => !server.running)
-      const worker = groups.happenings.findLast(({ what }) => what === 'registered')
-      const end = groups.happenings.findLast(({ instance }) => instance === worker?.instance)
-      t.is(end?.what, 'bye')
-    },
-  )
+  declare(`a preloaded worker receives changes and exits cleanly: ${name}`, async (t: ExecutionContext) => {
+    const { path, groups } = await serveGroups(t)
+    groups.activate('g', { seats: 10 })
+    const address = `127.0.0.1:${await freePort()}`
+    const server = python(t, command(address), path)
+    const ask = async (page: string): Promise<string> => (await fetch(`http://${address}/${page}`)).text()
+    const answer = (page: string, wanted: string): Promise<unknown> =>
+      server.waitUntil(`/${page} answers ${wanted}`, async () => (await ask(page).catch(String)) === wanted)
+    await answer('', '10 fresh')
+    groups.activate('g', { seats: 11 })
+    await answer('', '11 fresh')
+    await answer('heard', '[11]')
+    await groups.until(() => groups.count('acknowledged') >= 2)
+    t.is(groups.count('registered'), 2, 'the worker is an instance of its own')
+    server.signal('SIGTERM')
+    await pollUntil('the server ended', () => !server.running)
+    const worker = groups.happenings.findLast(({ what }) => what === 'registered')
+    const end = groups.happenings.findLast(({ instance }) => instance === worker?.instance)
+    t.is(end?.what, 'bye')
+  })
 
 const testWithUwsgi = await testWith('uwsgi_python3')
 
@@ -126,7 +123,7 @@ testWithUwsgi(
   },
 )
 
-declare('the package passes mypy and pyright, and its tests with all that it can work with', async t => {
+declare('the package passes mypy, pyright and its tests with all optional dependencies', async t => {
   const python = (...args: string[]): Promise<unknown> =>
     run('python3', ['-B', ...args], { cwd: 'agent/python', env: environment('/nowhere') })
   const cache = tempDir(t)

@@ -107,7 +107,7 @@ test('a service gives up only after its retry budget is spent, and reports why',
   await writeFile(join(run.folder, 'out.away'), '')
   t.is(await done, 4)
   t.is(run.lines().length, 1 + RESTARTS_MAX)
-  t.true(pausedMs > 60_000, `a database that restarts is away for longer than ${pausedMs} ms`)
+  t.true(pausedMs > 60_000, `a database restart takes longer than ${pausedMs} ms`)
   t.regex(printed.at(-1) ?? '', /giving up after 10 failed restarts in a row: .*exited with 4/)
 })
 
@@ -137,7 +137,7 @@ test('rejected changes that are each rolled back do not count as consecutive cra
     await run.groups.until(() => outcomes(run).includes(`${good} ok`))
   }
   t.is(pauses.length, 3)
-  t.true(Math.max(...pauses) <= 250, `each is the first of its row: ${pauses.join(', ')}`)
+  t.true(Math.max(...pauses) <= 250, `each pause is the first of its backoff sequence: ${pauses.join(', ')}`)
   run.signals.emit('SIGTERM')
   t.is(await done, 128 + 15)
 })

@@ -19,7 +19,7 @@ test("the init shell forwards input and each signal once, and exits with the com
   shell.stdin.write('x')
   await pollUntil('it reads', () => output === 'read x\n')
   shell.kill('SIGUSR1')
-  await pollUntil('it hears', () => output.endsWith('usr1\n'))
+  await pollUntil('it receives the signal', () => output.endsWith('usr1\n'))
   shell.kill('SIGTERM')
   t.deepEqual(await ended, [7, null])
   t.is(output, 'read x\nusr1\nterm\n')

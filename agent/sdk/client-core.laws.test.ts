@@ -53,7 +53,7 @@ class Program {
   }
 
   async #listen({ previous, next }: Change, phase: string): Promise<Rejection | undefined> {
-    if (this.#isBusy) this.wrong.push(`is told of ${next.activation} before it is done with another`)
+    if (this.#isBusy) this.wrong.push(`receives ${next.activation} before it has finished another`)
     if (phase === 'applied') {
       if (previous.activation !== this.#known.activation)
         this.wrong.push(`knows ${this.#known.activation}, and is led on from ${previous.activation}`)
@@ -71,7 +71,8 @@ class Program {
     if (!this.#isLinked) return
     const what = `${phase} ${activation}`
     this.#reported.add(what)
-    if (outcome === 'ok' && this.#objected.has(what)) this.wrong.push(`says yes to ${what}, and was told no`)
+    if (outcome === 'ok' && this.#objected.has(what))
+      this.wrong.push(`acknowledges ${what}, which the handler rejected`)
   }
 
   take({ do: what, ...mood }: Step): Promise<void> | void {
@@ -82,7 +83,7 @@ class Program {
     for (let count = what === 'burst' ? 2 * CHANGES_WAITING_MAX : 1; count > 0; count--) this.#change()
     const { activation } = this.#core.snapshot
     if (this.#isLinked && activation !== this.#served.activation)
-      this.wrong.push(`holds ${activation}, and was told of ${this.#served.activation}`)
+      this.wrong.push(`holds ${activation}, but was sent ${this.#served.activation}`)
   }
 
   #change(): void {
@@ -116,7 +117,7 @@ class Program {
     if (this.#known.activation !== activation)
       this.wrong.push(`has led its listener to ${this.#known.activation}, and ${activation} is served`)
     for (const what of [`applied ${activation}`, ...[...this.#asked].map(asked => `prepare ${asked}`)])
-      if (!this.#reported.has(what)) this.wrong.push(`never says what came of it: ${what}`)
+      if (!this.#reported.has(what)) this.wrong.push(`never reports the outcome: ${what}`)
   }
 }
 

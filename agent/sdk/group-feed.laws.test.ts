@@ -115,7 +115,7 @@ class Node {
       return [
         ...(isHeld ? [] : [`${name} holds ${activation}, and ${served?.activation} is served`]),
         ...(values?.['number'] === (activation ?? 0) || activation === 1 ? [] : [`${name} holds a mixture`]),
-        ...(isAcknowledged ? [] : [`${name} has not said that it holds ${served?.activation}`]),
+        ...(isAcknowledged ? [] : [`${name} has not reported that it holds ${served?.activation}`]),
       ]
     })
   }

@@ -38,7 +38,7 @@ test('the reference lists every error and the actual limits', t => {
   )
   for (const code of answers) t.true(named.has(code) || notSent.has(code), `${code} is on the page`)
   for (const bound of [limits.REGISTRATIONS_PER_CONNECTION_MAX, limits.CONNECTIONS_MAX]) {
-    t.true(page.includes(`| ${bound} |`), `the page says ${bound}`)
+    t.true(page.includes(`| ${bound} |`), `the page documents ${bound}`)
   }
   for (const ms of [
     limits.HELLO_TIMEOUT_MS,
@@ -46,6 +46,6 @@ test('the reference lists every error and the actual limits', t => {
     limits.IDLE_PING_MS,
     limits.LINGER_MS,
   ]) {
-    t.true(page.includes(`| ${ms / 1_000} s |`), `the page says ${ms} ms`)
+    t.true(page.includes(`| ${ms / 1_000} s |`), `the page documents ${ms} ms`)
   }
 })

@@ -122,9 +122,7 @@ export class MemoryGroups implements GroupService {
     while (!condition())
       await new Promise<void>((resolve, reject) => {
         const cancel = nodeClock.startTimer(QUIET_MS_MAX, () => {
-          reject(
-            new Error(`nothing happens any more; the last was ${JSON.stringify(this.happenings.at(-1))}`),
-          )
+          reject(new Error(`no further event; the last was ${JSON.stringify(this.happenings.at(-1))}`))
         })
         this.#happened.add(() => {
           cancel()

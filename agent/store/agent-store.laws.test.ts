@@ -104,9 +104,12 @@ test('every durable change survives any crash, and no unrequested change appears
         for (const id of durable) t.true(found.includes(id), `${id} was durable`)
         t.true(
           found.every(id => Number(id) <= asked),
-          'it has what nobody asked for',
+          'the store has a state that was never written',
         )
-        t.true(store.state.boot >= boot, `${boot} was given out, and it goes on at ${store.state.boot}`)
+        t.true(
+          store.state.boot >= boot,
+          `boot ${boot} was issued, but the store resumes at ${store.state.boot}`,
+        )
         for (const digest of bundles)
           t.is(digestOfBytes((await store.generations.get(digest)) ?? new Uint8Array()), digest)
         kept += durable.size

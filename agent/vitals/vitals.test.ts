@@ -33,7 +33,7 @@ test('an agent reports measurements of itself and of its peers', t => {
   const early = vitals.heartbeat()
   clock.advanceBy(VITALS_FRESH_MS)
   cpuMs = VITALS_FRESH_MS / 4
-  t.is(decode(early).peerLoss, undefined, 'gossip and link share one look')
+  t.is(decode(early).peerLoss, undefined, 'gossip and the link share one sample')
   t.deepEqual(decode(vitals.heartbeat()), {
     loopLagP99Ms: 3,
     loopLagMaxMs: 9,

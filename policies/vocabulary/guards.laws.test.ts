@@ -27,7 +27,7 @@ test('a quorum is unreachable if and only if too few nodes have not rejected', t
       t.is(
         policyGuards['quorum-out-of-reach'](now),
         rejected > 0 && !policyGuards['quorum-applied'](best),
-        `${rejected} of ${nodes} said no`,
+        `${rejected} of ${nodes} rejected`,
       )
     }),
   )

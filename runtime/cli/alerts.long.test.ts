@@ -75,7 +75,7 @@ post: { type: mail, server: "127.0.0.1:${port}", tls: none, user: konor, passwor
       t.true(out.includes(message), out)
   }
   await pollUntil(
-    'three receivers took it',
+    'three receivers accepted it',
     () => first.stderr.split('alert notification delivered').length > 3,
     PATIENT,
   )
@@ -86,7 +86,11 @@ post: { type: mail, server: "127.0.0.1:${port}", tls: none, user: konor, passwor
   writeFileSync(join(home, 'receivers.yaml'), receivers(url))
   const second = await start()
   await konor(['rollout', 'abort', 'payments'])
-  await pollUntil('all heard of its end', () => got.length >= 6 && mails.length >= 2, PATIENT)
+  await pollUntil(
+    'all receivers were notified that it cleared',
+    () => got.length >= 6 && mails.length >= 2,
+    PATIENT,
+  )
   t.log(...got.map(({ body }) => body), ...mails)
   for (const to of ['/hidden-slack', '/hidden-teams', '/hidden-pager']) {
     const [raised, over, ...more] = got.filter(one => one.to === to).map(({ body }) => body)

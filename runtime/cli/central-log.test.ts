@@ -31,7 +31,7 @@ test('central logs one line per change and counts repeated connections from a re
   await remove('n9', '')
   await remove('n1', '100% gone')
   const closings = () => linesOf(central, /^closed a link$/).filter(({ node }) => node !== 'n1')
-  await pollUntil('the node came twice', () => closings().length >= 2)
+  await pollUntil('the node connected twice', () => closings().length >= 2)
   await central.stop()
 
   const changes = linesOf(central, /^a change /).filter(({ by }) => by === 'key/admin')

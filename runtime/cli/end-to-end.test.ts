@@ -164,7 +164,7 @@ testInFull('a central restored from a backup serves its agents under a new journ
   central = await up('restored', ['--take-over'])
   // Until it becomes the leader, a central on a shared journal serves the restored state unchanged.
   const timelineAfter = (before: number): Promise<number> =>
-    pollUntil('it goes on in a timeline of its own', async () => {
+    pollUntil('it continues in a new timeline', async () => {
       const { headers } = await call('/api/v1/groups')
       const timeline = Number(headers.get('konor-index')?.split('-')[0])
       return timeline > before && timeline

@@ -10,18 +10,18 @@ test('follows progressing work for days, and times out on work that waits for a 
   }
   t.false(after(100 * STALL_MS_MAX, { state: 'running' }))
   t.false(after(STALL_MS_MAX, { state: 'paused', needsPerson: true }))
-  t.false(after(1, { state: 'running' }), 'somebody decided')
+  t.false(after(1, { state: 'running' }), 'a user decided')
   t.false(after(STALL_MS_MAX, { state: 'running', needsPerson: true }))
   t.true(after(1, { state: 'running', needsPerson: true }))
-  t.true(after(1, undefined), 'what is not there may never come')
+  t.true(after(1, undefined), 'a missing node may never appear')
   const steps = [{ id: 'rollout-a', state: 'running' as const }]
   t.false(
     after(STALL_MS_MAX, { state: 'paused', plan: { digest: null, steps } as never }),
-    'another group goes on',
+    'another group continues',
   )
   t.false(after(STALL_MS_MAX, undefined))
   const isFrozen = { state: 'queued', reason: 'the cluster is frozen' }
-  t.true(after(1, isFrozen), 'as older centrals say it')
+  t.true(after(1, isFrozen), 'as older centrals report it')
 })
 
 test('an explicit timeout also applies to progressing work', t => {

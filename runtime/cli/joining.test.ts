@@ -23,14 +23,14 @@ test('an agent that cannot join reports why to its processes and operator, and a
   await pollUntil('its log names the cause', () => mistaken.stderr.includes('belongs to another cluster'))
   const why = /the agent has not connected to central yet: the token is for cluster elsewhere/
   t.regex((await konor(['read', 'payments', '--socket', socket])).err, why)
-  await pollUntil('the SDK says the same', () =>
+  await pollUntil('the SDK reports the same', () =>
     connect({ group: 'payments', socket, connectTimeoutMs: 200 }).then(
       client => client.close(),
       (error: Error) => why.test(error.message),
     ),
   )
   const run = spawnKonor(t, ['run', '--group', 'payments', '--socket', socket, '--', 'true'])
-  await pollUntil('konor run says the same', () => why.test(run.stderr))
+  await pollUntil('konor run reports the same', () => why.test(run.stderr))
   await mistaken.stop()
 
   const joined = await agent('n1', `"${token.slice(0, 76)}\r\n${token.slice(76)}"`)

@@ -43,7 +43,7 @@ test('a machine joins with one command, gains and loses groups automatically, an
   const refusedName = async () =>
     JSON.parse((await konor(['get', 'node', 'n1', '-o', 'json'])).out).refusedName
   const misnamed = await agent('n1', undefined, ['--name', 'n2'])
-  await pollUntil('it has heard where central moves', () => misnamed.stderr.includes(moved))
+  await pollUntil("it has received central's new address", () => misnamed.stderr.includes(moved))
   t.regex(misnamed.stderr, /ignoring --name n2/)
   t.is(await refusedName(), 'n2')
   await misnamed.stop()

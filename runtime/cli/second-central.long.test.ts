@@ -76,9 +76,12 @@ test('a restored backup starts in recovery mode, and takeover is a rollout that 
   t.is((await fleet.restore('monday', 'restored')).code, 0)
 
   const looking = await up('restored')
-  await pollUntil('it looks', async () => (await role()) === 'looking')
+  await pollUntil('it is in recovery mode', async () => (await role()) === 'looking')
   t.like(await get('centrals'), { items: [{ role: 'looking' }] })
-  await pollUntil('both have told', async () => (await get<FleetDiffView>('fleet/diff')).look?.told === 2)
+  await pollUntil(
+    'both agents have reported',
+    async () => (await get<FleetDiffView>('fleet/diff')).look?.told === 2,
+  )
   t.like(await (await apply(NEWER)).json(), { code: 'KONOR_ENGINE_LOOKING' })
   const diff = await konor(['diff'])
   t.is(diff.code, 1)
@@ -146,12 +149,12 @@ if (isJournalInFiles())
     await living.stop()
 
     const old = await up('old')
-    await pollUntil('it steps back', async () => (await role()) === 'looking')
+    await pollUntil('it steps down', async () => (await role()) === 'looking')
     t.like(await (await apply(MANIFEST)).json(), { code: 'KONOR_ENGINE_LOOKING' })
     t.like(await fleet.get('alerts'), { items: [{ kind: 'second-central' }] })
     await old.stop()
     const again = await up()
-    await pollUntil('an agent tells of it', () => again.stderr.includes('a node reported a second central'))
+    await pollUntil('an agent reports it', () => again.stderr.includes('a node reported a second central'))
     t.is((await apply(NEWER.replace('2000', '3000'))).status, 200)
     await run(3000, 3000)
     t.false(fleet.given.includes(1000))

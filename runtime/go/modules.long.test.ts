@@ -14,7 +14,7 @@ for (const module of [CLIENT, 'runtime/go/terraform-provider'])
     t.regex(await runTool(t, module, 'go', 'test', './...'), /^ok/m)
   })
 
-withGo('the generated client is what openapi.json gives now', async t => {
+withGo('the generated client matches openapi.json', async t => {
   const copy = tempDir(t)
   for (const path of [CLIENT, 'docs/reference/openapi.json'])
     cpSync(path, join(copy, path), { recursive: true, filter: file => !file.endsWith('.gen.go') })
@@ -26,7 +26,7 @@ withGo('the generated client is what openapi.json gives now', async t => {
   }
 })
 
-withGo('the example of the guide runs', async t => {
+withGo("the guide's example runs", async t => {
   const example = readFileSync(`${CLIENT}/examples/set/main.go`, 'utf8')
   t.true(readFileSync('docs/guides/develop/api-clients.md', 'utf8').includes(example))
   const built = await buildProgram(t, 'client/examples/set')
@@ -39,7 +39,7 @@ withGo('the example of the guide runs', async t => {
   t.regex((await cluster.konor(['config', 'get', '/teams/payments/rate-limit'])).out, /2000/)
 })
 
-withGo('events go on after a kill of central, and a restore is told as a reset', async t => {
+withGo('the event stream resumes after central is killed, and reports a restore as a reset', async t => {
   const built = await buildProgram(t, 'client/examples/follow')
   const cluster = await startCluster(t)
   const { up, konor, restore, journalOf } = cluster

@@ -45,76 +45,83 @@ const database = (world: string, size = 'small') =>
   with = { world = "${world}", size = "${size}" }
 }`
 
-withTerraform('all four are made, rest, change, are imported and destroyed', async t => {
-  const { folder, world, program, rolloutAction: steer, ask, ended } = await startTerraform(t)
-  const tf = folder('own')
-  tf.write(everything(world.folder))
-  t.regex(await tf.apply(), /4 added.*host = "small.db.example"/)
-  await tf.isAtRest()
-  await tf.isAtRest()
-  t.like(tf.stateOf('deployment')?.attributes, { state: 'ready', sealed_outputs: ['password'] })
-  const web = await program('web')
-  t.like(web.snapshot.values, { large: 2 ** 53 - 1, token: 'hunter-a', host: 'small.db.example' })
+withTerraform(
+  'all four resources are created, plan no changes, and are updated, imported and destroyed',
+  async t => {
+    const { folder, world, program, rolloutAction: steer, ask, ended } = await startTerraform(t)
+    const tf = folder('own')
+    tf.write(everything(world.folder))
+    t.regex(await tf.apply(), /4 added.*host = "small.db.example"/)
+    await tf.isAtRest()
+    await tf.isAtRest()
+    t.like(tf.stateOf('deployment')?.attributes, { state: 'ready', sealed_outputs: ['password'] })
+    const web = await program('web')
+    t.like(web.snapshot.values, { large: 2 ** 53 - 1, token: 'hunter-a', host: 'small.db.example' })
 
-  tf.write(everything(world.folder, 200, 'b'))
-  t.regex(await tf.apply(), /0 added, 4 changed, 0 destroyed/)
-  t.like(web.snapshot.values, { limit: 200, token: 'hunter-b', host: 'small.db.example' })
-  await tf.isAtRest()
+    tf.write(everything(world.folder, 200, 'b'))
+    t.regex(await tf.apply(), /0 added, 4 changed, 0 destroyed/)
+    t.like(web.snapshot.values, { limit: 200, token: 'hunter-b', host: 'small.db.example' })
+    await tf.isAtRest()
 
-  const blocks = folder('blocks')
-  const all = Object.entries(IDS)
-  blocks.write(all.map(([kind, id]) => `import {\nto = konorkestra_${kind}.it\nid = "${id}"\n}\n`).join(''))
-  t.regex(await blocks.run('plan -generate-config-out=made.tf'), /4 to import, 0 to add, 0 to change/)
-  await blocks.apply()
-  await blocks.isAtRest()
+    const blocks = folder('blocks')
+    const all = Object.entries(IDS)
+    blocks.write(all.map(([kind, id]) => `import {\nto = konorkestra_${kind}.it\nid = "${id}"\n}\n`).join(''))
+    t.regex(await blocks.run('plan -generate-config-out=made.tf'), /4 to import, 0 to add, 0 to change/)
+    await blocks.apply()
+    await blocks.isAtRest()
 
-  const verbs = folder('verbs')
-  verbs.write(blocks.read('made.tf'))
-  t.regex(await verbs.apply(1), /already exists.*terraform import konorkestra_/)
-  for (const [kind, id] of all) await verbs.run(`import konorkestra_${kind}.it ${id}`)
-  await verbs.isAtRest()
+    const verbs = folder('verbs')
+    verbs.write(blocks.read('made.tf'))
+    t.regex(await verbs.apply(1), /already exists.*terraform import konorkestra_/)
+    for (const [kind, id] of all) await verbs.run(`import konorkestra_${kind}.it ${id}`)
+    await verbs.isAtRest()
 
-  t.regex(await tf.run('destroy -auto-approve', 1), /deletion of deployment \S+ needs manual action/)
-  await ended(await steer('promote'))
-  await tf.run('destroy -auto-approve')
-  t.deepEqual(world.effects(), ['made', 'destroyed'])
-  for (const route of ['config/web/', 'groups/web', 'policies/careful', `deployments${DB}`])
-    t.is((await ask('GET', route)).status, 404)
-})
+    t.regex(await tf.run('destroy -auto-approve', 1), /deletion of deployment \S+ needs manual action/)
+    await ended(await steer('promote'))
+    await tf.run('destroy -auto-approve')
+    t.deepEqual(world.effects(), ['made', 'destroyed'])
+    for (const route of ['config/web/', 'groups/web', 'policies/careful', `deployments${DB}`])
+      t.is((await ask('GET', route)).status, 404)
+  },
+)
 
-withTerraform('changes by hand show, are not overwritten unseen, and only a 404 forgets', async t => {
-  const { folder, konor, apply, central, world } = await startTerraform(t)
-  const tf = folder('own')
-  tf.write(everything(world.folder))
-  await tf.apply()
-  tf.write(everything(world.folder, 200, 'b'))
-  await tf.run('plan -out=saved -target=konorkestra_configset.it -target=konorkestra_policy.it')
-  await konor(['config', 'set', '/web', 'limit=7', '--wait'])
-  await apply('Policy', { name: 'careful' }, { uses: 'eventual' })
-  t.is((await tf.run('apply saved', 1)).match(/conflicts with a concurrent change/g)?.length, 2)
-  await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'careful', absentAfter: '5m' })
-  tf.write(everything(world.folder))
-  const shown = await tf.changes()
-  for (const change of [/limit = 7 -> 100/, /"eventual" -> "strong"/, /"5m" -> "1h"/]) t.regex(shown, change)
-  await tf.apply()
+withTerraform(
+  'manual changes appear in the plan and are not silently overwritten, and only a 404 drops state',
+  async t => {
+    const { folder, konor, apply, central, world } = await startTerraform(t)
+    const tf = folder('own')
+    tf.write(everything(world.folder))
+    await tf.apply()
+    tf.write(everything(world.folder, 200, 'b'))
+    await tf.run('plan -out=saved -target=konorkestra_configset.it -target=konorkestra_policy.it')
+    await konor(['config', 'set', '/web', 'limit=7', '--wait'])
+    await apply('Policy', { name: 'careful' }, { uses: 'eventual' })
+    t.is((await tf.run('apply saved', 1)).match(/conflicts with a concurrent change/g)?.length, 2)
+    await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'careful', absentAfter: '5m' })
+    tf.write(everything(world.folder))
+    const shown = await tf.changes()
+    for (const change of [/limit = 7 -> 100/, /"eventual" -> "strong"/, /"5m" -> "1h"/])
+      t.regex(shown, change)
+    await tf.apply()
 
-  world.set('tampered')
-  await konor(['diff', 'deployment', DB])
-  t.regex(await tf.changes(), /it is drifted/)
-  await tf.apply()
-  await tf.isAtRest()
+    world.set('tampered')
+    await konor(['diff', 'deployment', DB])
+    t.regex(await tf.changes(), /it is drifted/)
+    await tf.apply()
+    await tf.isAtRest()
 
-  await apply('Namespace', { path: '/web' }, { roles: { viewer: ['insiders'] }, approvals: 0 })
-  const stranger = (await konor(['key', 'create', 'stranger'])).out.trim()
-  t.regex(await tf.run('refresh', 1, { KONOR_API_KEY: stranger }), /could not be read.*KONOR_ENGINE_DENIED/)
-  t.like(await konor(['delete', 'configset', '/web', '--force', '--wait']), { code: 0 })
-  t.regex(await tf.changes(), /konorkestra_configset.it will be created/)
-  await central.kill()
-  t.regex(await tf.run('refresh', 1), /cannot reach central/)
-  t.truthy(tf.stateOf('configset'))
-})
+    await apply('Namespace', { path: '/web' }, { roles: { viewer: ['insiders'] }, approvals: 0 })
+    const stranger = (await konor(['key', 'create', 'stranger'])).out.trim()
+    t.regex(await tf.run('refresh', 1, { KONOR_API_KEY: stranger }), /could not be read.*KONOR_ENGINE_DENIED/)
+    t.like(await konor(['delete', 'configset', '/web', '--force', '--wait']), { code: 0 })
+    t.regex(await tf.changes(), /konorkestra_configset.it will be created/)
+    await central.kill()
+    t.regex(await tf.run('refresh', 1), /cannot reach central/)
+    t.truthy(tf.stateOf('configset'))
+  },
+)
 
-withTerraform('what konor has set shows in the plan: an accent in two parts, and `upgrade`', async t => {
+withTerraform('the plan shows values set with konor: a decomposed accent, and `upgrade`', async t => {
   const { folder, konor, world } = await startTerraform(t)
   const tf = folder('own')
   tf.write(configSet('entries = { city = "Bern" }') + database(world.folder))
@@ -127,7 +134,7 @@ withTerraform('what konor has set shows in the plan: an accent in two parts, and
   t.regex(await tf.run('plan', 1), /the key "Zu\\u0308rich" is not in Unicode NFC form/)
 })
 
-withTerraform('a ConfigSet that a group layers is renamed in one apply, as the error advises', async t => {
+withTerraform('a ConfigSet that a group uses is renamed in one apply, as the error suggests', async t => {
   const tf = (await startTerraform(t)).folder('own')
   const layered = (path: string, lifecycle = '') =>
     tf.write(`${configSet(lifecycle).replace('/web', path)}
@@ -145,31 +152,34 @@ withTerraform('a ConfigSet that a group layers is renamed in one apply, as the e
   await tf.isAtRest()
 })
 
-withTerraform('sealed values rest through a rotation, and a write-only one is in no state', async t => {
-  const { folder, konor, home } = await startTerraform(t)
-  const tf = folder('own')
-  const sealed = (version: number) =>
-    configSet(`sealed_entries = { pin = "in-state" }
+withTerraform(
+  'a key rotation causes no diff in sealed values, and a write-only value is not in the state',
+  async t => {
+    const { folder, konor, home } = await startTerraform(t)
+    const tf = folder('own')
+    const sealed = (version: number) =>
+      configSet(`sealed_entries = { pin = "in-state" }
       sealed_entries_wo = { password = "never-stored-${version}" }
       sealed_entries_wo_version = ${version}`)
-  const revealed = async () => (await konor(['config', 'get', '/web/password', '--reveal'])).out
-  tf.write(sealed(1))
-  t.notRegex(await tf.apply(), /in-state|never-stored/)
-  t.like(await konor(['seal', 'rotate', '--wait']), { code: 0 })
-  await tf.isAtRest()
-  await konor(['config', 'set', '/web', 'password=by-hand', '--wait'])
-  await tf.changes()
-  await tf.apply()
-  t.regex(await revealed(), /never-stored-1/)
-  tf.write(sealed(2))
-  await tf.apply()
-  t.regex(await revealed(), /never-stored-2/)
-  await tf.isAtRest()
-  t.notRegex(tf.read('terraform.tfstate'), /never-stored/)
-  t.deepEqual(filesWith(`${home}/central`, 'never-stored'), [])
-})
+    const revealed = async () => (await konor(['config', 'get', '/web/password', '--reveal'])).out
+    tf.write(sealed(1))
+    t.notRegex(await tf.apply(), /in-state|never-stored/)
+    t.like(await konor(['seal', 'rotate', '--wait']), { code: 0 })
+    await tf.isAtRest()
+    await konor(['config', 'set', '/web', 'password=by-hand', '--wait'])
+    await tf.changes()
+    await tf.apply()
+    t.regex(await revealed(), /never-stored-1/)
+    tf.write(sealed(2))
+    await tf.apply()
+    t.regex(await revealed(), /never-stored-2/)
+    await tf.isAtRest()
+    t.notRegex(tf.read('terraform.tfstate'), /never-stored/)
+    t.deepEqual(filesWith(`${home}/central`, 'never-stored'), [])
+  },
+)
 
-withTerraform('what a program refuses fails the apply, and the plan shows it until it is mended', async t => {
+withTerraform('a rejected change fails the apply, and stays in the plan until it is fixed', async t => {
   const { folder, program, apply, ended, konor } = await startTerraform(t)
   const tf = folder('own')
   const limit = (value: number) => tf.write(configSet(`entries = { limit = ${value} }`))
@@ -199,7 +209,7 @@ withTerraform('what a program refuses fails the apply, and the plan shows it unt
   t.regex(await tf.changes(), /limit = 2 -> 3/)
 })
 
-withTerraform('a timeout and the gate are said as that, and taint nothing', async t => {
+withTerraform('a timeout and a pending approval are reported as such, and taint nothing', async t => {
   const { folder, world, rolloutAction: steer, deployment, ended } = await startTerraform(t)
   const tf = folder('own')
   tf.write(database(world.folder))
@@ -227,45 +237,45 @@ withTerraform('a timeout and the gate are said as that, and taint nothing', asyn
   t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
 })
 
+withTerraform('a tainted database that was fixed after a failed create is not destroyed', async t => {
+  const { folder, world, rolloutAction: steer, ended, deployment } = await startTerraform(t)
+  const tf = folder('own')
+  tf.write(database(world.folder))
+  world.set('fail')
+  t.regex(await tf.apply(1), /failed.*no room in eu-1.*terraform untaint/)
+  t.like(tf.stateOf('deployment'), { status: 'tainted' })
+  world.unset('fail')
+  await ended(await steer('retry'))
+  t.regex(await tf.apply(1), /may contain data/)
+  t.like(await deployment(), { state: 'ready' })
+  await tf.run('untaint konorkestra_deployment.it')
+  await tf.apply()
+  await tf.isAtRest()
+  t.like(tf.stateOf('deployment')?.attributes, { creation_failed: false })
+})
+
 withTerraform(
-  'a database that was mended after its creation failed is not destroyed for its taint',
+  'a postcondition fails an unfinished create without a taint, and a freeze is reported',
   async t => {
-    const { folder, world, rolloutAction: steer, ended, deployment } = await startTerraform(t)
+    const { folder, konor, world } = await startTerraform(t)
     const tf = folder('own')
-    tf.write(database(world.folder))
-    world.set('fail')
-    t.regex(await tf.apply(1), /failed.*no room in eu-1.*terraform untaint/)
-    t.like(tf.stateOf('deployment'), { status: 'tainted' })
-    world.unset('fail')
-    await ended(await steer('retry'))
-    t.regex(await tf.apply(1), /may contain data/)
-    t.like(await deployment(), { state: 'ready' })
-    await tf.run('untaint konorkestra_deployment.it')
+    const check = 'postcondition {\ncondition = self.unsettled == ""\nerror_message = self.unsettled\n}'
+    tf.write(database(world.folder).replace('uses', `lifecycle {\n${check}\n}\nuses`))
+    world.set('hold')
+    t.regex(await tf.apply(1, { KONOR_TIMEOUT: '5s' }), /postcondition failed/)
+    t.like(tf.stateOf('deployment'), { status: undefined })
+    world.unset('hold')
+    await tf.apply()
+    await konor(['freeze'])
+    tf.write(database(world.folder).replace('size =', 'note = "frozen", size ='))
+    t.regex(await tf.apply(1), /needs manual action.*konor thaw/)
+    await konor(['thaw'])
     await tf.apply()
     await tf.isAtRest()
-    t.like(tf.stateOf('deployment')?.attributes, { creation_failed: false })
   },
 )
 
-withTerraform('a postcondition fails an open create without a taint; a freeze is said as that', async t => {
-  const { folder, konor, world } = await startTerraform(t)
-  const tf = folder('own')
-  const check = 'postcondition {\ncondition = self.unsettled == ""\nerror_message = self.unsettled\n}'
-  tf.write(database(world.folder).replace('uses', `lifecycle {\n${check}\n}\nuses`))
-  world.set('hold')
-  t.regex(await tf.apply(1, { KONOR_TIMEOUT: '5s' }), /postcondition failed/)
-  t.like(tf.stateOf('deployment'), { status: undefined })
-  world.unset('hold')
-  await tf.apply()
-  await konor(['freeze'])
-  tf.write(database(world.folder).replace('size =', 'note = "frozen", size ='))
-  t.regex(await tf.apply(1), /needs manual action.*konor thaw/)
-  await konor(['thaw'])
-  await tf.apply()
-  await tf.isAtRest()
-})
-
-withTerraform('outputs that a program refuses fail the apply, and cost no database', async t => {
+withTerraform('rejected outputs fail the apply without destroying the database', async t => {
   const { folder, world, program, apply, ended } = await startTerraform(t)
   await ended(await apply('Group', { name: 'web' }, { sets: ['/base'], policy: 'strong' }))
   await program('web')
@@ -279,7 +289,7 @@ withTerraform('outputs that a program refuses fail the apply, and cost no databa
   t.deepEqual(world.effects(), ['made'])
 })
 
-withTerraform('an apply outlives a kill of central, and makes the database once', async t => {
+withTerraform('an apply survives a kill of central, and creates the database once', async t => {
   const { folder, world, central, up } = await startTerraform(t)
   const tf = folder('own')
   tf.write(everything(world.folder))
@@ -295,7 +305,7 @@ withTerraform('an apply outlives a kill of central, and makes the database once'
   t.deepEqual(world.effects(), ['made'])
 })
 
-withTerraform('a machine rests in the form that it was written in', async t => {
+withTerraform('a statechart causes no diff in the form in which it was written', async t => {
   const tf = (await startTerraform(t)).folder('own')
   const [example = ''] = /apiVersion(?:(?!```)[^])*one-then-all[^`]*/.exec(
     readFileSync('docs/guides/develop/custom-policies.md', 'utf8'),

@@ -45,7 +45,7 @@ export async function startTerraform(t: ExecutionContext) {
     await platform.agent('n1', await platform.tokenOf(group))
     const konor = await connect({ group, process: 'web', socket: join(home, 'n1.sock') })
     t.teardown(() => konor.close())
-    await pollUntil('the program has its values', () => Object.keys(konor.snapshot.values).length > 0)
+    await pollUntil('the process has its values', () => Object.keys(konor.snapshot.values).length > 0)
     konor.onChange(({ next }) => {
       if (Number(next.values['limit']) < 1) throw new Error('the limit is too small')
       if (next.values['host'] === 'large.db.example') throw new Error('that host is not known here')

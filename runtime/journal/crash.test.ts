@@ -32,7 +32,7 @@ async function assertRecovered(
   const journal = await SqliteJournal.open(dataDir, { create: false })
   const { seq } = await journal.head()
   t.true(seq >= acknowledged, `record ${acknowledged} was acknowledged, the journal ends at ${seq}`)
-  t.is((seq - acknowledged) % batch, 0, 'an append is there whole or not at all')
+  t.is((seq - acknowledged) % batch, 0, 'an append is atomic')
   t.is((await readAll(journal)).length, seq)
   await journal.close()
   return seq

@@ -33,7 +33,7 @@ test('verifies and backs up a journal while another process writes to it', async
     t.true(seq >= before)
     // More than the log normally holds between two checkpoints, which are suspended meanwhile.
     await acknowledgedAfter(writer, seq + 2_000)
-    t.is((await readAll(journal)).length, seq, 'what is looked at stands still')
+    t.is((await readAll(journal)).length, seq, 'the inspected snapshot does not change')
     await throwsCode(t, 'KONOR_JOURNAL_BUSY', verifyDataDirectory(dataDir))
     return verifyJournal(journal)
   })

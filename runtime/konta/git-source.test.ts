@@ -36,7 +36,7 @@ test('an unreadable clone is an error and never looks like a removed application
   t.deepEqual(
     (await source.inspect(await source.fetch())).apps,
     [{ name: 'web', tree }],
-    'the next pass mends it',
+    'the next pass fixes it',
   )
 })
 

@@ -51,7 +51,7 @@ test('a release is restored with its images, unless its .env changed or a user r
     return step?.do === 'heal' ? step.isExact : step?.do
   }
   t.deepEqual([isExact({}), isExact({}, ['web'])], [true, false])
-  t.true(isExact({ pin: release('0') }), 'somebody went back')
+  t.true(isExact({ pin: release('0') }), 'a user rolled back')
   t.false(isExact({ applied: null }), 'it was cut off, perhaps before it had the images of a new .env')
   const refused = stateOf({ web: { ...running('1'), envProblem: 'no' } })
   t.deepEqual(planned(refused, observed([want('web', '1')])), ['web: block'])

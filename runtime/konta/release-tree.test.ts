@@ -106,7 +106,7 @@ test('fetches submodules, also as a whole application, and blocks on an unavaila
   t.is(later.get('well')?.problem, undefined)
   t.false(later.get('whole')?.mayPass)
   rmSync(join(theme.url, '.git'), { recursive: true })
-  t.true((await main.inspect()).get('whole')?.mayPass, 'a group waits for a host that is away')
+  t.true((await main.inspect()).get('whole')?.mayPass, 'a group waits for an unreachable host')
 })
 
 testWithLfs('fetches Git LFS files, and blocks on a dangling pointer', async t => {

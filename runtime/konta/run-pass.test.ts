@@ -53,8 +53,8 @@ test('a group whose commit does not run gets the reason, however the sync failed
   renameSync(url, `${url}.away`)
   const unread = await reportedProblem()
   t.regex(unread?.reason ?? '', /cannot access \S*repository: /)
-  t.true(unread?.mayPass, 'a Git host that is away for a moment is no word against the commit')
-  t.false((await reportedProblem(false))?.mayPass, 'where there is no next pass it is sure')
+  t.true(unread?.mayPass, 'a briefly unreachable Git host does not count against the commit')
+  t.false((await reportedProblem(false))?.mayPass, 'without a next pass, the failure is final')
   renameSync(`${url}.away`, url)
 
   writeFileSync(downFile, '')

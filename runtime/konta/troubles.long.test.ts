@@ -108,7 +108,7 @@ testWithDocker(
     docker('rm', foreign)
     t.is((await konta('run')).code, FINE)
     t.is(containers(web), '')
-    t.true(existsSync(site), 'somebody has files of it in a container')
+    t.true(existsSync(site), 'a container still uses its files')
   },
 )
 

@@ -23,7 +23,7 @@ const TASKS: readonly (readonly [
   task: (scene: Scene) => Promise<unknown>,
 ])[] = [
   [
-    'let a wave go on',
+    'advance a wave',
     2,
     async ({ page, click }) => {
       await click('button', 'Promote')
@@ -63,7 +63,7 @@ const TASKS: readonly (readonly [
       await click('button', 'Roll back')
       await click('button', /^Roll back /, page.getByRole('dialog'))
       await pollUntil(
-        'it has gone back',
+        'it has rolled back',
         async () => (await fleet.request<GroupView>('GET', 'groups/checkout')).rollout === undefined,
       )
     },

@@ -35,7 +35,7 @@ const pagesThroughAuditLog: Scenario = async (t, { ben, person, page }) => {
   await page.getByRole('link', { name: 'Newest' }).waitFor()
   await pollUntil('the rest is there', async () => (await page.getByRole('row').count()) === 3)
   await page.getByLabel('From').fill('2001-02-03T04:05')
-  t.notRegex(String(await page.evaluate('location.search')), /from=/, 'somebody is still typing')
+  t.notRegex(String(await page.evaluate('location.search')), /from=/, 'the user is still typing')
   await page.getByLabel('To', { exact: true }).fill('2001-02-03T04:06')
   await page.getByLabel('To', { exact: true }).press('Enter')
   await person.sees('No entries match.')

@@ -10,7 +10,7 @@ const testInBrowser = await testWith('chromium')
 const PATH = '/tools/konor'
 
 /** A proxy for a host with many tools. Outside `PATH` it returns 404 and records the request. */
-async function proxyTo(t: ExecutionContext, central: string, way: { takesOff: boolean; tells: boolean }) {
+async function proxyTo(t: ExecutionContext, central: string, way: { strips: boolean; sendsHeader: boolean }) {
   const astray: string[] = []
   const server = createServer((request, response) => {
     const { url = '', method } = request
@@ -19,9 +19,9 @@ async function proxyTo(t: ExecutionContext, central: string, way: { takesOff: bo
       response.writeHead(404).end()
       return
     }
-    const headers = { ...request.headers, ...(way.tells && { 'x-forwarded-prefix': PATH }) }
+    const headers = { ...request.headers, ...(way.sendsHeader && { 'x-forwarded-prefix': PATH }) }
     const passed = ask(
-      `${central}${way.takesOff ? url.slice(PATH.length) : url}`,
+      `${central}${way.strips ? url.slice(PATH.length) : url}`,
       { method, headers },
       answer => {
         response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders()
@@ -37,9 +37,9 @@ async function proxyTo(t: ExecutionContext, central: string, way: { takesOff: bo
 }
 
 for (const [title, way, label] of [
-  ['takes the path off and names it', { takesOff: true, tells: true }, 'yellow'],
-  ['takes the path off', { takesOff: true, tells: false }, 'navy'],
-  ['leaves the path on', { takesOff: false, tells: false }, '#7777'],
+  ['strips the prefix and sends it in a header', { strips: true, sendsHeader: true }, 'yellow'],
+  ['strips the prefix', { strips: true, sendsHeader: false }, 'navy'],
+  ['keeps the prefix', { strips: false, sendsHeader: false }, '#7777'],
 ] as const)
   testInBrowser(`the inspector works behind a proxy that ${title}`, async (t, chromium) => {
     t.timeout(5 * 60_000)
@@ -48,7 +48,7 @@ for (const [title, way, label] of [
     await up('central', [
       '--label',
       `production=${label}`,
-      ...(way.tells ? [] : ['--public-url', `${proxy.url}/`]),
+      ...(way.sendsHeader ? [] : ['--public-url', `${proxy.url}/`]),
     ])
     await konor(['apply', '-f', 'payments.yaml', '--url', proxy.url])
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), {

@@ -20,10 +20,10 @@ const PLANTED =
 for (const { name, harm, file, before, noticedBy, title = '*' } of PLANTED)
   test.serial(`${name}: ${harm}`, async t => {
     const places = readFileSync(join(ROOT, 'build', `${file}.js`), 'utf8').split(before).length - 1
-    t.is(places, 1, `${file} has changed: move the fault along, or think of the next one`)
+    t.is(places, 1, `${file} has changed: update the canary, or replace it`)
     const env = { KONOR_CANARY: name, NODE_OPTIONS: `--import ${PLANT}` }
     const run = { title, env, timeoutMs: TIMEOUT_MS }
     const failure = await firstFailureOf(ROOT, `build/${noticedBy}.test.js`, run)
     t.log(failure ?? 'nothing failed')
-    t.truthy(failure, `${noticedBy} does not notice`)
+    t.truthy(failure, `${noticedBy} does not detect the fault`)
   })

@@ -180,7 +180,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'the newest state file is overwritten',
-    harm: 'a torn write takes the only state that an agent has',
+    harm: 'a torn write destroys the only copy of the agent state',
     promise: 12,
     file: 'agent/store/sealed-files',
     before: 'SLOTS[counter % 2] ?? SLOTS[0]',
@@ -274,7 +274,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: 'gossip overrides a working link',
-    harm: 'a node that speaks with central is declared dead',
+    harm: 'a node with a working link is declared dead',
     promise: 10,
     file: 'runtime/server/central/membership/judge-liveness',
     before: 'if (isActiveSince(link, gossip.suspectedAtMs))',

@@ -23,5 +23,5 @@ test('every guarantee lists a check that detects a canary', t => {
   }
   const numbers = guarantees.map(({ number }) => number)
   for (const { name, promise } of CANARIES)
-    t.true(numbers.includes(promise), `${name} breaks no promise of ${PAGE}`)
+    t.true(numbers.includes(promise), `${name} breaks no guarantee of ${PAGE}`)
 })

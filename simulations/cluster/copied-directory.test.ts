@@ -47,7 +47,7 @@ test('central rejects an agent on a copied data directory, and the original is u
   const { cluster, copy } = await withCopy('a copy beside its original')
   const { world, central, agents, processes, gossip } = cluster
   t.not(copy.running?.link, 'up')
-  t.is(copy.running?.gossipAddress, undefined, 'it speaks for nobody in gossip')
+  t.is(copy.running?.gossipAddress, undefined, 'it does not take part in gossip')
   t.is(agents.get('n1')?.running?.link, 'up')
   const address = agents.get('n1')?.running?.gossipAddress
   for (const observer of ['n2', 'n3', 'central']) {

@@ -25,7 +25,7 @@ output "password" {
 }
 `
 
-withTerraform('a Terraform state is adopted without a change, edited by hand, and handed back', async t => {
+withTerraform('a Terraform state is adopted unchanged, edited by hand, and exported again', async t => {
   t.timeout(10 * 60_000)
   const cluster = await startCluster(t)
   const at = (name: string): string => join(cluster.home, name)

@@ -130,7 +130,9 @@ test.serial(
     const until = (what: string, check: () => boolean | Promise<boolean>): Promise<unknown> =>
       pollUntil(what, check, { timeoutMs: 60_000, onTimeout: () => cluster.describe() })
     const { id } = n3
-    await until('it wrote down where the others are', () => n3.logLines.some(({ members }) => members === 3))
+    await until('it stored the addresses of the others', () =>
+      n3.logLines.some(({ members }) => members === 3),
+    )
 
     await n3.program.kill()
     await until('the others know that it died', () =>
@@ -144,7 +146,7 @@ test.serial(
       others.every(agent => agent.believesAlive(id)),
     )
     await until('and knows them', () => others.every(agent => n3.believesAlive(agent.id)))
-    t.is(n3.id, id, 'its key is who it is')
+    t.is(n3.id, id, 'its key identifies it')
 
     cluster.startCentral()
     await until('all are alive for central', async () => {
@@ -160,7 +162,7 @@ test.serial(
     t.true(verdicts.includes('MEMBER_JOINED'))
     t.false(
       verdicts.includes('MEMBER_DEAD') || verdicts.includes('MEMBER_LEFT'),
-      'who lived was believed to live',
+      'no live member was declared dead',
     )
     for (const { name } of others) t.is(await cluster.liveness(name), 'alive')
   },

@@ -24,7 +24,7 @@ function offerOf(argocd: object | boolean, choice: object = {}): object {
 }
 
 withCluster(
-  'a followed source is delivered to, and an unasked look finds an edit and mends none',
+  'delivery works to a synced source, and a drift check finds an edit without repairing it',
   async t => {
     const { repository, argo, apply, ask, konor, inState, until, deployment, remove, isGone } =
       await startDelivery(t, api)
@@ -38,7 +38,9 @@ withCluster(
     t.like(await ask<SyncView>('POST', 'gitops/sync', { source: 'team' }), {
       source: { status: { state: 'synced', commit: repository.head() } },
     })
-    t.like(await until('it was looked at', deployment, one => one.lookedAt !== undefined), { state: 'ready' })
+    t.like(await until('the drift check has run', deployment, one => one.lookedAt !== undefined), {
+      state: 'ready',
+    })
     const edited = repository.edit({ [FILE]: 'mine\n' })
     t.regex((await inState('drifted')).waitsFor ?? '', /Ana changed it/)
     t.deepEqual([repository.head(), argo.syncs.length], [edited, 1])
@@ -47,7 +49,7 @@ withCluster(
   },
 )
 
-withCluster('the Application is where the offer says, stays there, and is deleted there', async t => {
+withCluster('the Application is created, kept and deleted where the offer specifies', async t => {
   const { argo, apply, order, ended, remove, isGone } = await startDelivery(t, api)
   const argocd = { namespace: 'shop-argo', project: 'shop', destination: 'prod' }
   const upgrade = async (version: number, change: object) => {
@@ -74,7 +76,7 @@ withCluster('the Application is where the offer says, stays there, and is delete
   t.deepEqual(await argo.applications(), [])
 })
 
-withCluster('`ready` is waited for after Argo CD has said Healthy', async t => {
+withCluster('the operation waits for `ready` after Argo CD reports Healthy', async t => {
   const { apply, order, ended, remove, isGone } = await startDelivery(t, api)
   await apply('Offer', { name: 'web' }, offerOf(true, { ready: ['ConfigMap#Ready'], timeout: '20s' }))
   const { reason = '' } = await ended(await order('small'))

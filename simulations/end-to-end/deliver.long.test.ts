@@ -37,7 +37,7 @@ function killApply(home: string): void {
 }
 
 withCluster(
-  'killed after the push and in the sync, it commits once and syncs once; gone is gone',
+  'a runner killed after the push and during the sync commits and syncs once, and deletion is complete',
   async t => {
     const platform = await startDelivery(t, api)
     const {
@@ -107,104 +107,104 @@ withCluster(
   },
 )
 
-withCluster('an old success is none, a stuck sync gives way, and abort and retry reach Argo CD', async t => {
-  const {
-    repository,
-    argo,
-    order,
-    ended,
-    waitsFor,
-    rolloutAction: steer,
-    inState,
-    remove,
-    isGone,
-  } = await startDelivery(t, api)
-  await ended(await order('small'))
-  argo.isPaused = true
-  const stuck = await order('stuck')
-  t.like(await waitsFor(/has not started its sync/), { state: 'changing', outputs: { size: 'small' } })
-  argo.isPaused = false
-  await waitsFor(/its sync is Running: waiting for a hook/)
-  await steer('abort')
-  t.like(await ended(stuck), { state: 'cancelled' })
-  const terminated = `Failed ${repository.head()}`
-  t.is(argo.syncs.at(-1), terminated)
-  const retried = await steer('retry')
-  await waitsFor(/its sync is Running/)
-  const sick = await order('sick')
-  t.like(await ended(retried), { state: 'cancelled' })
-  await waitsFor(/it is Degraded/)
-  t.deepEqual(argo.syncs.slice(1), [terminated, terminated, `Succeeded ${repository.head()}`])
-  await order('refused')
-  t.like(await ended(sick), { state: 'cancelled' })
-  t.regex((await inState('failed')).waitsFor ?? '', /its sync is Failed: no room in eu-1/)
-  const [{ metadata } = { metadata: { name: '' } }] = await argo.applications()
-  await api.call('PATCH', `${APPLICATIONS}/${metadata.name}`, {
-    operation: { sync: { revision: terminated.slice(7) } },
-  })
-  t.like(await ended(await order('large')), { state: 'succeeded' }, 'past a stuck sync of somebody else')
-  await remove()
-  await isGone()
-})
-
 withCluster(
-  'drift in Git, in the cluster and at the Application is told, and mended by a person',
+  'a stale success is ignored, a stuck sync is replaced, and abort and retry reach Argo CD',
   async t => {
     const {
       repository,
       argo,
       order,
-      diff,
       ended,
+      waitsFor,
       rolloutAction: steer,
       inState,
-      ask,
-      deployment,
       remove,
       isGone,
     } = await startDelivery(t, api)
-    const drift = async (): Promise<string> =>
-      diff('small').then(async () => (await inState('drifted')).waitsFor ?? '')
-    const sync = async () => ended(await ask<JobView>('POST', 'gitops/sync', { deployment: DB }))
     await ended(await order('small'))
-    await api.call('PATCH', MAP, { data: { size: 'by hand' } })
-    await pollUntil(
-      'Argo CD has seen it',
-      async () => (await argo.applications())[0]?.status?.sync?.status === 'OutOfSync',
-    )
-    t.regex(await drift(), /change Application\S+ \(it is OutOfSync/)
-    t.like(await deployment(), { delivery: { argocd: { sync: 'OutOfSync' } } })
-    t.like(await sync(), { state: 'succeeded' })
-    t.like(await api.call<KubeObject>('GET', MAP), { data: { size: 'small' } })
-    await api.call('DELETE', `${APPLICATIONS}/${NAME}`)
-    await pollUntil('it is deleted', async () => (await argo.applications()).length === 0)
-    t.regex(await drift(), /add Application/)
-    t.like(await sync(), { state: 'succeeded' })
-    t.deepEqual(repository.authors(), ['Ana', 'Konorkestra'])
-
-    const edited = repository.edit({ [FILE]: 'mine\n' })
-    t.regex(await drift(), /Ana changed it/)
-    await order('large')
-    t.regex(
-      (await inState('conflict')).waitsFor ?? '',
-      new RegExp(`${FILE}: conflict: .* ${edited.slice(0, 12)}`),
-    )
-    await api.call('PATCH', `${APPLICATIONS}/${NAME}`, { spec: { project: 'mine' } })
-    await steer('retry')
-    t.regex(
-      (await inState('paused')).waitsFor ?? '',
-      /replace ConfigMap.*replace Application.*by-hand has set \.spec\.project/,
-    )
-    t.is(repository.head(), edited)
-    t.like(await ended(await steer('promote')), { state: 'succeeded' })
-    t.deepEqual(repository.authors(), ['Ana', 'Konorkestra', 'Ana', 'Konorkestra'])
-    t.like(await argo.applications(), [{ spec: { project: 'default' } }])
+    argo.isPaused = true
+    const stuck = await order('stuck')
+    t.like(await waitsFor(/has not started its sync/), { state: 'changing', outputs: { size: 'small' } })
+    argo.isPaused = false
+    await waitsFor(/its sync is Running: waiting for a hook/)
+    await steer('abort')
+    t.like(await ended(stuck), { state: 'cancelled' })
+    const terminated = `Failed ${repository.head()}`
+    t.is(argo.syncs.at(-1), terminated)
+    const retried = await steer('retry')
+    await waitsFor(/its sync is Running/)
+    const sick = await order('sick')
+    t.like(await ended(retried), { state: 'cancelled' })
+    await waitsFor(/it is Degraded/)
+    t.deepEqual(argo.syncs.slice(1), [terminated, terminated, `Succeeded ${repository.head()}`])
+    await order('refused')
+    t.like(await ended(sick), { state: 'cancelled' })
+    t.regex((await inState('failed')).waitsFor ?? '', /its sync is Failed: no room in eu-1/)
+    const [{ metadata } = { metadata: { name: '' } }] = await argo.applications()
+    await api.call('PATCH', `${APPLICATIONS}/${metadata.name}`, {
+      operation: { sync: { revision: terminated.slice(7) } },
+    })
+    t.like(await ended(await order('large')), { state: 'succeeded' }, "despite another user's stuck sync")
     await remove()
     await isGone()
   },
 )
 
-withCluster('without Argo CD it is committed and no more; what must not be in Git never is', async t => {
+withCluster('drift in Git, the cluster and the Application is reported, and a user repairs it', async t => {
+  const {
+    repository,
+    argo,
+    order,
+    diff,
+    ended,
+    rolloutAction: steer,
+    inState,
+    ask,
+    deployment,
+    remove,
+    isGone,
+  } = await startDelivery(t, api)
+  const drift = async (): Promise<string> =>
+    diff('small').then(async () => (await inState('drifted')).waitsFor ?? '')
+  const sync = async () => ended(await ask<JobView>('POST', 'gitops/sync', { deployment: DB }))
+  await ended(await order('small'))
+  await api.call('PATCH', MAP, { data: { size: 'by hand' } })
+  await pollUntil(
+    'Argo CD has seen it',
+    async () => (await argo.applications())[0]?.status?.sync?.status === 'OutOfSync',
+  )
+  t.regex(await drift(), /change Application\S+ \(it is OutOfSync/)
+  t.like(await deployment(), { delivery: { argocd: { sync: 'OutOfSync' } } })
+  t.like(await sync(), { state: 'succeeded' })
+  t.like(await api.call<KubeObject>('GET', MAP), { data: { size: 'small' } })
+  await api.call('DELETE', `${APPLICATIONS}/${NAME}`)
+  await pollUntil('it is deleted', async () => (await argo.applications()).length === 0)
+  t.regex(await drift(), /add Application/)
+  t.like(await sync(), { state: 'succeeded' })
+  t.deepEqual(repository.authors(), ['Ana', 'Konorkestra'])
+
+  const edited = repository.edit({ [FILE]: 'mine\n' })
+  t.regex(await drift(), /Ana changed it/)
+  await order('large')
+  t.regex(
+    (await inState('conflict')).waitsFor ?? '',
+    new RegExp(`${FILE}: conflict: .* ${edited.slice(0, 12)}`),
+  )
+  await api.call('PATCH', `${APPLICATIONS}/${NAME}`, { spec: { project: 'mine' } })
+  await steer('retry')
+  t.regex(
+    (await inState('paused')).waitsFor ?? '',
+    /replace ConfigMap.*replace Application.*by-hand has set \.spec\.project/,
+  )
+  t.is(repository.head(), edited)
+  t.like(await ended(await steer('promote')), { state: 'succeeded' })
+  t.deepEqual(repository.authors(), ['Ana', 'Konorkestra', 'Ana', 'Konorkestra'])
+  t.like(await argo.applications(), [{ spec: { project: 'default' } }])
+  await remove()
+  await isGone()
+})
+
+withCluster('without Argo CD, delivery only commits, and forbidden content never reaches Git', async t => {
   const { repository, argo, order, ended, ask, apply, konor } = await startDelivery(t, api, false)
   t.regex((await ended(await order('small', 'Secret'))).reason ?? '', /Secret\/extra: a Secret with data/)
   t.regex((await ended(await order('random'))).reason ?? '', /renders it differently each time/)
@@ -234,7 +234,7 @@ withCluster('without Argo CD it is committed and no more; what must not be in Gi
   t.deepEqual(await argo.applications(), [])
 })
 
-withCluster('the routes of gitops keep a deployment from people without a role there', async t => {
+withCluster('the GitOps routes hide a deployment from users without a role on it', async t => {
   const { order, ended, ask, apply, konor } = await startDelivery(t, api, false)
   await apply('Namespace', { path: '/shop' }, { approvals: 0, roles: { viewer: ['shop'] } })
   t.like(await ended(await order('small')), { state: 'succeeded' })

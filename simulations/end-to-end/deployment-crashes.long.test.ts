@@ -10,7 +10,7 @@ const withTerraform =
   findTerraform() === undefined ? testWithout('these tests need tofu or terraform') : test.serial
 const ROUNDS = Number(process.env['KONOR_ROUNDS'] ?? 10)
 
-withTerraform('an apply outlives its runner and central, and is made once', async t => {
+withTerraform('an apply survives restarts of its runner and central, and runs once', async t => {
   const { runner, order, world, central, up, ended, deployment } = await startPlatform(t, 'terraform')
   const first = await runner('r1', 'runners')
   world.set('hold')
@@ -27,7 +27,7 @@ withTerraform('an apply outlives its runner and central, and is made once', asyn
 })
 
 withTerraform(
-  'killed in an effect, it names the resource, and neither an order nor an abort gets past that',
+  'an apply killed mid-effect names the resource, and blocks both a new operation and an abort',
   async t => {
     const {
       runner,
@@ -54,7 +54,7 @@ withTerraform(
 )
 
 withTerraform(
-  'a failure names file and line; what is half made is replaced only through the gate',
+  'a failure names its file and line, and replacing a partial resource needs approval',
   async t => {
     const { runner, order, world, ended, inState, rolloutAction: steer } = await startPlatform(t, 'terraform')
     await runner('r1', 'runners')
@@ -73,76 +73,70 @@ withTerraform(
   },
 )
 
-withTerraform(
-  'another runner of its group takes the state of one that is gone; a stranger never does',
-  async t => {
-    const {
-      runner,
-      order,
-      world,
-      ended,
-      inState,
-      rolloutAction: steer,
-      ask,
-      deployment,
-      diff,
-      apply,
-      offer,
-    } = await startPlatform(t, 'terraform')
-    await apply('Offer', { name: 'postgres' }, { ...offer, engines: [{ terraform: 'db' }] })
-    const first = await runner('r1', 'runners')
-    await ended(await order())
-    await runner('stranger', 'shop')
-    await first.kill()
-    await ask('DELETE', 'nodes/r1')
-    const changed = await order({ note: 'moved' })
-    t.regex((await deployment()).waitsFor ?? '', /in the group runners/)
-    const second = await runner('r2', 'runners')
-    t.like(await ended(changed), { state: 'succeeded' })
-    t.like(await deployment(), { on: 'r2', plan: { add: 0, change: 1 } })
-    world.set('tampered')
-    await diff({ note: 'moved' })
-    t.regex((await inState('drifted')).waitsFor ?? '', /change terraform_data\.db/)
-    world.set('hold')
-    await order({ size: 'large' })
-    await inState('paused')
-    await world.inEffect()
-    await steer('promote')
-    const { engine } = await world.inEffect()
-    await second.kill()
-    process.kill(engine, 'SIGKILL')
-    await ask('DELETE', 'nodes/r2')
-    t.like(await inState('unknown'), { unknown: [{ address: 'terraform_data.db' }] })
-    t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
-  },
-)
+withTerraform('only a runner in the same group takes over the state of a lost runner', async t => {
+  const {
+    runner,
+    order,
+    world,
+    ended,
+    inState,
+    rolloutAction: steer,
+    ask,
+    deployment,
+    diff,
+    apply,
+    offer,
+  } = await startPlatform(t, 'terraform')
+  await apply('Offer', { name: 'postgres' }, { ...offer, engines: [{ terraform: 'db' }] })
+  const first = await runner('r1', 'runners')
+  await ended(await order())
+  await runner('stranger', 'shop')
+  await first.kill()
+  await ask('DELETE', 'nodes/r1')
+  const changed = await order({ note: 'moved' })
+  t.regex((await deployment()).waitsFor ?? '', /in the group runners/)
+  const second = await runner('r2', 'runners')
+  t.like(await ended(changed), { state: 'succeeded' })
+  t.like(await deployment(), { on: 'r2', plan: { add: 0, change: 1 } })
+  world.set('tampered')
+  await diff({ note: 'moved' })
+  t.regex((await inState('drifted')).waitsFor ?? '', /change terraform_data\.db/)
+  world.set('hold')
+  await order({ size: 'large' })
+  await inState('paused')
+  await world.inEffect()
+  await steer('promote')
+  const { engine } = await world.inEffect()
+  await second.kill()
+  process.kill(engine, 'SIGKILL')
+  await ask('DELETE', 'nodes/r2')
+  t.like(await inState('unknown'), { unknown: [{ address: 'terraform_data.db' }] })
+  t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
+})
 
-withTerraform(
-  'whenever runner or central are killed, each making and each destroying happens once',
-  async t => {
-    const platform = await startPlatform(t, 'terraform')
-    const { order, world, ask, rolloutAction: steer, until, deployment } = platform
-    t.timeout((ROUNDS + 5) * 60_000)
-    const random = new SeededRandom(process.env['KONOR_SEED'] ?? 'crashes')
-    let [central, runner] = [platform.central, await platform.runner('r1', 'runners')]
-    const killSome = async (): Promise<void> => {
-      await setTimeout(random.fraction() * 1_200)
-      const which = random.integer(3)
-      await Promise.all([which !== 0 && central.kill(), which !== 1 && runner.kill()])
-      if (which !== 0) central = await platform.up()
-      if (which !== 1) runner = await platform.runner()
-    }
-    for (let round = 0; round < ROUNDS; round++) {
-      await order()
-      await killSome()
-      await platform.inState('ready')
-      await ask('DELETE', `deployments${DB}`)
-      await killSome()
-      await platform.inState('paused')
-      await steer('promote')
-      await killSome()
-      await until('it is gone', deployment, ({ status }) => status === 404)
-    }
-    t.deepEqual(world.effects(), Array.from({ length: ROUNDS }, () => ['made', 'destroyed']).flat())
-  },
-)
+withTerraform('each create and destroy runs once, whenever the runner or central is killed', async t => {
+  const platform = await startPlatform(t, 'terraform')
+  const { order, world, ask, rolloutAction: steer, until, deployment } = platform
+  t.timeout((ROUNDS + 5) * 60_000)
+  const random = new SeededRandom(process.env['KONOR_SEED'] ?? 'crashes')
+  let [central, runner] = [platform.central, await platform.runner('r1', 'runners')]
+  const killSome = async (): Promise<void> => {
+    await setTimeout(random.fraction() * 1_200)
+    const which = random.integer(3)
+    await Promise.all([which !== 0 && central.kill(), which !== 1 && runner.kill()])
+    if (which !== 0) central = await platform.up()
+    if (which !== 1) runner = await platform.runner()
+  }
+  for (let round = 0; round < ROUNDS; round++) {
+    await order()
+    await killSome()
+    await platform.inState('ready')
+    await ask('DELETE', `deployments${DB}`)
+    await killSome()
+    await platform.inState('paused')
+    await steer('promote')
+    await killSome()
+    await until('it is gone', deployment, ({ status }) => status === 404)
+  }
+  t.deepEqual(world.effects(), Array.from({ length: ROUNDS }, () => ['made', 'destroyed']).flat())
+})

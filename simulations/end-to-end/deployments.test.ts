@@ -120,5 +120,5 @@ test('editors deploy, other publishers approve the plan, and outsiders see no of
   await apply('Deployment', { path: DB }, spec, dev)
   t.regex((await inState('paused')).waitsFor ?? '', /change no resources\. Requested settings: for null/)
   await steer('abort', dev)
-  t.like(await ended(await order({}, dev)), { state: 'succeeded' }, 'the same again needs nobody')
+  t.like(await ended(await order({}, dev)), { state: 'succeeded' }, 'repeating it needs no approval')
 })

@@ -60,7 +60,7 @@ test('real runners detect drift, which survives a crash of central and waits for
 
   writeFileSync(file('broken'), '')
   const { unlooked, lookedAt } = await until(
-    'a look has failed',
+    'a drift check has failed',
     deployment,
     found => found.unlooked !== undefined,
   )
@@ -73,9 +73,9 @@ test('real runners detect drift, which survives a crash of central and waits for
   // A drift check hangs and ignores SIGTERM. The repair must not wait for it.
   writeFileSync(file('hangs'), '')
   rmSync(file('broken'))
-  await pollUntil('a look hangs', () => existsSync(file('hung')), { timeoutMs: 90_000 })
+  await pollUntil('a drift check hangs', () => existsSync(file('hung')), { timeoutMs: 90_000 })
   t.like(await ended(await steer('retry')), { state: 'succeeded' })
-  await pollUntil('it was told to stop', () => existsSync(file('stopped')), { timeoutMs: 90_000 })
+  await pollUntil('it received the request to stop', () => existsSync(file('stopped')), { timeoutMs: 90_000 })
   t.true(process.kill(Number(readFileSync(file('hung'), 'utf8')), 0))
   writeFileSync(file('ends'), '')
   t.like(await deployment(), { state: 'ready', unlooked: undefined })

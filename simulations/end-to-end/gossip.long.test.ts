@@ -77,7 +77,7 @@ test.serial(
     fourth.start()
     await pollUntil('all are back', async () => (await of('alive')).length === 4)
     await untilAlive(cluster, 4)
-    await pollUntil('who was away runs what was committed meanwhile', async () => {
+    await pollUntil('the offline agent runs the revision that was committed meanwhile', async () => {
       const { committed } = await cluster.control.group('web')
       return (await cluster.control.groupNodes('web')).every(({ active }) => active === committed?.revision)
     })

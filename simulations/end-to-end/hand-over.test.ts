@@ -34,7 +34,7 @@ testWithNats(
     const [second, third] = cluster.centrals.filter(central => central !== first)
     if (second === undefined || third === undefined) return t.fail()
     await checkPortIsHeld(t, second)
-    await pollUntil('the leader has heard of all', async () => {
+    await pollUntil('the leader has seen all centrals', async () => {
       const { items } = await first.control.get<{ items: readonly CentralView[] }>('/api/v1/centrals')
       return items.length === 3
     })

@@ -104,7 +104,7 @@ async function rollOut(central: LocalPod, greeting: string, programs: readonly L
 }
 
 withCluster(
-  'every variant of the chart is accepted, and central meets Pod Security "restricted"',
+  'every variant of the Helm chart is accepted, and central meets Pod Security "restricted"',
   async t => {
     const variants = {
       one: [],
@@ -131,7 +131,7 @@ withCluster(
   },
 )
 
-withCluster('konor in the pod uses the data directory of central, however that is set', async t => {
+withCluster("konor in the pod uses central's data directory, however it is configured", async t => {
   const ways = [
     'central.dataDir=/data/other',
     'central.extraArgs={--data=/data/other}',
@@ -146,7 +146,7 @@ withCluster('konor in the pod uses the data directory of central, however that i
   }
 })
 
-withCluster('values that cannot work are refused with what is missing', async t => {
+withCluster('invalid values are rejected with an error that names what is missing', async t => {
   for (const [values, message] of [
     ['central.replicas=3', /needs central\.nats\.url/],
     ['central.nats.url=nats://nats:4222', /needs central\.clusterKeySecret/],
@@ -160,7 +160,7 @@ withCluster('values that cannot work are refused with what is missing', async t 
 })
 
 withCluster(
-  'a rollout reaches programs in all three ways, also after an upgrade, and ended pods leave nothing',
+  'a rollout reaches processes in all three modes, also after an upgrade, and stopped pods are removed',
   async t => {
     t.timeout(600_000)
     const pods = await LocalPods.open(t)
@@ -190,7 +190,7 @@ withCluster(
 )
 
 withCluster(
-  'the agent of a DaemonSet is replaced under a program, and joins again with the data of the one before',
+  "a DaemonSet agent is replaced while a process runs, and rejoins with its predecessor's data",
   async t => {
     t.timeout(600_000)
     const pods = await LocalPods.open(t)
@@ -211,7 +211,7 @@ withCluster(
   },
 )
 
-withNats('three centrals share a journal on NATS, and go on when one of their pods ends', async t => {
+withNats('three centrals share a journal on NATS, and survive the loss of one pod', async t => {
   t.timeout(600_000)
   const pods = await LocalPods.open(t)
   const { url } = await startNats(t, nats ?? '', 1)

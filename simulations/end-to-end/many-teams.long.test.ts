@@ -162,53 +162,56 @@ async function breakRules(t: ExecutionContext, { order, remove, ended }: Teams):
   await ended(await remove('/blog/admin'))
 }
 
-withTerraform('three teams order 200 things of six offers, break each rule, and outlive central', async t => {
-  const teams = await threeTeams(t)
-  const { ask, keys, world, all, order, list, remove, promote, until, home } = teams
-  await orderAll(t, teams)
-  await teams.central.kill()
-  const central = await teams.up()
-  await all('all is made', 200, () => true)
-  await breakRules(t, teams)
-  t.is(new Set(world.effects()).size, world.effects().length, 'nothing was made twice')
-  const graph = await ask<DependenciesView>('GET', 'dependencies')
-  const madeAt = (path: string): number => world.effects().indexOf(`apply ${path}`)
-  t.is(graph.edges.length, 194)
-  t.deepEqual(
-    graph.edges.filter(({ from, to }) => madeAt(to) >= madeAt(from)),
-    [],
-  )
-  for (const route of [
-    'deployments?limit=1000',
-    'dependencies',
-    `dependencies?path=${NETWORK}`,
-    `deployments${NETWORK}`,
-    'quotas',
-    'catalog',
-  ])
-    t.notRegex(JSON.stringify(await ask('GET', route, undefined, keys['blog'])), /\/shop|queue/, route)
-
-  await order('network', NETWORK, { id: 'net-2' }, { share: ['shop', 'blog'] })
-  await all('all have followed', 200, one => one.needs.length === 0 || one.outputs['on'] === 'net-2')
-  t.is(world.effects().length, 199 + 194, 'each user was applied once more')
-
-  const cache = (await list(keys['shop'])).find(({ uses }) => uses === 'cache')?.path ?? ''
-  const going = ['/shop/app-0', '/shop/db-0', cache]
-  for (const path of going) await remove(path)
-  for (const path of going)
-    await until(
-      `${path} is promoted`,
-      () => promote(path),
-      ({ status }) => status === 202,
+withTerraform(
+  'three teams deploy six offers 200 times, violate each rule, and survive a restart of central',
+  async t => {
+    const teams = await threeTeams(t)
+    const { ask, keys, world, all, order, list, remove, promote, until, home } = teams
+    await orderAll(t, teams)
+    await teams.central.kill()
+    const central = await teams.up()
+    await all('all is made', 200, () => true)
+    await breakRules(t, teams)
+    t.is(new Set(world.effects()).size, world.effects().length, 'nothing was created twice')
+    const graph = await ask<DependenciesView>('GET', 'dependencies')
+    const madeAt = (path: string): number => world.effects().indexOf(`apply ${path}`)
+    t.is(graph.edges.length, 194)
+    t.deepEqual(
+      graph.edges.filter(({ from, to }) => madeAt(to) >= madeAt(from)),
+      [],
     )
-  await central.kill()
-  await teams.up()
-  await all('three are gone', 197, () => true)
-  t.true(world.effects().indexOf('destroy /shop/app-0') < world.effects().indexOf('destroy /shop/db-0'))
-  t.deepEqual((await ask<QuotaView>('GET', 'quotas/shop')).limits, [{ of: 'cache', max: 5, used: 4 }])
+    for (const route of [
+      'deployments?limit=1000',
+      'dependencies',
+      `dependencies?path=${NETWORK}`,
+      `deployments${NETWORK}`,
+      'quotas',
+      'catalog',
+    ])
+      t.notRegex(JSON.stringify(await ask('GET', route, undefined, keys['blog'])), /\/shop|queue/, route)
 
-  const { job, outputs } = await ask<DeploymentView>('GET', 'deployments/blog/db-0')
-  t.regex(JSON.stringify(await ask('GET', `jobs/${job}/log`)), /on net-2 with \(sensitive\)/)
-  t.regex(JSON.stringify(outputs['url']), /\$sealed/)
-  t.deepEqual(filesWith(join(home, 'central'), SECRET), [])
-})
+    await order('network', NETWORK, { id: 'net-2' }, { share: ['shop', 'blog'] })
+    await all('all have followed', 200, one => one.needs.length === 0 || one.outputs['on'] === 'net-2')
+    t.is(world.effects().length, 199 + 194, 'each user was applied once more')
+
+    const cache = (await list(keys['shop'])).find(({ uses }) => uses === 'cache')?.path ?? ''
+    const going = ['/shop/app-0', '/shop/db-0', cache]
+    for (const path of going) await remove(path)
+    for (const path of going)
+      await until(
+        `${path} is promoted`,
+        () => promote(path),
+        ({ status }) => status === 202,
+      )
+    await central.kill()
+    await teams.up()
+    await all('three are gone', 197, () => true)
+    t.true(world.effects().indexOf('destroy /shop/app-0') < world.effects().indexOf('destroy /shop/db-0'))
+    t.deepEqual((await ask<QuotaView>('GET', 'quotas/shop')).limits, [{ of: 'cache', max: 5, used: 4 }])
+
+    const { job, outputs } = await ask<DeploymentView>('GET', 'deployments/blog/db-0')
+    t.regex(JSON.stringify(await ask('GET', `jobs/${job}/log`)), /on net-2 with \(sensitive\)/)
+    t.regex(JSON.stringify(outputs['url']), /\$sealed/)
+    t.deepEqual(filesWith(join(home, 'central'), SECRET), [])
+  },
+)

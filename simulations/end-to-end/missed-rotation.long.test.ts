@@ -47,12 +47,15 @@ test.serial(
 
     // The key envelopes survive a restart of central and of the member that holds them.
     await central.restart()
-    await until('the keeper is linked again', () => count(holder.log, 'central welcomed this node') >= 2)
+    await until(
+      'the peer with the envelope reconnects',
+      () => count(holder.log, 'central welcomed this node') >= 2,
+    )
     await control.put('/web/limit', 2)
     const { committed } = await control.group('web')
     const isProved = (line: string): boolean =>
       line.includes('"cause":"proved"') && line.includes(`"revision":${committed?.revision}`)
-    await until('the keeper has central’s word for it', () => holder.log.split('\n').some(isProved))
+    await until('the peer has the signed revision', () => holder.log.split('\n').some(isProved))
     await central.kill()
     await holder.program.stop()
     const address = /"gossip":"([^"]+)"/.exec(holder.log)?.[1] ?? ''
@@ -60,7 +63,7 @@ test.serial(
     spawnKonor(t, ['agent', ...place, '--gossip', address])
 
     removed.start()
-    await until('the removed node says what keeps it out', () =>
+    await until('the removed node logs why it cannot join', () =>
       removed.log.includes('is locked out of gossip'),
     )
     offline.start()

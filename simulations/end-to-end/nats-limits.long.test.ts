@@ -18,7 +18,7 @@ async function health({ control }: Central): Promise<HealthView> {
 function untilHealthReports(central: Central, name: string, pattern: RegExp): Promise<HealthView> {
   const matches = ({ checks }: HealthView) =>
     checks.some(one => one.name === name && pattern.test(one.detail))
-  return pollUntil(`${name} says ${pattern}`, () => health(central).then(view => matches(view) && view), LONG)
+  return pollUntil(`${name} logs ${pattern}`, () => health(central).then(view => matches(view) && view), LONG)
 }
 
 const testWithNats = await testWith('nats-server')
@@ -65,8 +65,8 @@ testWithNats(
     const refusals = (): number =>
       nats.servers.flatMap(({ child }) => child.stderr.match(/Violation/g) ?? []).length
     const begun = refusals()
-    await pollUntil('several silences have passed', () => refusals() > begun + 60, LONG)
-    t.is((await health(leader)).epoch, epoch, 'nobody has claimed meanwhile')
+    await pollUntil('several silence timeouts have passed', () => refusals() > begun + 60, LONG)
+    t.is((await health(leader)).epoch, epoch, 'no central has claimed leadership meanwhile')
 
     for (const [at, server] of nats.servers.entries()) server.reconfigure(all => whole[at] ?? all)
     for (const central of cluster.centrals)

@@ -48,7 +48,7 @@ test.serial('a node that missed a commit gets it from a peer while central is do
   const { committed } = await control.group('web')
   // Central commits after both nodes apply, so the signed revision is their last write.
   for (const { name, program } of [n1, n3])
-    await until(`${name} has central’s word for it`, () =>
+    await until(`${name} has the signed revision`, () =>
       writesOf(program.stderr).some(
         ({ cause, revision }) => cause === 'proved' && revision === committed?.revision,
       ),

@@ -128,7 +128,7 @@ withPods('a value that fails a liveness probe reaches one of three pods, and the
   t.regex(await shell('kubectl get events'), /failed liveness probe, will be restarted/)
 })
 
-withPods('the backup procedure of the guide restores central after the loss of its volume', async t => {
+withPods("the guide's backup procedure restores central after the loss of its volume", async t => {
   t.timeout(TEST_TIMEOUT_MS)
   const { shell, until } = await installIn(t, 'restore')
   const untilStarts = (count: number, value: string) =>

@@ -62,7 +62,7 @@ async function loseMajority(t: ExecutionContext, { servers, centrals }: Centrals
   )
   for (const { control } of centrals) {
     t.is((await control.send('GET', `/api/v1/config${KEYS[0]}`)).status, 200)
-    await pollUntil('it says that the log is lost', async () => {
+    await pollUntil('it reports that the log is lost', async () => {
       const { status, body } = await control.send('GET', '/health/ready')
       return status === 503 && /"log","ok":false/.test(JSON.stringify(body))
     })

@@ -130,7 +130,7 @@ testWithNats(
     t.true(first > 1)
     t.is((await records(leader)).first, first)
     const reader = new EventReader([follower])
-    await pollUntil('events from before the cut begin anew', () => reader.resets.length > 0)
+    await pollUntil('an event stream from before the cut restarts', () => reader.resets.length > 0)
     await reader.stop()
     await leader.member.kill()
     t.is(await cluster.leader(), follower)

@@ -33,7 +33,7 @@ for (const [uses, options] of played)
       }
       await pollUntil('the first node has applied it', reached)
       await central.restart()
-      t.is((await control.group('web')).committed?.revision, before, 'nobody else has it yet')
+      t.is((await control.group('web')).committed?.revision, before, 'no other node has it yet')
       t.is((await written)?.state, 'succeeded')
       await cluster.converged()
 
@@ -44,7 +44,7 @@ for (const [uses, options] of played)
       const saw = readers.filter(reader =>
         cluster.sightingsOf(reader).some(one => one.revision === revision - 1),
       )
-      t.is(saw.length, 1, 'it reached nobody but the first')
+      t.is(saw.length, 1, 'it reached only the first node')
       t.deepEqual(await control.effective('web'), { generation: 0, limit: 1 })
     },
   )

@@ -62,7 +62,7 @@ test.serial(
     t.true(lines.includes('web committed revision 2: staged by 3 of 3 nodes'))
     t.false(
       lines.some(line => line.includes('committed revision 1')),
-      'the past was told again',
+      'past events were emitted again',
     )
     t.true(stormAtMs > 0)
     t.deepEqual({ records: disk.records, head: disk.head(), blobs: disk.blobs.size }, before)

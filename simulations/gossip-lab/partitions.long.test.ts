@@ -78,7 +78,7 @@ testOnHosts(
     t.deepEqual(pack.sightings.falseDeaths, [])
     const victim = members[3] ?? ''
     await pack.kill(victim)
-    await pollUntil('everyone holds it dead', () => pack.sightings.isSeenByNone(victim), {
+    await pollUntil('every member considers it dead', () => pack.sightings.isSeenByNone(victim), {
       ...LONG_WAIT,
     })
     await network.heal()

@@ -37,7 +37,7 @@ test('all processes detect killed members, and none declares a suspended or busy
 async function frozenFor(pack: OurPack, member: string, ms: number): Promise<void> {
   pack.signal(member, 'SIGSTOP')
   const stoppedAtMs = performance.now()
-  await pollUntil('it stood still for long enough', () => performance.now() - stoppedAtMs >= ms)
+  await pollUntil('it was paused for long enough', () => performance.now() - stoppedAtMs >= ms)
 }
 
 /**
@@ -47,5 +47,5 @@ async function frozenFor(pack: OurPack, member: string, ms: number): Promise<voi
 async function untilStallReported(pack: OurPack, member: string, act: () => void): Promise<void> {
   const before = pack.eventCount('SELF_STALLED', member)
   act()
-  await pollUntil('it knows that it stood still', () => pack.eventCount('SELF_STALLED', member) > before)
+  await pollUntil('it detects its pause', () => pack.eventCount('SELF_STALLED', member) > before)
 }

@@ -16,7 +16,7 @@ test('members agree when each sees exactly the other live members', t => {
   t.false(sightings.agreed)
   for (const by of ['a', 'b']) sightings.add({ by, sight: 'up', of: 'c', atMs: 4 })
   t.true(sightings.isSeenByAll('c'))
-  t.false(sightings.agreed, 'c sees nobody yet')
+  t.false(sightings.agreed, 'c sees no member yet')
   t.true(sightings.agree(['a'], ['a', 'b', 'c']))
 })
 

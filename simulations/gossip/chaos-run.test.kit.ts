@@ -130,7 +130,7 @@ function disagreements(participants: readonly OurParticipant[], gone: ReadonlySe
       const status = member.get(idOf(number))?.status
       const isLive = status === 'alive' || status === 'suspect'
       if (isLive === gone.has(number))
-        found.push(`S11: ${member.self.address} says ${status} of ${number}, gone ${gone.has(number)}`)
+        found.push(`S11: ${member.self.address} reports ${status} for ${number}, gone ${gone.has(number)}`)
     }
   }
   return found

@@ -68,34 +68,34 @@ export class Invariants {
   #checkRecord(member: Member, before: MemberRecord | undefined, record: MemberRecord): void {
     const who = `${member.self.id.slice(0, 8)} about ${record.id.slice(0, 8)}`
     if (record.id === member.self.id && record.status !== 'alive' && record.status !== 'left')
-      throw new Error(`S2: it holds itself ${record.status}`)
+      throw new Error(`S2: it considers itself ${record.status}`)
     const truth = this.#truth.get(record.id)
     if (truth !== undefined && compareLives(record, truth) > 0)
-      throw new Error(`S3: ${who} knows a later life than its subject`)
+      throw new Error(`S3: ${who} knows a later incarnation than its subject`)
     if (record.status === 'left' && !this.#leaves.has(`${record.id}/${record.epoch}`))
-      throw new Error(`S3: ${who} says left of one that did not leave`)
+      throw new Error(`S3: ${who} reports a leave that did not happen`)
     if (before === undefined || before === record) return
     const later = compareLives(record, before)
-    if (later < 0) throw new Error(`S1: ${who} went back from ${before.incarnation} to ${record.incarnation}`)
+    if (later < 0) throw new Error(`S1: ${who} regressed from ${before.incarnation} to ${record.incarnation}`)
     if (before.status === 'left' && record.status !== 'left' && record.epoch <= before.epoch)
-      throw new Error(`S4: ${who} returned after a farewell`)
+      throw new Error(`S4: ${who} returned after a graceful leave`)
     if (before.status === 'dead' && later === 0 && (record.status === 'alive' || record.status === 'suspect'))
-      throw new Error(`S4: ${who} returned from death without a later life`)
+      throw new Error(`S4: ${who} returned from dead without a later incarnation`)
   }
 
   #checkEvent(seen: Seen, event: MemberEvent, input: Input): void {
     if (event.type === 'MEMBER_SUSPECT') seen.suspectSinceMs.set(event.member.id, input.nowMs)
     if (event.type === 'MEMBER_JOINED' && !this.#sealed && !seen.met.has(event.member.id))
-      throw new Error(`S4: ${event.member.id} joined by hearsay`)
+      throw new Error(`S4: ${event.member.id} joined through a third party's report`)
     if (event.type !== 'MEMBER_DEAD') return
     const { id, epoch, incarnation } = event.member
     const declarers = seen.declarers.get(`${id}/${epoch}/${incarnation}`) ?? 0
     const waitedMs = input.nowMs - (seen.suspectSinceMs.get(id) ?? Infinity)
     const ownMs = suspicionMinMs(PRESETS.lan, 1)
     if (declarers < 2 && waitedMs < ownMs - ROUNDING_MS)
-      throw new Error(`S5: dead after ${waitedMs} ms on the word of ${declarers}`)
+      throw new Error(`S5: declared dead after ${waitedMs} ms by ${declarers}`)
     if (input.kind === 'tick' && input.loopLagMs > 0)
-      throw new Error('S5: accused right after standing still')
+      throw new Error('S5: raised a suspicion right after its own pause')
   }
 
   #of(member: Member): Seen {

@@ -20,7 +20,7 @@ test('many members that join at once converge within seconds', t => {
   }
   t.true(isConverged(participants))
   t.log(
-    `${members} members: whole after ${world.nowMs} ms, ${views.size} views on the way, looked at in tenths`,
+    `${members} members: converged after ${world.nowMs} ms, ${views.size} intermediate views, sampled in tenths`,
   )
 })
 

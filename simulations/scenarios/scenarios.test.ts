@@ -17,7 +17,7 @@ for (const scenario of SCENARIOS) {
     t.is(
       [...result.struck.values()].reduce((sum, times) => sum + times, 0),
       faults.length,
-      'a fault never struck',
+      'a fault was never injected',
     )
     const text = formatScenario(scenario, result)
     const path = join(FOLDER, `${scenario.name}.txt`)

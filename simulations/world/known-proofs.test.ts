@@ -15,8 +15,8 @@ test("a member's signatures verify repeatedly, and all others fail", t => {
     for (const verifier of [ann, bob, createMemberIdentity(seedOf(3))])
       t.true(verifier.verify(proof, ann.id, statement))
     t.true(bob.verify(Uint8Array.from(proof), ann.id, statement), 'a copy of the bytes counts, too')
-    t.false(bob.verify(proof, bob.id, statement), 'of somebody else')
-    t.false(bob.verify(proof, ann.id, bytesOf(`number ${number + 1}`)), 'of something else')
+    t.false(bob.verify(proof, bob.id, statement), 'from another signer')
+    t.false(bob.verify(proof, ann.id, bytesOf(`number ${number + 1}`)), 'for other content')
     const garbled = Uint8Array.from(proof)
     garbled[40 + number] = (garbled[40 + number] ?? 0) ^ 1
     t.false(bob.verify(garbled, ann.id, statement))

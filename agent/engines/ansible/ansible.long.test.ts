@@ -19,7 +19,7 @@ function withTasks(t: ExecutionContext, tasks: string, hosts?: string) {
   return runnerOf(t, ANSIBLE_MODULE, engine, { 'db/apply.yml': playbook(tasks, hosts) })
 }
 
-withAnsible('what people order stays text, and steers no connection', async t => {
+withAnsible('input values stay literal text and cannot configure a connection', async t => {
   const { plan, apply } = withTasks(
     t,
     '- set_stats: { data: { given: "{{ konor_with }}", via: "{{ ansible_connection }}" } }',
@@ -37,28 +37,35 @@ withAnsible('what people order stays text, and steers no connection', async t =>
   t.like(result?.is === 'done' ? decodeCanonical(result.outputs) : result, { given: values, via: 'local' })
 })
 
-withAnsible('a command is a change of a new order, and no drift of one that is applied', async t => {
-  const { plan, apply, world } = withTasks(
-    t,
-    '- { name: migrate, shell: "echo ran >>{{ W }}/effects; test ! -e {{ W }}/fail" }',
-  )
-  const unchecked = { address: 'here: migrate', why: 'check mode cannot predict its effect' }
-  const first = await plan()
-  t.like(first, { result: { changes: [{ ...unchecked, action: 'add' }] } })
-  t.regex(first.log.join('\n'), /has no saved plans/)
-  await apply()
-  const again = await plan()
-  t.like(again, { result: { counts: { add: 0, change: 0 } } })
-  t.regex(again.log.join('\n'), /not checked: here: migrate/)
-  await apply()
-  t.deepEqual(world.effects(), ['ran'])
-  t.like(await plan({ note: 'x' }), { result: { changes: [{ ...unchecked, action: 'change' }] } })
-  world.set('fail')
-  await apply()
-  t.like(await plan(), { result: { counts: { change: 1 } } }, 'after a failure no order counts as applied')
-})
+withAnsible(
+  'a command counts as a change in a new operation, and not as drift in an applied one',
+  async t => {
+    const { plan, apply, world } = withTasks(
+      t,
+      '- { name: migrate, shell: "echo ran >>{{ W }}/effects; test ! -e {{ W }}/fail" }',
+    )
+    const unchecked = { address: 'here: migrate', why: 'check mode cannot predict its effect' }
+    const first = await plan()
+    t.like(first, { result: { changes: [{ ...unchecked, action: 'add' }] } })
+    t.regex(first.log.join('\n'), /has no saved plans/)
+    await apply()
+    const again = await plan()
+    t.like(again, { result: { counts: { add: 0, change: 0 } } })
+    t.regex(again.log.join('\n'), /not checked: here: migrate/)
+    await apply()
+    t.deepEqual(world.effects(), ['ran'])
+    t.like(await plan({ note: 'x' }), { result: { changes: [{ ...unchecked, action: 'change' }] } })
+    world.set('fail')
+    await apply()
+    t.like(
+      await plan(),
+      { result: { counts: { change: 1 } } },
+      'after a failure, no operation counts as applied',
+    )
+  },
+)
 
-withAnsible('a removal is a loss, and one that the gate has not seen stops the apply', async t => {
+withAnsible('a removal is destructive, and an unapproved one stops the apply', async t => {
   const tasks = '- { name: drop, file: { path: "{{ W }}/data", state: "{{ item }}" }, loop: [absent] }'
   const { plan, apply, world } = withTasks(t, tasks)
   const data = join(world.folder, 'data')
@@ -71,7 +78,7 @@ withAnsible('a removal is a loss, and one that the gate has not seen stops the a
   t.false(existsSync(data))
 })
 
-withAnsible('a plan shows the diff of a file, and nothing of a task with no_log', async t => {
+withAnsible("a plan shows a file's diff, and hides tasks with no_log", async t => {
   const { plan, apply, reports, world } = withTasks(
     t,
     `- copy: { dest: "{{ W }}/open", content: "port 5432" }
@@ -85,7 +92,7 @@ withAnsible('a plan shows the diff of a file, and nothing of a task with no_log'
   t.false(JSON.stringify(reports).includes(PASSWORD))
 })
 
-withAnsible('no host, an unreachable host and a broken playbook are failures', async t => {
+withAnsible('a missing host, an unreachable host and a broken playbook each fail', async t => {
   t.regex(failureOf(await withTasks(t, '- ping:', 'webs').plan()), /no hosts matched the play "webs"/)
   const unreachable = runnerOf(t, ANSIBLE_MODULE, engine, {
     'db/apply.yml': playbook('- { visit: {}, ignore_unreachable: true }'),

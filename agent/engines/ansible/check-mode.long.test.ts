@@ -19,7 +19,7 @@ function start(t: ExecutionContext, text: string, files: Readonly<Record<string,
   return { ...runner, ...plans, losses }
 }
 
-withAnsible('a removal is found in a loop, and behind no_log, templates and changed_when', async t => {
+withAnsible('a removal is detected in a loop, and despite no_log, templates and changed_when', async t => {
   const file = 'file: { path: "{{ W }}/{{ item.name }}", state: "{{ item.state }}" }'
   const { plan, world, losses } = start(
     t,
@@ -40,7 +40,7 @@ withAnsible('a removal is found in a loop, and behind no_log, templates and chan
   )
 })
 
-withAnsible('a command needs approval when it is new, and not for other values', async t => {
+withAnsible('a new command needs approval, but the same command with other values does not', async t => {
   const { plan, apply, held } = start(t, playbook('- { name: migrate, raw: "echo {{ note }}" }'))
   await plan({ note: 'a' })
   await plan({ note: 'a' })
@@ -61,7 +61,7 @@ withAnsible('a script needs approval again when its file changes', async t => {
   t.deepEqual(held(), ['here: job'])
 })
 
-withAnsible('a command that is declared to read, to create or to be safe needs no approval', async t => {
+withAnsible('a command that is declared read-only, creating or safe needs no approval', async t => {
   const text = playbook(`- { command: date, changed_when: false }
 - { command: "touch {{ W }}/made", args: { creates: "{{ W }}/made" } }
 - { shell: "rm -f {{ W }}/tmp", tags: [konor_safe] }`)
@@ -71,7 +71,7 @@ withAnsible('a command that is declared to read, to create or to be safe needs n
 })
 
 withAnsible(
-  'a command that looks like a deletion needs approval in every order, and is no drift',
+  'a command that resembles a deletion needs approval in every operation, and is not drift',
   async t => {
     const text = playbook(`- { name: data, shell: "{{ 'r' + 'm' }} -rf {{ W }}/data", changed_when: false }`)
     const { plan, apply, held, lastPlan } = start(t, text)
@@ -84,27 +84,30 @@ withAnsible(
   },
 )
 
-withAnsible('a removal that depends on a command is a loss of a new order, and no drift', async t => {
-  const tasks = `- { name: ask, command: echo old, register: asked, notify: clean, tags: [konor_safe] }
+withAnsible(
+  'a removal that depends on a command is destructive in a new operation, and is not drift',
+  async t => {
+    const tasks = `- { name: ask, command: echo old, register: asked, notify: clean, tags: [konor_safe] }
 - set_fact: { is_old: "{{ asked.stdout == 'old' }}" }
 - { name: drop, file: { path: "{{ W }}/data", state: absent }, when: is_old | bool }
 - { name: later, file: { path: "{{ W }}/data", state: "{{ size }}" }, when: not ansible_check_mode }
 - { name: more, include_tasks: more.yml, when: not ansible_check_mode }
 - { name: note, copy: { dest: "{{ W }}/note", content: "is {{ asked.stdout }}" } }`
-  const handlers = '  handlers: [{ name: clean, file: { path: "{{ W }}/cache", state: absent } }]\n'
-  const { plan, apply, losses, held, lastPlan } = start(t, playbook(tasks) + handlers, {
-    'db/more.yml': '- ping:\n',
-  })
-  await plan({ size: 'absent' })
-  t.deepEqual(losses(), ['here: clean', 'here: drop'])
-  t.deepEqual(held(), ['here: later', 'here: more'])
-  t.is(lastPlan().outputNames, undefined)
-  t.like(await apply(), { result: { is: 'done' } })
-  await plan({ size: 'absent' })
-  t.deepEqual([lastPlan().isEmpty, lastPlan().changes, held()], [true, [], []])
-})
+    const handlers = '  handlers: [{ name: clean, file: { path: "{{ W }}/cache", state: absent } }]\n'
+    const { plan, apply, losses, held, lastPlan } = start(t, playbook(tasks) + handlers, {
+      'db/more.yml': '- ping:\n',
+    })
+    await plan({ size: 'absent' })
+    t.deepEqual(losses(), ['here: clean', 'here: drop'])
+    t.deepEqual(held(), ['here: later', 'here: more'])
+    t.is(lastPlan().outputNames, undefined)
+    t.like(await apply(), { result: { is: 'done' } })
+    await plan({ size: 'absent' })
+    t.deepEqual([lastPlan().isEmpty, lastPlan().changes, held()], [true, [], []])
+  },
+)
 
-withAnsible('a task that needs the effect of an earlier one is named, and the check goes on', async t => {
+withAnsible("the check reports a task that depends on an earlier task's effect, and continues", async t => {
   const { plan, apply, world, losses, held, lastPlan } = start(
     t,
     playbook(`- copy: { dest: "{{ W }}/{{ size }}.conf", content: "a=1\\n", force: false }
@@ -128,16 +131,13 @@ withAnsible('a task that needs the effect of an earlier one is named, and the ch
   t.deepEqual(held(), [])
 })
 
-withAnsible(
-  'a failure that no earlier task explains fails the plan, and every failure the apply',
-  async t => {
-    const edit = '- { name: edit, lineinfile: { path: "{{ W }}/none", line: b=2 } }'
-    t.regex(failureOf(await start(t, playbook(edit)).plan()), /here: edit: .*does not exist/)
-    const { plan, apply } = start(t, playbook(`- copy: { dest: "{{ W }}/other", content: a }\n${edit}`))
-    await plan()
-    t.regex(failureOf(await apply()), /here: edit: .*does not exist/)
-  },
-)
+withAnsible('an unexplained failure fails the plan, and any failure fails the apply', async t => {
+  const edit = '- { name: edit, lineinfile: { path: "{{ W }}/none", line: b=2 } }'
+  t.regex(failureOf(await start(t, playbook(edit)).plan()), /here: edit: .*does not exist/)
+  const { plan, apply } = start(t, playbook(`- copy: { dest: "{{ W }}/other", content: a }\n${edit}`))
+  await plan()
+  t.regex(failureOf(await apply()), /here: edit: .*does not exist/)
+})
 
 withAnsible('a play on hosts that an unchecked task adds needs approval', async t => {
   const first = playbook(`- { command: echo new, register: made, changed_when: false }
@@ -148,7 +148,7 @@ withAnsible('a play on hosts that an unchecked task adds needs approval', async 
   t.like(await apply(), { result: { is: 'done' } })
 })
 
-withAnsible('warnings of Ansible and of modules are notes that need no approval', async t => {
+withAnsible('warnings from Ansible and its modules are notes that need no approval', async t => {
   const { plan, held, lastPlan } = start(
     t,
     playbook('- { name: a, name: b, find: { paths: "{{ W }}/none" } }'),
@@ -160,7 +160,7 @@ withAnsible('warnings of Ansible and of modules are notes that need no approval'
   t.deepEqual(held(), [])
 })
 
-withAnsible('a file that a run keeps does not make an applied order a new one', async t => {
+withAnsible('a file that a run leaves behind does not make an applied operation count as new', async t => {
   const { plan, apply, lastPlan } = start(
     t,
     playbook(`- { copy: { dest: "{{ W }}/key", content: "{{ lookup('password', 'credentials/db') }}" }, no_log: true }
@@ -172,7 +172,7 @@ withAnsible('a file that a run keeps does not make an applied order a new one', 
   t.like(lastPlan(), { isEmpty: true, changes: [] })
 })
 
-withAnsible('after a guard has failed in the check, a task with check_mode: false does not run', async t => {
+withAnsible('a task with check_mode: false does not run after a guard fails in the check', async t => {
   const { plan, world, held } = start(
     t,
     playbook(`- copy: { dest: "{{ W }}/a", content: a }
@@ -183,7 +183,7 @@ withAnsible('after a guard has failed in the check, a task with check_mode: fals
   t.deepEqual([held(), world.effects()], [['here: guard', 'here: real'], []])
 })
 
-withAnsible('removing a file that tempfile has created is no loss', async t => {
+withAnsible('removing a file that tempfile created is not destructive', async t => {
   const { plan, losses, lastPlan } = start(
     t,
     playbook(`- { tempfile: {}, register: scratch }

@@ -77,7 +77,7 @@ function start(t: ExecutionContext) {
   return { ...runner, ...plans, repository, argo, plan, order, remove }
 }
 
-withCluster('a sync that a window blocks ends with its order, and holds up no later one', async t => {
+withCluster('a sync that a window blocks ends with its operation, and does not block later ones', async t => {
   const { argo, order, remove, repository } = start(t)
   t.like(await order([mapOf('small')]), DONE)
   argo.window = { manualSync: false }
@@ -94,11 +94,11 @@ withCluster('a sync that a window blocks ends with its order, and holds up no la
     /blocked by sync window/,
   )
   t.is(argo.syncs.length, 1)
-  t.like(await order([mapOf('huge')], { isRepair: true }), DONE, 'the sync of a person is manual')
+  t.like(await order([mapOf('huge')], { isRepair: true }), DONE, "a user's sync is manual")
   t.deepEqual(argo.syncs.slice(1), [`Succeeded ${repository.head()}`])
   argo.window = { manualSync: false }
   await api.call('PATCH', `${APPLICATIONS}/${NAME}`, { operation: { sync: { revision: repository.head() } } })
-  await pollUntil('a sync of somebody else is blocked', async () =>
+  await pollUntil("another user's sync is blocked", async () =>
     JSON.stringify(await argo.applications()).includes('blocked by sync window'),
   )
   await remove()
@@ -111,24 +111,27 @@ withCluster('a sync that is still running at the timeout is terminated', async t
   await remove()
 })
 
-withCluster('every plan with a sync names the hooks, and waits for one that deletes a claim', async t => {
-  const { plan, order, remove, lastPlan, held } = start(t)
-  const hook = (apiVersion: string, kind: string) => ({
-    apiVersion,
-    kind,
-    metadata: { name: 'seed', annotations: { 'helm.sh/hook': 'pre-install' } },
-  })
-  const hooks = [hook('batch/v1', 'Job'), hook('v1', 'PersistentVolumeClaim')]
-  t.like(await order([mapOf('small'), ...hooks]), DONE)
-  t.deepEqual([lastPlan().notes?.length, held()], [2, []])
-  await plan([mapOf('small'), ...hooks])
-  t.like(lastPlan(), { isEmpty: true, notes: [] })
-  await plan([mapOf('large'), ...hooks])
-  t.deepEqual([lastPlan().notes?.length, held()], [2, ['PersistentVolumeClaim/seed']])
-  await remove()
-})
+withCluster(
+  'a plan with a sync lists the hooks, and needs approval for one that deletes a claim',
+  async t => {
+    const { plan, order, remove, lastPlan, held } = start(t)
+    const hook = (apiVersion: string, kind: string) => ({
+      apiVersion,
+      kind,
+      metadata: { name: 'seed', annotations: { 'helm.sh/hook': 'pre-install' } },
+    })
+    const hooks = [hook('batch/v1', 'Job'), hook('v1', 'PersistentVolumeClaim')]
+    t.like(await order([mapOf('small'), ...hooks]), DONE)
+    t.deepEqual([lastPlan().notes?.length, held()], [2, []])
+    await plan([mapOf('small'), ...hooks])
+    t.like(lastPlan(), { isEmpty: true, notes: [] })
+    await plan([mapOf('large'), ...hooks])
+    t.deepEqual([lastPlan().notes?.length, held()], [2, ['PersistentVolumeClaim/seed']])
+    await remove()
+  },
+)
 
-withCluster('a field that somebody adds to the Application is drift, and a retry removes it', async t => {
+withCluster('a field added to the Application by hand is drift, and a retry removes it', async t => {
   const { argo, plan, apply, order, remove, lastPlan } = start(t)
   const patch = (spec: object) => api.call('PATCH', `${APPLICATIONS}/${NAME}`, { spec })
   await order([mapOf('small')])
@@ -151,7 +154,7 @@ withCluster('a field that somebody adds to the Application is drift, and a retry
 })
 
 withCluster(
-  'a suspended Job, a failed CronJob and a large object are ready; a failed Job is named',
+  'a suspended Job, a failed CronJob and a large object are ready, and a failed Job is reported',
   async t => {
     const { argo, plan, order, remove, lastPlan } = start(t)
     const batch = `/apis/batch/v1/namespaces/${HOME}`
@@ -201,7 +204,7 @@ withCluster(
   },
 )
 
-withCluster('an Application that no controller processes says so, and can be deleted', async t => {
+withCluster('an Application without a controller is reported, and can be deleted', async t => {
   const { order, remove } = start(t)
   const argocd = { namespace: 'unserved' }
   t.regex(

@@ -18,7 +18,7 @@ const PIECES = [
 const kubectl = findProgram('kubectl')
 const withKubectl = kubectl === undefined ? testWithout('It needs kubectl on the PATH.') : test
 
-withKubectl('Kubernetes reads every text as it was given, and Argo CD finds no marker', t => {
+withKubectl('Kubernetes reads every string unchanged, and Argo CD finds no marker', t => {
   const text = fc.string({ unit: fc.constantFrom(...PIECES), maxLength: 5 })
   const texts = [...TRAPS, ...fc.sample(text, { numRuns: 5_000, seed: 1 })]
   const data = Object.fromEntries(texts.map((one, at) => [`k${at}`, one]))

@@ -33,7 +33,7 @@ async function observing(path: string, result: Promise<string>): Promise<string>
 }
 
 for (const name of ['helm', 'kubernetes'] as const) {
-  withCluster(`${name}: the unchanged order repairs drift, also in a custom resource`, async t => {
+  withCluster(`${name}: repeating an operation repairs drift, also in a custom resource`, async t => {
     const { world, plan, apply, notes } = await start(t, name, [map('a')])
     const database = `${world.own}/databases/${NAME}`
     await plan({ note: 'ours' })
@@ -46,7 +46,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     t.is(await summarize(plan({ note: 'ours' })), '')
   })
 
-  withCluster(`${name}: --force-conflicts overwrites a field that the order does not change`, async t => {
+  withCluster(`${name}: --force-conflicts overwrites a field that the operation does not change`, async t => {
     const { world, plan, apply, having } = await start(t, name)
     await plan({ note: 'ours' })
     await apply()
@@ -56,7 +56,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     t.like(await api.call('GET', `${world.own}/databases/${NAME}`), { spec: { note: 'ours' } })
   })
 
-  withCluster(`${name}: a manual change that was ordered or undone blocks no later order`, async t => {
+  withCluster(`${name}: a manual change that was adopted or reverted blocks no later operation`, async t => {
     const { world, plan, apply, only } = await start(t, name)
     const path = `/apis/apps/v1/namespaces/${world.namespace}/statefulsets/web`
     const order = async (image: string, data: string): Promise<string> => {
@@ -85,7 +85,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
     )
   })
 
-  withCluster(`${name}: a Job that its time to live has removed is drift only if it failed`, async t => {
+  withCluster(`${name}: a Job removed by its TTL is drift only if it failed`, async t => {
     const { world, plan, apply, only, logged } = await start(t, name)
     const path = `/apis/batch/v1/namespaces/${world.namespace}/jobs/migrate`
     const order = only([job('migrate', 'ttlSecondsAfterFinished: 60'), map('a')])
@@ -173,7 +173,7 @@ for (const name of ['helm', 'kubernetes'] as const) {
   )
 
   withCluster(
-    `${name}: a plan has the outputs and the warnings, and fails for an output that cannot exist`,
+    `${name}: a plan includes outputs and warnings, and fails for an output that cannot exist`,
     async t => {
       const { plan, only, notes, lastPlan } = await start(t, name)
       const deprecated = workload('v1').replace(

@@ -29,48 +29,48 @@ function killHelm(namespace: string): void {
 }
 
 for (const name of ['helm', 'kubernetes'] as const) {
-  withCluster(`${name}: what leaves is destroyed, and a change by hand stops a new order`, async t => {
-    const { world, plan, apply, having } = await start(t, name, [
-      map('a'),
-      map('b', '{ x: "1", z: "2" }'),
-      map('c'),
-    ])
-    await plan()
-    t.is(await summarize(apply()), 'done')
-    const fewer = having([map('a'), map('b', '{ x: "1" }')])
-    t.is(await summarize(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
-    t.is(await summarize(apply()), 'done')
-    t.is(await api.call('GET', `${world.core}/configmaps/c`), undefined)
-    await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
-    await api.call('DELETE', `${world.core}/configmaps/b`)
-    t.regex(await summarize(plan({ note: 'x' }, fewer)), /change ConfigMap\/a, add ConfigMap\/b/)
-    t.regex(
-      await summarize(apply()),
-      /^ConfigMap\/a: conflict: by-hand has set \.data\.color.*--force-conflicts/,
-    )
-    t.like(await api.call('GET', `${world.core}/configmaps/a`), { data: { color: 'red' } })
-    t.is(await api.call('GET', `${world.core}/configmaps/b`), undefined, 'nothing else was done')
-    await plan({ note: 'x' }, { ...fewer, flags: { forceConflicts: true } })
-    t.is(await summarize(apply()), 'done')
-    t.is(await summarize(plan({ note: 'x' }, fewer)), '')
-  })
-
   withCluster(
-    `${name}: an object of somebody else is not taken, also if it comes after the plan`,
+    `${name}: a removed object is destroyed, and a manual change blocks a new operation`,
     async t => {
-      const { world, plan, apply } = await start(t, name, [map('a')])
+      const { world, plan, apply, having } = await start(t, name, [
+        map('a'),
+        map('b', '{ x: "1", z: "2" }'),
+        map('c'),
+      ])
       await plan()
-      await api.call('POST', `${world.core}/configmaps`, { metadata: { name: 'a' } })
+      t.is(await summarize(apply()), 'done')
+      const fewer = having([map('a'), map('b', '{ x: "1" }')])
+      t.is(await summarize(plan({}, fewer)), 'destroy ConfigMap/c, change ConfigMap/b')
+      t.is(await summarize(apply()), 'done')
+      t.is(await api.call('GET', `${world.core}/configmaps/c`), undefined)
+      await api.call('PATCH', `${world.core}/configmaps/a`, { data: { color: 'red' } })
+      await api.call('DELETE', `${world.core}/configmaps/b`)
+      t.regex(await summarize(plan({ note: 'x' }, fewer)), /change ConfigMap\/a, add ConfigMap\/b/)
       t.regex(
         await summarize(apply()),
-        /^ConfigMap\/a: it already exists and does not belong to this deployment/,
+        /^ConfigMap\/a: conflict: by-hand has set \.data\.color.*--force-conflicts/,
       )
-      t.regex(await summarize(plan()), /does not belong to this deployment|cannot be imported/)
-      t.deepEqual(world.effects(), [])
+      t.like(await api.call('GET', `${world.core}/configmaps/a`), { data: { color: 'red' } })
+      t.is(await api.call('GET', `${world.core}/configmaps/b`), undefined, 'nothing else was done')
+      await plan({ note: 'x' }, { ...fewer, flags: { forceConflicts: true } })
+      t.is(await summarize(apply()), 'done')
+      t.is(await summarize(plan({ note: 'x' }, fewer)), '')
     },
   )
 
-  withCluster(`${name}: the data of a Secret is in no plan, log or error`, async t => {
+  withCluster(`${name}: a foreign object is not taken over, even if it appears after the plan`, async t => {
+    const { world, plan, apply } = await start(t, name, [map('a')])
+    await plan()
+    await api.call('POST', `${world.core}/configmaps`, { metadata: { name: 'a' } })
+    t.regex(
+      await summarize(apply()),
+      /^ConfigMap\/a: it already exists and does not belong to this deployment/,
+    )
+    t.regex(await summarize(plan()), /does not belong to this deployment|cannot be imported/)
+    t.deepEqual(world.effects(), [])
+  })
+
+  withCluster(`${name}: a Secret's data appears in no plan, log or error`, async t => {
     const secret = (value: string) =>
       `{ apiVersion: v1, kind: Secret, metadata: { name: s }, stringData: { key: ${value} } }`
     const { plan, apply, having, reports } = await start(t, name, [secret('first-hush')])
@@ -84,27 +84,30 @@ for (const name of ['helm', 'kubernetes'] as const) {
     t.notRegex(JSON.stringify(reports), new RegExp(`hush|${btoa('second-hush').slice(0, 12)}`))
   })
 
-  withCluster(`${name}: what is not ready is waited for again, and a deletion until it is gone`, async t => {
-    const { world, plan, apply, logged, having } = await start(t, name)
-    world.set('hold')
-    await plan({}, having([], { timeout: '1s' }))
-    t.regex(await summarize(apply()), /Database\/.*timed out after 1 s/)
-    await plan()
-    const again = summarize(apply())
-    await logged(/waiting for Database.*Ready is False/)
-    world.unset('hold')
-    t.is(await again, 'done')
-    world.set('hold')
-    await plan({}, { isDestroy: true })
-    const deleting = summarize(apply())
-    await logged(/still exists, blocked by the finalizers .*test\.example\/data/)
-    world.unset('hold')
-    t.is(await deleting, 'done')
-    t.is(await api.call('GET', `${world.own}/databases/${NAME}`), undefined)
-  })
+  withCluster(
+    `${name}: a retry waits again for readiness, and a deletion waits until objects are gone`,
+    async t => {
+      const { world, plan, apply, logged, having } = await start(t, name)
+      world.set('hold')
+      await plan({}, having([], { timeout: '1s' }))
+      t.regex(await summarize(apply()), /Database\/.*timed out after 1 s/)
+      await plan()
+      const again = summarize(apply())
+      await logged(/waiting for Database.*Ready is False/)
+      world.unset('hold')
+      t.is(await again, 'done')
+      world.set('hold')
+      await plan({}, { isDestroy: true })
+      const deleting = summarize(apply())
+      await logged(/still exists, blocked by the finalizers .*test\.example\/data/)
+      world.unset('hold')
+      t.is(await deleting, 'done')
+      t.is(await api.call('GET', `${world.own}/databases/${NAME}`), undefined)
+    },
+  )
 }
 
-withCluster('kubernetes: makes its namespace, and a kind before the objects of it', async t => {
+withCluster('kubernetes: creates its namespace, and creates a CRD before its objects', async t => {
   const { plan, apply, having } = await start(t, 'kubernetes')
   const objects = ['{ apiVersion: test.example/v1, kind: Cache }', JSON.stringify(definitionOf('Cache'))]
   const order = { ...having(objects), options: {} }
@@ -116,7 +119,7 @@ withCluster('kubernetes: makes its namespace, and a kind before the objects of i
   t.is(await summarize(plan({}, order)), '')
 })
 
-withCluster('kubernetes: a runner without the state knows its objects again, and deletes them', async t => {
+withCluster('kubernetes: a runner without the state finds its objects and deletes them', async t => {
   const { plan, apply, move } = await start(t, 'kubernetes')
   await plan()
   await apply()
@@ -126,35 +129,38 @@ withCluster('kubernetes: a runner without the state knows its objects again, and
   t.is(await summarize(plan({}, { isDestroy: true })), 'destroy Database/NAME')
 })
 
-withCluster('an order gets the options of its own choice, and its upgrade outlives the agent', async t => {
-  const { apply, offer, runner, order, ended, deployment, until } = await startPlatform(t, 'helm')
-  const world = await startOperator(t, api, () => 'password is')
-  const engines = [
-    { helm: 'db', where: { env: 'prod' }, namespace: 'other' },
-    { helm: 'db', ...world.options() },
-  ]
-  const misplaced = { ...offer, engines: [{ terraform: 'db', timeout: '1m' }] }
-  t.regex(
-    (await apply('Offer', { name: 'postgres' }, misplaced)).detail ?? '',
-    /timeout.*is supported only for helm/,
-  )
-  await apply('Offer', { name: 'postgres' }, { ...offer, engines })
-  const first = await runner('r1', 'runners')
-  t.like(await ended(await order()), { state: 'succeeded' })
-  world.set('hold')
-  const job = await order({ note: 'x' })
-  const databases = async () =>
-    (await api.call<{ items: KubeObject[] }>('GET', `${world.own}/databases`)) ?? { items: [] }
-  await until('the upgrade is under way', databases, ({ items }) => items[0]?.spec?.['note'] === 'x')
-  process.kill(first.pid, 'SIGKILL')
-  await runner()
-  world.unset('hold')
-  t.like(await ended(job), { state: 'succeeded' })
-  t.like(await deployment(), { state: 'ready', outputs: { host: 'small.db.example' } })
-  t.deepEqual(world.effects(), ['made'])
-})
+withCluster(
+  "an operation uses its chosen engine's options, and its upgrade survives an agent restart",
+  async t => {
+    const { apply, offer, runner, order, ended, deployment, until } = await startPlatform(t, 'helm')
+    const world = await startOperator(t, api, () => 'password is')
+    const engines = [
+      { helm: 'db', where: { env: 'prod' }, namespace: 'other' },
+      { helm: 'db', ...world.options() },
+    ]
+    const misplaced = { ...offer, engines: [{ terraform: 'db', timeout: '1m' }] }
+    t.regex(
+      (await apply('Offer', { name: 'postgres' }, misplaced)).detail ?? '',
+      /timeout.*is supported only for helm/,
+    )
+    await apply('Offer', { name: 'postgres' }, { ...offer, engines })
+    const first = await runner('r1', 'runners')
+    t.like(await ended(await order()), { state: 'succeeded' })
+    world.set('hold')
+    const job = await order({ note: 'x' })
+    const databases = async () =>
+      (await api.call<{ items: KubeObject[] }>('GET', `${world.own}/databases`)) ?? { items: [] }
+    await until('the upgrade is under way', databases, ({ items }) => items[0]?.spec?.['note'] === 'x')
+    process.kill(first.pid, 'SIGKILL')
+    await runner()
+    world.unset('hold')
+    t.like(await ended(job), { state: 'succeeded' })
+    t.like(await deployment(), { state: 'ready', outputs: { host: 'small.db.example' } })
+    t.deepEqual(world.effects(), ['made'])
+  },
+)
 
-withCluster('helm: a chart with a random value is planned as empty the second time', async t => {
+withCluster('helm: the second plan of a chart with a random value is empty', async t => {
   const { plan, apply } = await start(t, 'helm', [map('a', '{ salt: {{ randAlpha 9 | quote }} }')])
   await plan()
   await apply()
@@ -162,7 +168,7 @@ withCluster('helm: a chart with a random value is planned as empty the second ti
 })
 
 withCluster(
-  'helm: killed in an install it begins anew as a loss, and in an upgrade it loses nothing',
+  'helm: a killed install restarts as a destructive change, and a killed upgrade loses nothing',
   async t => {
     const { world, plan, apply, logged, having } = await start(t, 'helm')
     const kill = async (): Promise<void> => {
@@ -183,7 +189,7 @@ withCluster(
   },
 )
 
-withCluster('helm: a pending revision of somebody else is not touched, though it has our labels', async t => {
+withCluster('helm: a foreign pending revision is not modified, even if it has our labels', async t => {
   const { world, plan, apply } = await start(t, 'helm')
   await plan()
   await apply()
@@ -200,44 +206,41 @@ withCluster('helm: a pending revision of somebody else is not touched, though it
     )
 })
 
-withCluster(
-  'crossplane: the first part that is not synced is the reason, in the log and in the end',
-  async t => {
-    const { world, plan, apply, logged, having } = await start(t, 'crossplane')
-    await plan()
-    await apply()
-    const refs = (...names: string[]) => ({
-      crossplane: {
-        resourceRefs: names.map(name => ({ apiVersion: 'test.example/v1', kind: 'Part', name })),
-      },
+withCluster('crossplane: the log and the result report the first resource that is not synced', async t => {
+  const { world, plan, apply, logged, having } = await start(t, 'crossplane')
+  await plan()
+  await apply()
+  const refs = (...names: string[]) => ({
+    crossplane: {
+      resourceRefs: names.map(name => ({ apiVersion: 'test.example/v1', kind: 'Part', name })),
+    },
+  })
+  for (const [name, status, spec] of [
+    ['network', 'True', {}],
+    ['inner', 'True', refs('disk')],
+    ['disk', 'False', {}],
+    ['user', 'False', {}],
+  ] as const) {
+    await api.call('POST', `${world.own}/parts`, {
+      apiVersion: 'test.example/v1',
+      kind: 'Part',
+      metadata: { name },
+      spec,
     })
-    for (const [name, status, spec] of [
-      ['network', 'True', {}],
-      ['inner', 'True', refs('disk')],
-      ['disk', 'False', {}],
-      ['user', 'False', {}],
-    ] as const) {
-      await api.call('POST', `${world.own}/parts`, {
-        apiVersion: 'test.example/v1',
-        kind: 'Part',
-        metadata: { name },
-        spec,
-      })
-      const conditions = [{ type: 'Synced', status, reason: 'ReconcileError', message: `no ${name} in eu-1` }]
-      await api.call('PATCH', `${world.own}/parts/${name}/status`, { status: { conditions } })
-    }
-    await api.call('PATCH', `${world.own}/databases/${NAME}`, { spec: refs('network', 'inner', 'user') })
-    t.is(await summarize(plan({}, having([], { timeout: '1s' }))), '')
-    t.regex(
-      await summarize(apply()),
-      /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: timed out after/,
-    )
-    await logged(/waiting for Part\/disk/)
-    t.regex(await summarize(plan({}, having([map('a')]))), /expected one composite resource/)
-  },
-)
+    const conditions = [{ type: 'Synced', status, reason: 'ReconcileError', message: `no ${name} in eu-1` }]
+    await api.call('PATCH', `${world.own}/parts/${name}/status`, { status: { conditions } })
+  }
+  await api.call('PATCH', `${world.own}/databases/${NAME}`, { spec: refs('network', 'inner', 'user') })
+  t.is(await summarize(plan({}, having([], { timeout: '1s' }))), '')
+  t.regex(
+    await summarize(apply()),
+    /^Part\/disk: Synced is False: ReconcileError: no disk in eu-1: timed out after/,
+  )
+  await logged(/waiting for Part\/disk/)
+  t.regex(await summarize(plan({}, having([map('a')]))), /expected one composite resource/)
+})
 
-withCluster('crossplane: the status of a part counts only for its newest generation', async t => {
+withCluster("crossplane: a resource's status counts only for its newest generation", async t => {
   const { world, plan, apply, having } = await start(t, 'crossplane')
   await plan()
   await apply()

@@ -88,7 +88,7 @@ withCluster(
   },
 )
 
-withCluster('an adoption that fails leaves the release alone, and a later order continues it', async t => {
+withCluster('a failed adoption leaves the release unchanged, and a later operation resumes it', async t => {
   const { plan, apply, path, notes } = await installByHand(t, [NOTE])
   t.regex(
     await plan('old', { flags: { adopt: 'other' } }),
@@ -105,7 +105,7 @@ withCluster('an adoption that fails leaves the release alone, and a later order 
   t.like(await api.call('GET', path), { data: { note: 'old' } })
 })
 
-withCluster('the release of another deployment is adopted only after the advised command', async t => {
+withCluster("another deployment's release is adopted only after the suggested command", async t => {
   const { plan, apply } = await installByHand(t, [NOTE])
   await plan('old', ADOPT)
   await apply()
@@ -115,7 +115,7 @@ withCluster('the release of another deployment is adopted only after the advised
   t.is(await plan('old', { ...ADOPT, path: '/other' }), '')
 })
 
-withCluster('an uninstall spares what the live resource policy protects, as the plan says', async t => {
+withCluster('an uninstall retains what the live resource policy protects, as planned', async t => {
   const { world, plan, apply, only, notes } = await start(t, 'helm')
   const order = only([secret('kept'), secret('late'), map('gone')])
   const uid = async () => (await api.call<KubeObject>('GET', `${world.core}/secrets/kept`))?.metadata.uid
@@ -125,7 +125,7 @@ withCluster('an uninstall spares what the live resource policy protects, as the 
   const before = await uid()
   t.notRegex(await summarize(plan({}, { ...order, flags: { replace: [`release/${NAME}`] } })), /kept/)
   t.is(await summarize(apply()), 'done')
-  t.is(await uid(), before, 'a reinstall spares it too')
+  t.is(await uid(), before, 'a reinstall also retains it')
   t.is(
     await summarize(plan({}, { ...order, isDestroy: true })),
     'destroy ConfigMap/gone, destroy Secret/late',
@@ -175,7 +175,7 @@ withCluster('hooks are notes, and one that recreates existing data needs approva
   t.deepEqual(notes().toSorted(), ['forget Secret/token', 'hook Secret/last'])
 })
 
-withCluster('an output finds an object that the fullname helper has named', async t => {
+withCluster('an output finds an object named by the fullname helper', async t => {
   const { plan, apply, only } = await start(t, 'helm')
   const fullname =
     '{{ .Release.Name }}{{ if not (contains .Chart.Name .Release.Name) }}-{{ .Chart.Name }}{{ end }}'

@@ -32,12 +32,12 @@ async function kill(world: ReturnType<typeof worldOf>): Promise<void> {
   process.kill((await world.inEffect()).engine, 'SIGKILL')
 }
 
-withPulumi('the story that the everyday suite plays holds for the real program', async t => {
+withPulumi('the scenario of the default suite also passes with real Pulumi', async t => {
   const keep = await recordScenario(t, pulumi ?? '', kill)
   if (process.env['KONOR_ACCEPT'] === '1') keep()
 })
 
-withPulumi('a change by hand is in the plan, which leaves the state as it is', async t => {
+withPulumi('a plan shows a manual change and does not modify the state', async t => {
   const { plan, apply, world, stateFile } = start(t)
   await plan()
   await apply()
@@ -51,7 +51,7 @@ withPulumi('a change by hand is in the plan, which leaves the state as it is', a
   t.like(await plan(), { result: { counts: { change: 0 } } })
 })
 
-withPulumi('nothing is applied that the plan did not have, nor on another state', async t => {
+withPulumi('an apply rejects changes outside its plan, and a changed state', async t => {
   const { plan, apply, world, stateFile } = start(t)
   await plan()
   await apply()
@@ -64,7 +64,7 @@ withPulumi('nothing is applied that the plan did not have, nor on another state'
   t.deepEqual(world.effects(), ['made'])
 })
 
-withPulumi("after a kill its own lock is freed, and a person's is not", async t => {
+withPulumi("after a kill, the engine releases its own lock but not a user's", async t => {
   const { plan, apply, world, site, lastPlan } = start(t)
   world.set('hold')
   await plan()
@@ -81,7 +81,7 @@ withPulumi("after a kill its own lock is freed, and a person's is not", async t 
   t.regex(failureOf(await plan()), /locked by process 7 on laptop.*other\.json/)
 })
 
-withPulumi('fields reach the program as they were ordered, and a secret one stays secret', async t => {
+withPulumi('fields reach the program unchanged, and a secret field stays secret', async t => {
   const { plan, apply, reports } = start(
     t,
     `name: db
@@ -106,7 +106,7 @@ outputs: { text: "\${text}", count: "\${count}", isOn: "\${isOn}", zones: "\${zo
   t.regex(failureOf(await plan({ 'aws:region': 'x' })), /aws:region cannot be a Pulumi config key/)
 })
 
-withPulumi('a text stays text, also where it looks like a number, a truth or JSON', async t => {
+withPulumi('a string stays a string, even if it resembles a number, a boolean or JSON', async t => {
   const texts = { version: '1.10', isOn: 't', json: '{"a": 1}', quoted: '"x"', id: '12345678901234567890' }
   const each = (line: (name: string) => string) => [...Object.keys(texts), 'pin'].map(line).join('')
   const config = each(name => `  ${name}: { type: string, secret: ${name === 'pin'} }\n`)
@@ -117,7 +117,7 @@ withPulumi('a text stays text, also where it looks like a number, a truth or JSO
   t.like(result?.is === 'done' ? decodeCanonical(result.outputs) : result, texts)
 })
 
-withPulumi('a mistake in the program comes with its place', async t => {
+withPulumi('an error in the program includes its location', async t => {
   t.regex(
     failureOf(await start(t, PROJECT.replace('${note}', '${nowhere}')).plan()),
     /Pulumi\.yaml.*nowhere|nowhere.*Pulumi\.yaml/,
@@ -128,7 +128,7 @@ function withOptions(options: string): string {
   return PROJECT.replace('outputs:', `    options: ${options}\noutputs:`)
 }
 
-withPulumi('a refresh and a deletion use the token that the program gives its provider now', async t => {
+withPulumi('a refresh and a deletion use the provider token that the program currently sets', async t => {
   const project = withOptions('{ provider: "${cloud}" }').replace(
     'resources:',
     `resources:
@@ -169,7 +169,7 @@ withPulumi('a deployment whose program fails can be deleted', async t => {
   t.deepEqual(world.effects(), ['made', 'destroyed'])
 })
 
-withPulumi('--replace takes an address or a URN, and refuses one that matches nothing', async t => {
+withPulumi('--replace accepts an address or a URN, and rejects one that matches nothing', async t => {
   const { plan, apply, world } = start(t)
   const replacing = (address: string) => plan({}, { flags: { replace: [address] } })
   t.regex(failureOf(await replacing(DB)), /no resources yet/)
@@ -182,7 +182,7 @@ withPulumi('--replace takes an address or a URN, and refuses one that matches no
   t.deepEqual(world.effects(), ['made', 'made', 'destroyed'])
 })
 
-withPulumi('a plan names the outputs that will exist, known or not', async t => {
+withPulumi('a plan lists the future outputs, whether or not their values are known', async t => {
   const { plan, apply, withProject, lastPlan } = start(t)
   await plan()
   t.deepEqual(lastPlan().outputNames, ['host', 'password'])
@@ -195,7 +195,7 @@ withPulumi('a plan names the outputs that will exist, known or not', async t => 
   t.deepEqual(lastPlan().outputNames, [])
 })
 
-withPulumi('imports, renames, retained resources and warnings are notes, and no changes', async t => {
+withPulumi('imports, renames, retained resources and warnings are notes instead of changes', async t => {
   const { plan, apply, world, withProject, lastPlan } = start(t)
   const step = async (project: string) => {
     t.like(await plan({}, withProject(project)), { result: { counts: { add: 0, replace: 0, destroy: 0 } } })

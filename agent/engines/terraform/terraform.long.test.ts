@@ -37,7 +37,7 @@ for (const binary of ['terraform', 'tofu'] as const) {
     return { ...runner, plan }
   }
 
-  since(7)(`${binary}: a plan names moves, removals, failed checks and values without effect`, async t => {
+  since(7)(`${binary}: a plan lists moves, removals, failed checks and values without effect`, async t => {
     const { plan, apply } = start(t)
     await plan(`${DB}resource "terraform_data" "old" {}\noutput "gone" { value = 1 }`)
     await apply()
@@ -80,7 +80,7 @@ output "nothing" { value = null }`
     )
   })
 
-  since(5)(`${binary}: --replace replaces a resource, and refuses an unknown address`, async t => {
+  since(5)(`${binary}: --replace replaces a resource, and rejects an unknown address`, async t => {
     const { plan, apply } = start(t)
     await plan(DB)
     await apply()
@@ -144,7 +144,7 @@ output "url" { value = "x:\${var.login.password}" }`
 
   if (binary === 'tofu')
     since(11)(
-      'tofu: a state is encrypted with a passphrase among the values, and keeps its outputs',
+      'tofu: a passphrase among the values encrypts the state, and outputs stay readable',
       async t => {
         const { plan, apply, site } = start(t)
         const code = `${DB}output "host" { value = "db.example" }\n`

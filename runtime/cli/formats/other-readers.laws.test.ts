@@ -99,7 +99,7 @@ const python = findProgram('python3')
 const declare =
   python === undefined ? testWithout('Files are not read in Python: there is no python3.') : test
 
-declare('Python takes an exported file for the same', async t => {
+declare('Python reads the same values from an exported file', async t => {
   const formats = ['json', 'yaml', 'toml', 'ini'] as const
   const files = (
     await Promise.all(

@@ -10,7 +10,7 @@ import { type JoinStatus, joinStatusOf } from './join-status.ts'
 
 function until(agent: ChildProgram, pattern: RegExp): Promise<JoinStatus> {
   return pollUntil(
-    `the log to say ${pattern}`,
+    `the log matches ${pattern}`,
     () => {
       const joining = joinStatusOf(agent.stderr, !agent.running)
       return pattern.test(JSON.stringify(joining)) && joining

@@ -51,7 +51,7 @@ onDebian('a package warns about a konor from npm and leaves it in place', t => {
   t.is(readFileSync(root + PATHS.program, 'utf8'), 'from npm')
 })
 
-onDebian('package versions follow the order of commits, whatever their hashes are', t => {
+onDebian('package versions follow commit order, regardless of the hashes', t => {
   const cwd = tempDir(t)
   const git = (env: object, ...args: readonly string[]) =>
     execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args], {

@@ -19,7 +19,7 @@ test('acknowledges values after a sync has run with them, or rejects them with i
 
   await followed.read('g')
   groups.activate('g', { 'rate-limit': 500 })
-  await pollUntil('it says that there is something new', () => changes > 0)
+  await pollUntil('it reports an update', () => changes > 0)
   // A sync that read the previous values must not settle the new ones.
   followed.settled(() => ({ reason: 'too early', mayPass: false }), true)
   t.is((await followed.read('g'))?.values['rate-limit'], 500)

@@ -52,7 +52,7 @@ test('a signed webhook for the branch triggers a sync, and SIGHUP reloads the se
   const url = `http://127.0.0.1:${port}`
   const passes = async (): Promise<string | undefined> =>
     /konta_passes_total (\d+)/.exec(await (await fetch(`${url}/metrics`)).text())?.[1]
-  await pollUntil('the first look is over', async () => (await passes()) === '1', {
+  await pollUntil('the first poll has finished', async () => (await passes()) === '1', {
     onTimeout: () => watching.stderr,
   })
   const post = async (ref: string, delivery: string, key = 'hush'): Promise<number> => {
@@ -68,8 +68,8 @@ test('a signed webhook for the branch triggers a sync, and SIGHUP reloads the se
   t.is(await post('other', 'b'), 200)
   t.is(await passes(), '1')
   t.is(await post('main', 'c'), 202)
-  await pollUntil('it looked again', async () => (await passes()) === '2')
-  t.is(await post('main', 'c'), 202, 'somebody had it delivered again')
+  await pollUntil('it polled again', async () => (await passes()) === '2')
+  t.is(await post('main', 'c'), 202, 'a user requested a redelivery')
   // Uses GitLab's signature scheme and a body that exceeds the retained size.
   const body = JSON.stringify({ ref: 'refs/heads/main', commits: 'x'.repeat(3_000_000) })
   const postSigned = async (key: string): Promise<number> => {

@@ -17,7 +17,7 @@ function after(...contents: readonly (string | number)[]) {
 }
 
 test('an undo warns that another would revert it, and the second undo reports that it does', t => {
-  t.is(after('a', 'b').next, undefined, 'the first one only goes back')
+  t.is(after('a', 'b').next, undefined, 'the first one only rolls back')
   const further = 'revision 3. For an earlier revision, run: konor rollout undo web --to 1'
   const { next, now } = after('a', 'b', 'c', 2)
   t.is(next, `revision 4 was itself a rollback, so this undo restores ${further}`)
@@ -26,7 +26,7 @@ test('an undo warns that another would revert it, and the second undo reports th
 
 test('content that was restored more than once is named by its first revision', t => {
   const { next, now } = after('a', 'b', 'c', 2, 3)
-  t.is(next, undefined, 'from there an undo goes back')
+  t.is(next, undefined, 'from there, an undo rolls back')
   t.is(now, 'revision 5 of web restores revision 3')
   t.regex(after('a', 'b', 'c', 2, 3, 4).now, /restores revision 2; .* revision 3\. .* --to 1$/)
   t.regex(after('a', 'b', 1).now, /No earlier revision exists$/)

@@ -15,7 +15,7 @@ test('the committed reference matches the declarations', async t => {
       t.is(readFileSync(file, 'utf8'), text, `docs/reference/${path} is out of date; ${HOW}`)
   }
   for (const name of readdirSync(new URL('errors/', REFERENCE_FOLDER)))
-    t.true(files.has(`errors/${name}`), `docs/reference/errors/${name} is of no code; ${HOW}`)
+    t.true(files.has(`errors/${name}`), `docs/reference/errors/${name} matches no code; ${HOW}`)
 })
 
 test("every command's help has its own example and a next step", t => {

@@ -28,7 +28,11 @@ test('publishers roll back without approvals unless the Namespace requires them'
   t.is((await bo('POST', 'admin/rollback', { ...back, version: 1 })).status, 202)
   t.deepEqual((await bo('GET', 'config/shop/web/limit')).body['value'], 1)
   t.is((await bo('POST', 'admin/rollback', { ...back, version: 99 })).status, 404)
-  t.is((await bo('PATCH', 'config/shop/web/', { set: { limit: 2 } })).status, 403, 'an edit is no way back')
+  t.is(
+    (await bo('PATCH', 'config/shop/web/', { set: { limit: 2 } })).status,
+    403,
+    'an edit is not a rollback',
+  )
   await first('DELETE', 'config/shop/web/')
   t.is((await bo('POST', 'admin/rollback', back)).status, 202)
   t.deepEqual((await bo('GET', 'config/shop/web/limit')).body['value'], 1, 'also from a deletion')
@@ -87,7 +91,7 @@ test('deleting the only Namespace that protects a path requires force', async t 
   )
   t.is(declared.status, 202)
   const remove = (name: string) => first('DELETE', `namespaces/${encodeURIComponent(name)}`)
-  t.is((await remove('/app/team')).status, 202, 'the one above holds there, too')
+  t.is((await remove('/app/team')).status, 202, "the parent's rule also applies there")
   const refused = await remove('/app')
   t.like(refused, { status: 409, body: { code: 'KONOR_ENGINE_IN_USE' } })
   t.regex(

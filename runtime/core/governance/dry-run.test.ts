@@ -128,6 +128,6 @@ test('dry run, diff and plan fail with the same error as the apply', async t => 
   t.like(
     await reader('POST', 'diff', fine),
     { status: 200, body: { changed: true } },
-    'who only looks may look',
+    'a viewer may request a dry run',
   )
 })

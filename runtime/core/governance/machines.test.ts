@@ -115,7 +115,7 @@ test('removing a node from a group rotates the peer key, and only remaining node
     await fakeAgent(t, 'lost', [await tokenOf(first, { labels: WEB })]),
   ]
   await apply(first, group('shop', '/shop', 'nodes: {role: db}'))
-  const update = await pollUntil('it is told', () => stays.heard.find(one => one.t === 'groups'))
+  const update = await pollUntil('the node is notified', () => stays.heard.find(one => one.t === 'groups'))
   const key = update.bundleKeys?.[0]?.key
   t.notDeepEqual(key, decodeToken(before).bundleKey)
   t.deepEqual(key, decodeToken(await tokenOfShop()).bundleKey)

@@ -55,7 +55,7 @@ test('webhooks of the nearest Namespace receive signed notifications, with a ret
   const { id } = (await ana('POST', 'requests', { title: 'more', changes, submit: true })).body
   await bo('POST', `requests/${id}/approve`)
   await bo('POST', `requests/${id}/publish`)
-  await pollUntil('all were told', () => received.length === 5)
+  await pollUntil('all receivers were notified', () => received.length === 5)
   const secret = readFileSync(join(dataDir, 'webhook.secret'), 'utf8').trim().slice('whsec_'.length)
   for (const { headers, body } of received) {
     const { 'webhook-id': delivery, 'webhook-timestamp': at, 'webhook-signature': signature } = headers
@@ -69,13 +69,13 @@ test('webhooks of the nearest Namespace receive signed notifications, with a ret
       id: headers['webhook-id'],
       event: JSON.parse(body).event,
     }))
-  t.is(new Set(all.map(one => one.id)).size, 3, 'what was refused came again under its id')
+  t.is(new Set(all.map(one => one.id)).size, 3, 'the rejected notification was retried with the same ID')
   t.deepEqual(
     new Set(all.map(one => one.event)),
     new Set(['request.submitted', 'request.approved', 'request.published']),
   )
   t.is(received.filter(({ path }) => path === '/chat').length, 1)
-  await pollUntil('nothing is owed', async () => {
+  await pollUntil('no delivery is pending', async () => {
     const { items } = (await first('GET', 'actors?kind=notice')).body
     return items.length === 0
   })
@@ -124,7 +124,7 @@ test('webhook URLs are stored sealed, survive key changes and can be reapplied',
   const moved = before['notify'][0].url.replace('127.0.0.1', 'localhost')
   t.like((await namespace(moved)).body, { code: 'KONOR_SEAL_KEY_UNKNOWN' }, 'no other host is sent the rest')
   for (const wrong of [`${url}/…`, before['notify'][0].url.slice(0, -90), before['notify'][0].url.slice(7)])
-    t.is((await namespace(wrong)).status, 422, 'what only stands for an address, or for a part of it')
+    t.is((await namespace(wrong)).status, 422, 'a placeholder for an address, or for a part of it')
   const [old] = (await first('GET', 'seal')).body['keys']
   t.is(old.values, 1)
   await first('POST', 'seal/keys')
@@ -132,7 +132,7 @@ test('webhook URLs are stored sealed, survive key changes and can be reapplied',
   t.is((await first('DELETE', `seal/keys/${old.id}`)).status, 204)
   t.notDeepEqual(await shown(), before)
   await first('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
-  await pollUntil('it is told', () => received.length > 0)
+  await pollUntil('the receiver is notified', () => received.length > 0)
   t.is(received[0]?.path, '/hook?key=of-theirs')
   await close()
   const written = await allBytesIn(dataDir)

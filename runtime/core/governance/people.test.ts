@@ -58,7 +58,7 @@ test('users get the teams that their claims match, and all others are denied', a
   t.like((await ana('GET', 'whoami')).body, { name: 'ana@example.com', kind: 'person', teams: ['devs'] })
   t.like((await bo('GET', 'whoami')).body, { teams: ['devs', 'leads'] })
   const namesake = await as({ ...ANA, sub: '7', email: 'admin' })
-  t.is((await namesake('POST', 'keys/rotation')).status, 403, 'the first key of the cluster is another admin')
+  t.is((await namesake('POST', 'keys/rotation')).status, 403, 'the root key counts as another admin')
   const stranger = await as({ ...ANA, sub: '8', email: 'eve@example.com', groups: ['sales'] })
   t.like(await stranger('GET', 'whoami'), { status: 403, body: { code: 'KONOR_API_NO_TEAM' } })
   t.is((await (await as({ ...ANA, aud: 'another' }))('GET', 'whoami')).status, 401)
@@ -73,8 +73,8 @@ test('users get the teams that their claims match, and all others are denied', a
   const statusOf = async (claims: object, aheadMs = 0) =>
     (await (await as(claims, aheadMs))('GET', 'whoami')).status
   t.is(await statusOf({ ...ANA, ...bare }), 200)
-  t.is(await statusOf(bare, SESSION_MS - 60_000), 200, 'it says nothing of her groups')
-  t.is(await statusOf(bare, SESSION_MS + 60_000), 403, 'and that does not hold for ever')
+  t.is(await statusOf(bare, SESSION_MS - 60_000), 200, 'the token does not list her groups')
+  t.is(await statusOf(bare, SESSION_MS + 60_000), 403, 'and that expires')
   await first('POST', 'apply', manifests('Team devs { claims: [{ groups: engineers }] }'))
   t.like((await bo('GET', 'whoami')).body, { teams: ['leads'] })
 })
@@ -231,13 +231,13 @@ test('when a token omits groups for its size, teams last a week and then the err
     /date from 1970-01-01 and expire on 1970-01-08/,
   )
   const bare = { name: di.name, subject: di.subject, claims: {} }
-  t.truthy(await control.meet({ ...bare, issuedAtMs: 6.2 * dayMs }), 'a program with a token that says less')
+  t.truthy(await control.meet({ ...bare, issuedAtMs: 6.2 * dayMs }), 'a client whose token has fewer claims')
   t.is(await control.meet({ ...untold, issuedAtMs: 7 * dayMs }), undefined)
   t.truthy(await control.meet({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 8 * dayMs }))
   t.is(
     await control.meet({ ...di, claims: {}, issuedAtMs: 8.1 * dayMs }),
     undefined,
-    'told that there are none',
+    'the token lists no groups',
   )
 
   const elsewhere = {

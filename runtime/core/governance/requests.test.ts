@@ -105,7 +105,7 @@ test('a change request lists the actions that the caller may not perform, and wh
     [await about(ana, 'group/web'), await about(di, 'configset/app'), await about(first, 'node/none')],
     [undefined, undefined, undefined],
   )
-  t.is((await ana('POST', 'gossip/rotation')).status, 403, 'it is of the whole cluster')
+  t.is((await ana('POST', 'gossip/rotation')).status, 403, 'it is cluster-wide')
 })
 
 test('an edit clears approvals, and a change to one of its paths makes a request stale', async t => {
@@ -171,7 +171,7 @@ test('an invalid draft lists its problems and cannot be submitted for review', a
     first('POST', 'apply', manifests(`Schema /schemas/text { schema: { pattern: '${text}' } }`))
   for (const slow of ['^(a+)+$', '^([a-z]*)*$', '(?:\\w+){2,}!'])
     t.is((await pattern(slow)).status, 422, slow)
-  t.is((await pattern('^(a|a)*$')).status, 202, 'nobody can see that it is slow')
+  t.is((await pattern('^(a|a)*$')).status, 202, 'a reviewer cannot see that it is slow')
   await first('POST', 'apply', manifests('Namespace /text { approvals: 0, schema: /schemas/text }'))
   await first(
     'POST',
@@ -242,7 +242,7 @@ test('a draft with invalid manifests is accessible only to editors of their path
   t.deepEqual(await statuses(unread.id, eve), [false, 403, 403, 403])
   t.deepEqual(await statuses(group.id, eve), [false, 403, 403, 403])
   t.is((await di('GET', `requests/${unfit.id}`)).status, 200)
-  t.is((await di('GET', `requests/${unread.id}`)).status, 403, 'nobody knows what it changes')
+  t.is((await di('GET', `requests/${unread.id}`)).status, 403, 'its effect is unknown')
   const any = await first('POST', 'apply', manifests('Schema /schemas/app { schema: { type: object } }'))
   t.is(any.status, 202)
   t.is((await eve('POST', `requests/${unfit.id}/publish`, { breakGlass: 'it fits now' })).status, 403)

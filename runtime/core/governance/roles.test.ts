@@ -13,7 +13,7 @@ const NEEDED: Readonly<Record<string, (typeof ROLES)[number]>> = {
   approve: 'publisher',
   reject: 'publisher',
   publish: 'publisher',
-  'steer a rollout': 'publisher',
+  'control a rollout': 'publisher',
   'hold up all rollouts, and let them go': 'publisher',
   'change how a rollout goes': 'publisher',
   'manage roles': 'admin',
@@ -77,7 +77,7 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
       approve: async ask => ask('POST', `requests/${await submitted()}/approve`),
       reject: async ask => ask('POST', `requests/${await submitted()}/reject`),
       publish: async ask => ask('POST', `requests/${await approved()}/publish`),
-      'steer a rollout': ask => ask('POST', 'groups/web/rollback'),
+      'control a rollout': ask => ask('POST', 'groups/web/rollback'),
       'hold up all rollouts, and let them go': async ask => {
         await ask('POST', 'freeze')
         return ask('POST', 'thaw')
@@ -214,7 +214,7 @@ test('a user who may not view a path gets the same response for right and wrong 
     [403, 403],
   )
   const { items } = (await first('GET', 'audit?actor=key/bo')).body
-  t.true(items.length > 0, 'who tried is in the audit')
+  t.true(items.length > 0, 'the audit log records the attempt')
 })
 
 test('drafts are hidden from viewers', async t => {

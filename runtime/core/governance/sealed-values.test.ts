@@ -202,7 +202,7 @@ test('after key rotation and renewal, the old key is unused and can be removed',
   const [old] = (await status()).keys
   t.like(old, { isNewest: true, values: 1 })
   t.like(await first('DELETE', `seal/keys/${old.id}`), { body: { code: 'KONOR_SEAL_KEY_IN_USE' } })
-  t.is((await (await person('bo', 'leads'))('POST', 'seal/keys')).status, 403, 'it is of the whole cluster')
+  t.is((await (await person('bo', 'leads'))('POST', 'seal/keys')).status, 403, 'it is cluster-wide')
   const before = await first('GET', 'config/app/password')
   const changes = [{ path: '/app', set: { password: 'hidden-marker-2' } }]
   const { id } = (await first('POST', 'requests', { changes })).body
@@ -214,7 +214,7 @@ test('after key rotation and renewal, the old key is unused and can be removed',
   t.is(after.body['version'], before.body['version'], 'the value is as old as it was')
   t.is(await shown(first, 'config/app/password?reveal=true'), 'hidden-marker-1')
   t.like((await first('POST', 'seal/renewal')).body, { job: null, requests: [id] })
-  await pollUntil('the group runs what was sealed anew', async () => (await status()).keys[0].values === 1)
+  await pollUntil('the group runs the resealed value', async () => (await status()).keys[0].values === 1)
   t.like((await first('DELETE', `seal/keys/${old.id}`)).body, { details: { requests: [id] } })
   t.is((await first('POST', `requests/${id}/withdraw`)).status, 200)
   t.like((await first('POST', 'seal/renewal')).body, { job: null, requests: [] })
@@ -255,7 +255,7 @@ test('an undo after key rotation skips the resealed version and restores the pre
   t.like(await first('POST', 'seal/keys', undefined, headers), { status: 201, body: { id: key.id } })
   t.is((await first('GET', 'seal')).body['keys'].length, 2)
   t.like((await first('POST', 'seal/renewal')).body, { job: { kind: 'apply' } })
-  await pollUntil('all is sealed anew', async () => (await first('GET', 'seal')).body['behind'] === 0)
+  await pollUntil('all values are resealed', async () => (await first('GET', 'seal')).body['behind'] === 0)
   t.deepEqual((await first('GET', 'groups/web/undo')).body, { to: 1 })
   const { status, body } = await first('POST', 'groups/web/rollback', {})
   t.is(status, 202, JSON.stringify(body))
@@ -276,13 +276,13 @@ test('a lost key blocks only its own values, which are readable again once the k
   writeFileSync(file, `${head}\n${newest}\n`)
   t.like((await first('GET', 'seal')).body, { lost: 4 })
   t.like((await first('GET', 'config/app/password?reveal=true')).body, { code: 'KONOR_SEAL_KEY_UNKNOWN' })
-  t.is((await first('PUT', 'config/app/limit', { value: 3 })).status, 202, 'what is beside it changes')
+  t.is((await first('PUT', 'config/app/limit', { value: 3 })).status, 202, 'a neighboring entry changes')
   writeFileSync(file, `${head}\n${newest}\n${kept}${newest}\n`)
   t.like((await first('GET', 'seal')).body, {
     keys: [{ isNewest: false, values: 2 }, { isNewest: true }],
     lost: 0,
   })
-  t.is((await openedRing(file)).secrets().at(-1)?.id, ring.secrets().at(-1)?.id, 'the last one made seals')
+  t.is((await openedRing(file)).secrets().at(-1)?.id, ring.secrets().at(-1)?.id, 'the newest key seals')
   t.is(await shown(first, 'config/app/password?reveal=true'), 'hidden-marker-1')
   writeFileSync(file, `${head}\n${newest}\n`)
   await first('GET', 'seal')

@@ -95,7 +95,7 @@ for (const event of ['GUARD', 'UPDATE', 'INSTRUCT']) {
     const faulted = kernel.foldOn(draft, 'do', [send(B, { type: 'ADD' }), send(A, { type: event })])
     t.false(faulted.reply.ok)
     t.like(faulted.outputs[0], { type: 'input.faulted', data: { actor: A, event, runaway: false } })
-    t.is(faulted.outputs.length, 1, 'what the input had told the world before it threw is taken back')
+    t.is(faulted.outputs.length, 1, "the input's effects before the throw are discarded")
     t.true(kernel.foldOn(draft, 'do', [send(A, { type: 'ADD' })]).reply.ok)
     kernel.kernel.commit(draft, kernel.next())
     t.is(kernel.tally(A).count, 2)
@@ -174,7 +174,7 @@ test('stopped actors stay readable, and the oldest are evicted first', t => {
   t.deepEqual(kernel.kernel.state.ended('tally'), [A, C])
   kernel.do(spawn(A, 0), spawn(B, 0))
   kernel.send(B, 'CLOSE')
-  t.true(kernel.has(A), 'it lives again and is not among those that may go')
+  t.true(kernel.has(A), 'it is active again and cannot be evicted')
   t.deepEqual(kernel.kernel.state.ended('tally'), [C, B])
 })
 

@@ -126,7 +126,7 @@ test('a snapshot restored from plain data behaves like the original', t => {
   t.deepEqual(one && storedOf(one), other && storedOf(other))
   t.is(other?.status, 'done')
   const ended = machine.restore({ ...storedOf(restored), done: true })
-  t.false(machine.step(ended, { type: 'GO' }, at).handled, 'an ended actor hears nothing')
+  t.false(machine.step(ended, { type: 'GO' }, at).handled, 'a finished actor receives no events')
 })
 
 function emittingRegion(who: string): Statechart<Seen>['config'] {

@@ -5,8 +5,8 @@ import { PolicyScenario } from './policies.test.kit.ts'
 const UNCOOPERATIVE_POLICIES = {
   'ignores it': { always: [] },
   'commits instead': { on: { ABORT: { target: 'settled', actions: 'commit' } } },
-  'goes round without an end': { on: { ABORT: 'round' } },
-  'is over without a decision': { after: { '1s': 'settled' } },
+  'loops forever': { on: { ABORT: 'round' } },
+  'finishes without a decision': { after: { '1s': 'settled' } },
 }
 
 for (const [what, waiting] of Object.entries(UNCOOPERATIVE_POLICIES))

@@ -15,7 +15,7 @@ function journalOf(appended: Error | undefined, find: () => Promise<number | und
 
 const ambiguous = new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no answer')
 const full = new KonorError('KONOR_JOURNAL_FULL', 'no room')
-const unexpectedFind = (): Promise<number> => Promise.reject(new Error('nobody has a reason to look'))
+const unexpectedFind = (): Promise<number> => Promise.reject(new Error('there is no reason to check'))
 
 test('an ambiguous append is resolved by finding its record ID', async t => {
   await t.notThrowsAsync(appendSettled(journalOf(undefined, unexpectedFind), REQUEST))
@@ -42,5 +42,5 @@ test('an append stays ambiguous if the lookup fails', async t => {
     instanceOf: KonorError,
   })
   t.is(error?.code, 'KONOR_JOURNAL_AMBIGUOUS')
-  t.false(error?.spec.retryable, 'a leader that does not know what it has written ends')
+  t.false(error?.spec.retryable, 'a leader stops if the outcome of its write is unknown')
 })

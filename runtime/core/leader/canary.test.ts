@@ -84,7 +84,7 @@ test('onInconclusive: rollback rolls back on an unknown verdict', async t => {
 
 test('after a handover to strong, only canary nodes run the candidate until all nodes have staged it', async t => {
   const scenario = await baked(', then: strong')
-  t.is(scenario.offered().length, 2, 'the canaries go on with it')
+  t.is(scenario.offered().length, 2, 'the canary nodes keep running it')
   await scenario.core.staged('web', 2, ...NODES.filter(node => !scenario.offered().includes(node)))
   t.is(scenario.committed, 2)
   await scenario.core.stop()

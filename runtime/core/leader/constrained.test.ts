@@ -55,7 +55,7 @@ test('the next opening satisfies windows, freezes and the minimum interval toget
 test('a rollout waits until the calendar opens and then hands over to the next policy', async t => {
   const scenario = await PolicyScenario.start('{ uses: constrained, with: { every: 30m, then: eventual } }')
   await scenario.publish('two')
-  t.deepEqual(scenario.offered(), [], 'the group was born a moment ago')
+  t.deepEqual(scenario.offered(), [], 'the group was just created')
   await scenario.wait(HOUR)
   const { startedAtMs, offeredAtMs = 0 } = contextOf(scenario.core.record(rolloutAddress('web', 2)))
   t.true(offeredAtMs >= startedAtMs + HOUR / 2, 'checks count from here')
@@ -64,7 +64,7 @@ test('a rollout waits until the calendar opens and then hands over to the next p
   await scenario.publish('three')
   t.deepEqual(scenario.offered(), [])
   await scenario.core.submit(ADMIN, 'control', { group: 'web', action: 'promote' })
-  t.deepEqual(scenario.offered(), NODES, 'a person may insist')
+  t.deepEqual(scenario.offered(), NODES, 'a user may override it')
   await scenario.core.stop()
 })
 

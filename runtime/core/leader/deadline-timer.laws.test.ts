@@ -30,7 +30,7 @@ test('every deadline fires when due and never early, despite moves, cancellation
         holdMs: HOLD_MS,
         limit: 3,
         onDue: due => {
-          t.true(clock.monotonicMs() >= HOLD_MS, 'it is told before anybody can answer')
+          t.true(clock.monotonicMs() >= HOLD_MS, 'the deadline fires before any response')
           for (const one of due) {
             const wantedMs = dueMs.get(one.address)
             // The fold ignores deadlines that were moved or canceled meanwhile.
@@ -58,7 +58,7 @@ test('every deadline fires when due and never early, despite moves, cancellation
       }
       isFull = false
       clock.advanceBy(10_000)
-      t.is(dueMs.size, 0, 'a deadline has passed, and nobody is told')
+      t.is(dueMs.size, 0, 'a deadline has passed but did not fire')
     }),
     { numRuns: RUNS, seed: 1 },
   )

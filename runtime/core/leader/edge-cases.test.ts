@@ -118,7 +118,7 @@ test('a central that was down past a deadline neither commits nor times out on r
   const stoodAtMs = before.kernel.position.timeMs
   await before.stop()
   const after = await TestCore.start(before.journal)
-  t.is(after.kernel.position.timeMs, stoodAtMs, 'journal time stands still while nobody leads')
+  t.is(after.kernel.position.timeMs, stoodAtMs, 'journal time pauses while there is no leader')
   t.is(after.job(job).state, 'rolling.running')
   after.clock.advanceBy(9 * MINUTE_MS)
   await after.quiet()
@@ -158,7 +158,7 @@ test('a rolled-back value does not reappear with the next unrelated edit', async
   t.like(core.group('web').committed, { revision: 4, pins: { '/a': { version: 1 }, '/b': { version: 2 } } })
   await core.retry('web')
   await core.applied('web', 5, 'n1')
-  t.is(core.group('web').committed?.pins['/a']?.version, 2, 'until somebody retries')
+  t.is(core.group('web').committed?.pins['/a']?.version, 2, 'until a user retries')
 })
 
 test('a freeze blocks new rollouts, including queued jobs, but allows a rollback', async t => {

@@ -69,10 +69,7 @@ async function holds({ journal }: TestCore): Promise<void> {
       const isHeldUp = kindOf(address) === 'policy-run' && freezeOf(kernel.state) !== null
       const hasFired =
         !isHeldUp && inputs.some(({ body }) => (body as { readonly address?: string }).address === address)
-      assertThat(
-        !hasFired || due.length === 0,
-        `${at}: ${address} was told of its time, and waits for it still`,
-      )
+      assertThat(!hasFired || due.length === 0, `${at}: ${address} still waits for a deadline that has fired`)
       assertThat(
         !isDone(now) || Object.keys(now.deadlines).length === 0,
         `${at}: ${address} has ended, and waits`,

@@ -74,7 +74,7 @@ test('heartbeats of the current epoch stop a follower from claiming, but those o
   }
   clock.jumpWallBy(3_600_000)
   await pass(clock, ELECTION_TIMEOUT_LEASES * LEASE_MS - 1)
-  t.is(outcome(), 'follows', 'an hour on the wall is no silence')
+  t.is(outcome(), 'follows', 'a wall clock jump of an hour does not count as silence')
   log.beat(0)
   await pass(clock, 1.1 * LEASE_MS)
   await silent
@@ -138,7 +138,7 @@ test('a follower rejects writes and names the leader', async t => {
   t.regex(error?.message ?? '', /the leader is unknown/)
   const leader = await TestCore.start(log.open())
   await leader.submit({ principal: 'system', scopes: ['system'] }, 'claim', { central: 'central-2' })
-  t.is(follower.leader, undefined, 'only a claim of a later epoch says who leads')
+  t.is(follower.leader, undefined, 'only a claim of a later epoch changes the leader')
   await leader.stop()
 })
 

@@ -28,7 +28,7 @@ test("a freeze does not count against a rollout's timeout", async t => {
   t.is(core.group('web').candidate?.revision, 2, 'half a minute of its ten is left')
   await scenario.wait(MINUTE)
   const run = core.leader.view.get(policyRunAddress('web', 2))
-  t.is(run?.snapshot.value, 'paused', 'then its time is up, and nobody refused')
+  t.is(run?.snapshot.value, 'paused', 'then it times out without a rejection')
   await core.stop()
 })
 
@@ -57,7 +57,7 @@ test('canary checks continue during a freeze, and a failure rolls back', async t
   await scenario.passWave(2)
   await core.submit(ADMIN, 'freeze', {})
   await scenario.wait(10 * MINUTE)
-  t.is(scenario.offered().length, 2, 'all is well, and their time stands still')
+  t.is(scenario.offered().length, 2, 'they are healthy, and their timers are paused')
   core.verdict = 'failed'
   await scenario.wait(MINUTE)
   t.like(core.group('web').committed, { revision: 3, restores: 1 })

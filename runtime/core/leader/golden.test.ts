@@ -78,7 +78,7 @@ for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
       ...(version < 5 ? [] : EVENTS_SINCE_5),
       ...since8,
     ])
-      t.true(types.has(type), `the story never came to ${type}`)
+      t.true(types.has(type), `the scenario never reached ${type}`)
   })
 }
 

@@ -59,7 +59,7 @@ test('a failed check in a later wave rolls back before that wave has baked', asy
   const { story: scenario, core, view, bake, wait } = await rolling(t, CHECKS)
   await bake()
   t.is((await scenario.passWave(2)).length, 3)
-  t.notRegex(view()?.waitsFor ?? '', /as told/, 'what was found of the first wave is not told of the second')
+  t.notRegex(view()?.waitsFor ?? '', /as told/, "the first wave's results are not reported for the second")
   core.verdict = 'failed'
   await wait(1)
   t.like(core.group('web').committed, { revision: 3, restores: 1 })

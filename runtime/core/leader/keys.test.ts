@@ -81,7 +81,7 @@ test("superseding another caller's rollout requires permission to control the gr
   await core.applied('web', 2, 'n1')
   await core.apply(declare('three', 'strong'), {}, by('bo'))
   const own = core.apply(declare('four', 'strong'), { supersede: true }, by('bo'))
-  await t.notThrowsAsync(own, 'what rolls is his own')
+  await t.notThrowsAsync(own, 'the rollout contains only his change')
   t.not(core.group('web').candidate?.revision, 3)
   await core.stop()
 })

@@ -88,9 +88,9 @@ class Contest {
     }
     let toldSeq = kernel.position.seq
     life.leader.onFolded(({ seq }) => {
-      if (life.isDeposed) this.wrong.push(`record ${seq} is told by one that has given up`)
-      if (seq !== ++toldSeq) this.wrong.push(`record ${seq} is told where ${toldSeq} is next`)
-      if (seq > this.records.length) this.wrong.push(`record ${seq} is told before it is durable`)
+      if (life.isDeposed) this.wrong.push(`record ${seq} is published by a leader that has stopped`)
+      if (seq !== ++toldSeq) this.wrong.push(`record ${seq} is published, but ${toldSeq} is next`)
+      if (seq > this.records.length) this.wrong.push(`record ${seq} is published before it is durable`)
     })
     this.lives.push(life)
     await life.leader
@@ -170,8 +170,8 @@ test('under journal faults, each input is stored at most once, in order, and rep
         if (word === 'not written') t.is(seqs.get(number), undefined, `${number} is refused, and written`)
         if (word === undefined || typeof word === 'string') continue
         written++
-        t.is(seqs.get(number), word.seq, `${number} is not where its sender was told`)
-        t.is(word.afterSeq, word.seq - 1, `${number} was made from something else than it follows`)
+        t.is(seqs.get(number), word.seq, `${number} is not at the position that its sender received`)
+        t.is(word.afterSeq, word.seq - 1, `${number} was prepared from a state other than its predecessor`)
       }
       for (const { asked } of contest.lives) {
         const order = places.map(({ number }) => number).filter(number => asked.includes(number))
@@ -180,12 +180,8 @@ test('under journal faults, each input is stored at most once, in order, and rep
           order.toSorted((one, other) => one - other),
         )
       }
-      t.is(
-        typeof contest.outcomes.get(contest.outcomes.size),
-        'object',
-        'a leader that is well takes nothing',
-      )
-      t.is(contest.lives.filter(({ isDeposed }) => !isDeposed).length, 1, 'one alone leads')
+      t.is(typeof contest.outcomes.get(contest.outcomes.size), 'object', 'a healthy leader accepts no input')
+      t.is(contest.lives.filter(({ isDeposed }) => !isDeposed).length, 1, 'exactly one central leads')
     }),
     { numRuns: RUNS, seed: 1, endOnFailure: true },
   )

@@ -56,7 +56,11 @@ test('a rejected eventual change rolls back as a new revision, and its path stay
   const ended = core.job(job)
   t.is(ended.state, 'failed')
   t.is(ended.outcomes[0]?.outcome, 'rolled-back')
-  t.is(core.group('web').committed?.pins['/a']?.version, 1, 'the poison stays behind its head')
+  t.is(
+    core.group('web').committed?.pins['/a']?.version,
+    1,
+    'the group stays on the version before the bad head',
+  )
 })
 
 test('strong commits only when every node has staged, and an offline node blocks until the deadline', async t => {
@@ -73,7 +77,7 @@ test('strong commits only when every node has staged, and an offline node blocks
   await core.leader.submit(() => ({ input: { route: 'barrier', by: 'a', scopes: ['admin'], body: {} } }))
   t.is(core.job(job).state, 'failed')
   t.regex(core.job(job).reason ?? '', /stage-timeout/)
-  t.is(core.group('web').committed?.revision, 1, 'nobody had it active: nothing to put back')
+  t.is(core.group('web').committed?.revision, 1, 'no node activated it, so there is nothing to restore')
   const again = await core.apply(declare('three', 'strong'))
   await core.liveness('alive', 'n2')
   await core.staged('web', 3, 'n1', 'n2')
@@ -135,9 +139,13 @@ test('redeclaring the same content does not release a held path', async t => {
   await core.applied('web', 3, 'n1')
   const again = await core.apply(declare('poison'))
   t.is(core.job(again).state, 'succeeded')
-  t.is(core.group('web').committed?.revision, 3, 'a pipeline that repeats itself brings no poison back')
+  t.is(
+    core.group('web').committed?.revision,
+    3,
+    'a pipeline that repeats its apply does not restore the bad value',
+  )
   await core.retry('web')
-  t.is(core.group('web').candidate?.revision, 4, 'a person who asks for it does')
+  t.is(core.group('web').candidate?.revision, 4, 'an explicit retry does')
 })
 
 test('a retry during a rollout re-requests the candidate and starts no rollout of its own', async t => {
@@ -217,7 +225,7 @@ test('a finished group accepts other changes while its job continues in other gr
   t.is(core.job(fix).state, 'succeeded')
   t.is(core.job(wide).state, 'rolling.running')
   await core.rollback('a', 1)
-  t.is(jobDeliveringHead(core.leader.view, '/shared', 'a'), undefined, 'what was taken back there is over')
+  t.is(jobDeliveringHead(core.leader.view, '/shared', 'a'), undefined, 'the rollback there is complete')
   await core.applied('b', 2, 'in-b')
   t.is(core.job(wide).state, 'succeeded')
 })
@@ -333,7 +341,7 @@ test('a superseding edit requires a base version if only one of two groups has c
   const change = { path: '/a', set: { color: 'blue' }, remove: [] }
   const edit = core.leader.submit(preparation => prepareEntries(preparation, request, change))
   await t.throwsAsync(edit, { code: 'KONOR_ENGINE_VERSIONS_DIFFER' })
-  t.is(core.group('slow').candidate?.revision, 2, 'it goes on')
+  t.is(core.group('slow').candidate?.revision, 2, 'it continues')
   await core.stop()
 })
 

@@ -64,7 +64,7 @@ test('a follower claims after the election timeout and never earlier, regardless
         silentSinceMs = clock.monotonicMs()
       }
       clock.advanceBy((ELECTION_TIMEOUT_LEASES + 1) * LEASE_MS)
-      if (!isOver) throw new Error('nobody leads, and it does not claim')
+      if (!isOver) throw new Error('there is no leader, and it does not claim the lease')
     }),
     { numRuns: RUNS, seed: 1 },
   )

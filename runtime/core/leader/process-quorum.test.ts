@@ -71,7 +71,7 @@ test('a rollout waits for a missing process, names it, and continues when it rec
   t.like(
     viewOf(core),
     { state: 'paused', committed: { revision: 1 } },
-    'nobody refused, so nothing goes back',
+    'no node rejected it, so nothing is rolled back',
   )
   core.programs.set('n2', [billing('running')])
   await core.applied('web', 2, 'n2')

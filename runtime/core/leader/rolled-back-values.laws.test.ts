@@ -50,7 +50,8 @@ test('a value that every group has dropped reappears only on explicit request', 
           // An undo explicitly requests every value that it restores.
           if (one.do === 'undo') for (const value of now) left.delete(value)
           const returned = [...now].filter(value => left.has(value))
-          if (returned.length > 0) throw new Error(`after deed ${index} came back: ${returned.join(', ')}`)
+          if (returned.length > 0)
+            throw new Error(`after operation ${index}, these values returned: ${returned.join(', ')}`)
           before = now
         }
         await core.stop()

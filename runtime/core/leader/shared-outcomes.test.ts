@@ -20,7 +20,7 @@ test('queued jobs with the same content share one outcome', async t => {
     supersededBy: third,
     outcomes: [{ outcome: 'rolled-back', reason: `shared with ${third}` }],
   })
-  t.is(core.group('web').lastRevision, 4, 'the poison was tried once')
+  t.is(core.group('web').lastRevision, 4, 'the bad value was tried once')
 })
 
 test('a queued job does not share a success that was rolled back since', async t => {

@@ -153,7 +153,7 @@ test('each effect runs and is reported once, or is reported as failed', async t 
       Object.assign(outbox, { isFull: false, isWell: true })
       await outbox.tick(CALM_TICKS)
       t.deepEqual(outbox.wrong, [])
-      t.deepEqual(outbox.owed, [], 'it is owed for ever')
+      t.deepEqual(outbox.owed, [], 'the step stays pending forever')
       done += outbox.done
     }),
     { numRuns: RUNS, seed: 1 },

@@ -15,7 +15,7 @@ test('an undrained node counts again and is up to date once it has applied', asy
   await core.apply(declare('two', 'strong'))
   await core.staged('web', 2, 'n1')
   await core.applied('web', 2, 'n1')
-  t.is(core.group('web').committed?.revision, 2, 'nobody waits for a node in a drain')
+  t.is(core.group('web').committed?.revision, 2, 'a rollout does not wait for a draining node')
 
   await core.submit(ADMIN, 'undrain-node', { node: 'n2' })
   t.is(core.group('web').nodes, 2)

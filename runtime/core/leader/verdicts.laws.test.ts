@@ -60,12 +60,12 @@ test('a single rejection reaches the policy before the commit and degrades the g
           const { candidate } = scenario.core.group('web')
           if (candidate === null || policy === 'eventual') continue
           const rollout = scenario.core.record(rolloutAddress('web', candidate.revision))
-          t.is(contextOf(rollout).counts.rejected, 0, 'a node said no, and strong goes on')
+          t.is(contextOf(rollout).counts.rejected, 0, 'a node rejected it, but the strong policy continues')
         }
         await scenario.core.stop()
       },
     ),
     { numRuns: RUNS, seed: 1, includeErrorInReport: true },
   )
-  t.true(seen.steady > RUNS && seen.degraded > RUNS, `hardly ever was it: ${JSON.stringify(seen)}`)
+  t.true(seen.steady > RUNS && seen.degraded > RUNS, `too few cases of an outcome: ${JSON.stringify(seen)}`)
 })

@@ -18,7 +18,7 @@ test('a blob is decoded once, and its map reuses the original bytes', t => {
   t.is(mapInBlob(bytes), map)
   t.is(canonicalForm(map).bytes, bytes)
   t.is(canonicalForm(map).digest, digestOf(map))
-  t.not(mapInBlob(Uint8Array.from(bytes)), map, 'what another blob holds is looked at, whatever its name')
+  t.not(mapInBlob(Uint8Array.from(bytes)), map, "another blob's content is checked, regardless of its name")
 })
 
 test('evicts the least recently used blobs past the size limit', t => {

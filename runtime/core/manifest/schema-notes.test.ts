@@ -26,7 +26,7 @@ test('an encryption annotation seals a value from any applicable subschema', t =
 test('an annotation that does not apply to a value does not seal it', t => {
   const schemas: Readonly<Record<string, Schema>> = {
     'another entry': { properties: { password: sealed, pin: {} } },
-    'said to be plain': { properties: { pin: { 'x-confman-encrypted': false } } },
+    'declared as plain': { properties: { pin: { 'x-confman-encrypted': false } } },
     'data that looks like it': { properties: { pin: { default: sealed, examples: [sealed] } } },
     'named, so no other': { properties: { pin: {} }, additionalProperties: sealed },
     'only defined': { properties: { pin: {} }, $defs: { secret: sealed } },

@@ -60,7 +60,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     machine({ on: { ABORT, FACTS: { target: 'settled', actions: ['observe', 'commit'] } }, after: timeout }),
   ],
   [
-    'commits although half refused it',
+    'commits although half of the nodes rejected',
     'commits-on-proof',
     /rejects it.*it commits/,
     machine({
@@ -70,12 +70,12 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     }),
   ],
   [
-    'commits when time is up',
+    'commits on a timeout',
     'commits-on-proof',
     /^a rollout starts; 10m later; it commits, and 0 of 4 nodes have applied it$/,
     machine({ always: rejected, on: { ABORT }, after: { '10m': { target: 'settled', actions: 'commit' } } }),
   ],
-  ['waits for ever', 'always-ends', /the rollout never ends$/, machine({ always: [applied], on: { ABORT } })],
+  ['waits forever', 'always-ends', /the rollout never ends$/, machine({ always: [applied], on: { ABORT } })],
   [
     'has a dead end',
     'always-ends',
@@ -134,7 +134,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     },
   ],
   [
-    'takes an abort for a pause',
+    'treats an abort as a pause',
     'abort-works',
     /a user aborts it, but it continues$/,
     machine({
@@ -144,7 +144,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     }),
   ],
   [
-    'gives up and leaves the candidate where it is',
+    'gives up without rolling back',
     'leaves-nobody-behind',
     /rejects it; the policy ends, and the candidate is neither committed nor rolled back$/,
     machine({
@@ -154,13 +154,13 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     }),
   ],
   [
-    'is over before anything was decided',
+    'finishes without a decision',
     'leaves-nobody-behind',
     /^a rollout starts; 10m later; the policy ends, and the candidate is neither/,
     machine({ always: [rejected, applied], on: { ABORT }, after: { '10m': 'undone' } }),
   ],
   [
-    'commits and never says that it is finished',
+    'commits but never finishes',
     'leaves-nobody-behind',
     /never marks the rollout as finished$/,
     {
@@ -173,7 +173,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     },
   ],
   [
-    'gives more time with every word of a node',
+    'extends its deadline with every report',
     'deadlines-hold',
     /10m never expires$/,
     machine({
@@ -183,7 +183,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     }),
   ],
   [
-    'goes on to everybody after the first wave was refused',
+    'advances to all nodes after the first wave rejects',
     'commits-on-proof',
     /rejects it.*it commits/,
     {
@@ -205,7 +205,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
     },
   ],
   [
-    'waits for a promotion that no state takes',
+    'waits for a promotion that no state handles',
     'always-ends',
     /the rollout never ends$/,
     {

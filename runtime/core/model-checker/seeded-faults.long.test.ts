@@ -44,16 +44,16 @@ const without = (action: string) => (machine: StateConfig) =>
   )
 
 const OF_ANY_STATECHART: Readonly<Record<string, (machine: StateConfig) => StateConfig>> = {
-  'takes no abort': machine => edited(machine, (key, value) => (key === 'ABORT' ? undefined : value)),
-  'ends without going back': machine =>
+  'ignores an abort': machine => edited(machine, (key, value) => (key === 'ABORT' ? undefined : value)),
+  'ends without rolling back': machine =>
     edited(machine, (_, value) =>
       (value as { type?: string } | null)?.type === 'rollback' ? 'observe' : value,
     ),
-  'has no deadline and no person': machine =>
+  'waits without a deadline or a user': machine =>
     edited(machine, (key, value) => (['after', 'PROMOTE'].includes(key) ? undefined : value)),
   'never finishes': without('finish'),
   'never commits': without('commit'),
-  'has a state that nothing leads to': machine => ({ ...machine, states: { ...machine.states, lost: {} } }),
+  'has an unreachable state': machine => ({ ...machine, states: { ...machine.states, lost: {} } }),
 }
 
 const zone = (name: string) => ({ where: { zone: name } })
@@ -128,7 +128,7 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
     after: {},
     on: { ABORT, PROMOTE: { actions: 'observe' } },
   }),
-  'begins anew by two short deadlines': (name, wave) => ({
+  'restarts through two short deadlines': (name, wave) => ({
     ...wave,
     initial: 'one',
     states: {
@@ -143,7 +143,7 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
   }),
   'waits for ever': (_, wave) => ({ ...wave, after: {} }),
   'offers again and again': (name, wave) => ({ ...wave, after: { '10m': { target: name, reenter: true } } }),
-  'begins anew before its time is up': (name, wave) => ({
+  'restarts before its deadline': (name, wave) => ({
     ...wave,
     after: { '1m': { target: name, reenter: true }, '10m': ROLLS_BACK },
   }),
@@ -165,7 +165,7 @@ const OF_A_WAVE: Readonly<Record<string, (name: string, wave: StateConfig) => St
     ...wave,
     always: { guard: 'any-rejected', target: name, reenter: true },
   }),
-  'takes no abort': (_, wave) => ({ ...wave, on: {} }),
+  'ignores an abort': (_, wave) => ({ ...wave, on: {} }),
   'ends without a decision': (_, wave) => ({ ...wave, after: { '10m': 'undone' } }),
 }
 

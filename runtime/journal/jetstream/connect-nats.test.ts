@@ -109,6 +109,6 @@ test('reports a permanently lost connection, unless the service was closed', asy
   await closed.service.close()
   const lost = await open()
   await lost.connection.close()
-  await pollUntil('the loss is told', () => losses.length > 0)
+  await pollUntil('the loss is reported', () => losses.length > 0)
   t.deepEqual(losses, ['KONOR_JOURNAL_UNREACHABLE'])
 })

@@ -55,7 +55,7 @@ testWithNats(
     await appending
     const there = (await readAll(await open('reader'))).map(({ id }) => id)
     t.deepEqual(there, acknowledged)
-    await pollUntil('the follower has heard all', () => received.length >= there.length, ELECTIONS)
+    await pollUntil('the follower has received all records', () => received.length >= there.length, ELECTIONS)
     t.deepEqual(received, there)
   },
 )
@@ -81,7 +81,7 @@ async function appendUntil(journal: StreamJournal, ids: string[], signal: AbortS
     } catch (error) {
       if (!isKonorError(error)) throw error
       const find = async () => ({ seq: await journal.find(draft.id) })
-      const { seq } = await pollUntil('the journal says what became of an append', find, ELECTIONS)
+      const { seq } = await pollUntil('the journal reports the outcome of an append', find, ELECTIONS)
       if (seq === undefined) continue
     }
     ids.push(draft.id)

@@ -21,7 +21,7 @@ testWithNats('waits for servers that start later, and logs the wait once', async
   const messages: string[] = []
   const logger = { ...silentLogger, warn: (_: object, message: string) => void messages.push(message) }
   const opening = awaitJetStream(natsAddressOf(url, { name: undefined }), 'test', ports(logger))
-  await pollUntil('the wait is said', () => messages.length > 0)
+  await pollUntil('the wait is logged', () => messages.length > 0)
   t.regex(messages[0] ?? '', /no NATS server is reachable at .*: .*refused; retrying for 30 s/)
   server?.start()
   const service = await opening

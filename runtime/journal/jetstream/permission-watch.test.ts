@@ -56,7 +56,7 @@ testWithNats('reports each missing vital permission once, and probing stores not
   const lacks = vital.map(one => `the NATS user lacks permission to ${one.operation} to ${one.subject}`)
   t.deepEqual(messages, lacks)
   await service.broadcast(Uint8Array.of(1, 2, 3))
-  await pollUntil('a subscription that was taken away hears again', () => received.includes(3))
+  await pollUntil('a revoked subscription receives messages again', () => received.includes(3))
   t.like((await service.usage(undefined))?.[0], { usedBytes: 0 })
 })
 

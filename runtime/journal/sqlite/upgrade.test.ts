@@ -39,11 +39,7 @@ test('a format 1 journal is read unchanged and upgraded by the first append', as
   t.is((await verifyDataDirectory(dataDir)).problemCount, 0)
   const backup = join(directory, 'old.backup')
   await backupDataDirectory(dataDir, backup)
-  t.deepEqual(
-    [await formatOf(database), await formatOf(backup)],
-    [1, 1],
-    'whoever only looks changes nothing',
-  )
+  t.deepEqual([await formatOf(database), await formatOf(backup)], [1, 1], 'a read-only open changes nothing')
   const restored = join(directory, 'restored')
   await restoreJournal(backup, restored, { clock: nodeClock, random: nodeRandom })
 

@@ -156,7 +156,7 @@ test('competing writers on a faulty log get correct outcomes, and followers get 
       const places = new Map(records.map(({ id, seq }) => [id, seq]))
       t.is(places.size, records.length, 'a record is there twice')
       for (const [id, fate] of outcomes) {
-        t.is(places.get(id) ?? 'nowhere', fate, `${id} is not where its writer was told`)
+        t.is(places.get(id) ?? 'nowhere', fate, `${id} is not at the position that its writer received`)
         fates[fate === 'nowhere' ? 'nowhere' : 'written']++
       }
       for (const writer of writers) {
@@ -171,5 +171,8 @@ test('competing writers on a faulty log get correct outcomes, and followers get 
     }),
     { numRuns: RUNS, seed: 1, endOnFailure: true },
   )
-  t.true(fates.written > RUNS && fates.nowhere > RUNS, `hardly anybody was told: ${JSON.stringify(fates)}`)
+  t.true(
+    fates.written > RUNS && fates.nowhere > RUNS,
+    `too few appends were acknowledged: ${JSON.stringify(fates)}`,
+  )
 })

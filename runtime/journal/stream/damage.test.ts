@@ -62,7 +62,7 @@ test('a truncated and rewritten log is corrupt to readers that had read further'
   await throwsCode(t, 'KONOR_JOURNAL_CORRUPT', reader.head())
   await until(() => received.broken !== undefined)
   t.is(received.broken?.code, 'KONOR_JOURNAL_CORRUPT')
-  t.is(received.records.length, 6, 'and nothing of the other history was told')
+  t.is(received.records.length, 6, 'and no record of the other history was delivered')
 })
 
 test('a missing message before later ones is corruption', async t => {
@@ -178,5 +178,5 @@ test('quickly skips a checkpoint that was deleted during the read', async t => {
     random: new SeededRandom('reader'),
   })
   t.is((await reader.getCheckpoint())?.seq, 2)
-  t.true(clock.monotonicMs() < 10_000, 'a restart waited for a state that nobody has')
+  t.true(clock.monotonicMs() < 10_000, 'a restart waited for a state that no central has')
 })

@@ -32,5 +32,5 @@ test('deleting an old checkpoint removes only the parts that retained ones do no
   const { entries } = await checkpoints.list()
   t.true(entries.length < 2 * CHECKPOINTS_KEPT_MAX)
   // Eleven parts and one part list are shared. Each checkpoint has one part and two lists of its own.
-  t.is(service.log.values.size, 1 + 12 + 3 * entries.length, 'nothing is left of those that went')
+  t.is(service.log.values.size, 1 + 12 + 3 * entries.length, 'nothing remains of the deleted checkpoints')
 })

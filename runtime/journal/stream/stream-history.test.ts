@@ -71,7 +71,10 @@ test('a journal that missed a truncation reads and appends after it, and its fol
       onBroken: error => (received.broken = error),
     })
   t.teardown(() => sleeper.close())
-  await pollUntil('both have heard all', () => received.broken && received.seqs.length === LIVE_RECORDS_MIN)
+  await pollUntil(
+    'both have received all records',
+    () => received.broken && received.seqs.length === LIVE_RECORDS_MIN,
+  )
   t.like(received.broken, { code: 'KONOR_JOURNAL_COMPACTED', details: { anchorSeq } })
   t.is(received.seqs[0], anchorSeq + 1)
   t.is(await sleeper.find('nobody-leads'), undefined, 'it can ask the log, as before a claim')
@@ -89,7 +92,7 @@ test('an append whose position was dropped before it was resolved stays ambiguou
   service.publications.length = 0
   service.log.seqById.clear()
   await throwsCode(t, 'KONOR_JOURNAL_AMBIGUOUS', disconnected.find('record-1'))
-  t.deepEqual(await fillJournal(disconnected, 1), await leader.head(), 'and it goes on')
+  t.deepEqual(await fillJournal(disconnected, 1), await leader.head(), 'and it continues')
 })
 
 test('a truncation is not corruption to a reader whose server lacks the anchor', async t => {

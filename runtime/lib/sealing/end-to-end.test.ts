@@ -71,7 +71,7 @@ test('a sealed value reaches processes with or without central, and appears in n
 
   const rotated = await ask('seal', 'rotate', '--wait')
   t.is(rotated.code, 0, rotated.err)
-  t.is(starts.filter(line => line.includes('has')).length, 2, 'another key is no other value')
+  t.is(starts.filter(line => line.includes('has')).length, 2, 'a different key does not change the value')
   const keys = join(home, 'central', 'values.keys')
   const kept = readFileSync(keys, 'utf8')
   writeFileSync(keys, kept.split('\n').slice(0, 2).join('\n') + '\n')

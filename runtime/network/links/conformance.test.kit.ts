@@ -36,31 +36,34 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
       }
     })
 
-  each('messages of every size arrive whole and in order, both ways at once', async (t, world) => {
-    const near = new Inbox()
-    const far = new Inbox()
-    await world.listen({ onLink: link => far.on(link) })
-    const link = await world.dial(near)
-    const farLink = await far.link
-    const sizes = fc.array(
-      fc.oneof(
-        fc.constantFrom(0, 1, 65_535, 65_536, LINK_MESSAGE_BYTES_MAX),
-        fc.nat(2_000),
-        fc.nat(LINK_MESSAGE_BYTES_MAX),
-      ),
-      { maxLength: 24 },
-    )
-    await fc.assert(
-      fc.asyncProperty(sizes, sizes, async (there, back) => {
-        await Promise.all([sendAll(link, there.map(patterned)), sendAll(farLink, back.map(patterned))])
-        t.deepEqual((await far.take(there.length)).map(summary), there.map(patterned).map(summary))
-        t.deepEqual((await near.take(back.length)).map(summary), back.map(patterned).map(summary))
-      }),
-      { numRuns: 12 },
-    )
-  })
+  each(
+    'messages of every size arrive complete and in order, in both directions at once',
+    async (t, world) => {
+      const near = new Inbox()
+      const far = new Inbox()
+      await world.listen({ onLink: link => far.on(link) })
+      const link = await world.dial(near)
+      const farLink = await far.link
+      const sizes = fc.array(
+        fc.oneof(
+          fc.constantFrom(0, 1, 65_535, 65_536, LINK_MESSAGE_BYTES_MAX),
+          fc.nat(2_000),
+          fc.nat(LINK_MESSAGE_BYTES_MAX),
+        ),
+        { maxLength: 24 },
+      )
+      await fc.assert(
+        fc.asyncProperty(sizes, sizes, async (there, back) => {
+          await Promise.all([sendAll(link, there.map(patterned)), sendAll(farLink, back.map(patterned))])
+          t.deepEqual((await far.take(there.length)).map(summary), there.map(patterned).map(summary))
+          t.deepEqual((await near.take(back.length)).map(summary), back.map(patterned).map(summary))
+        }),
+        { numRuns: 12 },
+      )
+    },
+  )
 
-  each('each side knows the key of the other', async (t, world) => {
+  each("each side knows the other's key", async (t, world) => {
     const far = new Inbox()
     await world.listen({ onLink: link => far.on(link) })
     const link = await world.dial(new Inbox())
@@ -69,7 +72,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     t.is(typeof link.remoteAddress, 'string')
   })
 
-  each('each side knows its own address on the way to the other', async (t, world) => {
+  each('each side knows its local address', async (t, world) => {
     const far = new Inbox()
     await world.listen({ onLink: link => far.on(link) })
     const link = await world.dial(new Inbox())
@@ -77,7 +80,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
       t.not(parseLinkAddress(end.localAddress).host, '', end.localAddress)
   })
 
-  each('a message over the bound is refused and the link goes on', async (t, world) => {
+  each('an oversized message is rejected and the link stays open', async (t, world) => {
     const far = new Inbox()
     await world.listen({ onLink: link => far.on(link) })
     const link = await world.dial(new Inbox())
@@ -86,7 +89,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     t.deepEqual([...((await far.take(1))[0] ?? [])], [7])
   })
 
-  each('a reader that does not read bounds its sender, and costs the others nothing', async (t, world) => {
+  each('a stalled reader applies backpressure to its sender only', async (t, world) => {
     const slow = new Inbox()
     slow.hold()
     const quick = new Inbox()
@@ -115,7 +118,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     t.deepEqual([...(arrived.at(-1) ?? [])], [9])
   })
 
-  each('what was sent before close arrives, and both sides see a plain end', async (t, world) => {
+  each('messages sent before close arrive, and both sides see a clean close', async (t, world) => {
     for (const closer of ['near', 'far'] as const) {
       const near = new Inbox()
       const far = new Inbox()
@@ -125,7 +128,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
       const reader = closer === 'near' ? far : near
       for (let count = 0; count < 40; count++) ends[closer].send(patterned(count * 1_000))
       ends[closer].close()
-      ends[closer].close(new Error('too late to be a reason'))
+      ends[closer].close(new Error('a reason after close is ignored'))
       t.is((await reader.take(40)).length, 40)
       t.is(await link.closed, undefined)
       t.is(await ends.far.closed, undefined)
@@ -149,17 +152,17 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     t.is(seen, 1)
   })
 
-  each('a closed link drops what is sent and never waits', async (t, world) => {
+  each('a closed link drops messages and never blocks', async (t, world) => {
     await world.listen({ onLink: link => new Inbox().on(link) })
     const link = await world.dial(new Inbox())
-    const reason = new KonorError('KONOR_LINK_SILENT', 'as the heartbeat would say')
+    const reason = new KonorError('KONOR_LINK_SILENT', 'as a heartbeat timeout would report')
     link.close(reason)
     t.is(await link.closed, reason)
     t.true(link.send(new Uint8Array(10)))
     await link.drained()
   })
 
-  each('a handler that fails closes its own link with the cause', async (t, world) => {
+  each('a failing handler closes its own link with the cause', async (t, world) => {
     const failures: (() => LinkHandler)[] = [
       () => ({
         onMessage() {
@@ -186,7 +189,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     t.true(link.send(Uint8Array.of(1)))
   })
 
-  each('a server that cannot take a link closes it', async (t, world) => {
+  each('a server closes a link that it cannot accept', async (t, world) => {
     let offered = 0
     await world.listen({
       onLink() {
@@ -201,7 +204,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     }
   })
 
-  each('another key than the pinned one is a wrong peer', async (t, world) => {
+  each('a key other than the pinned one is rejected as a wrong peer', async (t, world) => {
     const server = await world.listen({ onLink: () => assertNever(t) })
     const error = await t.throwsAsync(
       world.transport.dial({
@@ -221,7 +224,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     await t.throwsAsync(world.dial(new Inbox(), server), { code: 'KONOR_LINK_UNREACHABLE' })
   })
 
-  each('an address serves one at a time, and again after its server closed', async (t, world) => {
+  each('an address has one listener at a time, and is reusable after close', async (t, world) => {
     const first = await world.listen({ onLink: link => new Inbox().on(link) })
     await t.throwsAsync(world.listen({ address: first.address, onLink: link => new Inbox().on(link) }), {
       code: 'KONOR_LINK_LISTEN',
@@ -237,7 +240,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
   })
 
   each(
-    'connectionsMax refuses new links; those that are there go on; a place becomes free again',
+    'connectionsMax rejects new links, keeps existing ones, and frees a slot on close',
     async (t, world) => {
       const far = new Inbox()
       const server = await world.listen({ connectionsMax: 2, onLink: link => far.on(link) })
@@ -257,7 +260,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
     },
   )
 
-  each('many links in one process do not mix', async (t, world) => {
+  each('many links in one process stay separate', async (t, world) => {
     await world.listen({ onLink: link => ({ onMessage: message => void link.send(message) }) })
     const inboxes = Array.from({ length: world.concurrentLinks }, () => new Inbox())
     const links = await Promise.all(inboxes.map(inbox => world.dial(inbox)))

@@ -41,7 +41,7 @@ test('no sequence of actions destroys or repeats work without promotion, or lose
         (declaredDocument(view, 'deployment', STACK_PATH) === undefined) === (now === undefined),
       )
       if (before?.touched && now === undefined)
-        holds('it is gone only when an engine says so', deed === 'done')
+        holds('it is deleted only when an engine confirms it', deed === 'done')
       const wasUnknown = before?.isIn('unknown') === true
       if (wasUnknown && deed !== 'promote')
         holds('only a promotion ends unknown', now?.isIn('unknown') === true)

@@ -34,7 +34,7 @@ async function start(t: ExecutionContext) {
     },
     /** Returns the rules that deny the declared operation, given other values or a plan. */
     denials(values: object, changes?: readonly ResourceChange[], add = 0) {
-      const { declared } = stack() ?? t.fail('nothing is ordered')
+      const { declared } = stack() ?? t.fail('no operation is requested')
       const plan = changes && (() => ({ changes, counts: { ...countChanges(changes), add } }))
       return denialsOf(
         { view: core.leader.view, evaluate: evaluateInline },

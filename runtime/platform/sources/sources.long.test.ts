@@ -109,7 +109,7 @@ test('a remote repository is synced with its token, triggered by webhooks, and s
   const recovering = await centralAt(t, data)
   t.like(await recovering.sync('main'), { code: 'KONOR_ENGINE_LOOKING' })
   t.like(await recovering.ask('GET', 'sources/main'), { status: { state: 'unknown', commit: second } })
-  t.is(host.ignored, 1, 'a central that only looks asks no host')
+  t.is(host.ignored, 1, 'a central in recovery mode contacts no host')
 })
 
 test('files that runners deliver into a synced source declare nothing and change no module', async t => {

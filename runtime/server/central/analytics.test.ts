@@ -35,7 +35,7 @@ test('a node is healthy only with recent heartbeats, and unknown otherwise', asy
   t.is(
     reads.fleetHealth({ limit: 1 }, 'heard').items[0]?.name,
     'n1',
-    'who was not heard for longest comes first',
+    'the node that was silent for longest comes first',
   )
 })
 
@@ -98,7 +98,7 @@ test('each rolled-back change raises its own alert until a newer change starts',
   await core.quiet()
   await core.rollback('web')
   await sendHeartbeats(2, ALL)
-  t.deepEqual(raised(), [], 'who takes a change back knows it')
+  t.deepEqual(raised(), [], 'a manual rollback raises no alert')
   await core.stop()
 })
 
@@ -121,7 +121,7 @@ test('a rollout that waits for a user raises an alert until a user acts', async 
   const control = (action: string) => core.submit(ADMIN, 'control', { group: 'web', action })
   await control('pause')
   await sendHeartbeats(1, ALL)
-  t.deepEqual(raised(), [], 'who pauses it knows it')
+  t.deepEqual(raised(), [], 'a manual pause raises no alert')
   await control('abort')
   await sendHeartbeats(1, ALL)
   t.deepEqual(raised(), [])

@@ -23,7 +23,7 @@ test('one of two centrals leads, and the follower serves reads and names the lea
   const refusal = await t.throwsAsync(async () => two.control?.freeze(ADMIN))
   t.true(isKonorError(refusal, 'KONOR_ENGINE_NO_LEADER'))
   await centrals.until('leases pass', () => centrals.clock.monotonicMs() > 60_000)
-  t.deepEqual([one.role, two.role], ['leads', 'follows'], 'a leader that lives stays')
+  t.deepEqual([one.role, two.role], ['leads', 'follows'], 'a live leader stays leader')
   await one.close()
   await two.close()
   t.is(centrals.clock.pending, 0)
@@ -72,7 +72,7 @@ test('a follower that was partitioned from an idle journal does not depose the l
   await centrals.until('the second follows', () => two.role === 'follows')
   const backMs = centrals.clock.monotonicMs() + 10 * LEASE_MS
   second.journal.isCutOff = true
-  await centrals.until('it is away for long', () => centrals.clock.monotonicMs() >= backMs)
+  await centrals.until('it is unreachable for a long time', () => centrals.clock.monotonicMs() >= backMs)
   t.is(two.role, 'follows')
   second.journal.isCutOff = false
   await centrals.until('leases pass', () => centrals.clock.monotonicMs() > backMs + 10 * LEASE_MS)
@@ -109,7 +109,11 @@ test('a partitioned leader is replaced, and follows the new leader after it reco
   await centrals.until('the second leads', () => leads(two))
   t.is(two.composed?.leader.position.epoch, 2)
   await centrals.until('the first follows', () => one.role === 'follows')
-  t.deepEqual(roles, ['follows', 'leads', undefined, 'follows'], 'it says at once that it leads no more')
+  t.deepEqual(
+    roles,
+    ['follows', 'leads', undefined, 'follows'],
+    'it immediately reports that it is no longer the leader',
+  )
   first.journal.isCutOff = false
   centrals.log.deliver()
   await two.control?.freeze(ADMIN)
@@ -136,13 +140,16 @@ test('a central that cannot open its listeners yields leadership immediately and
   await centrals.until('both follow', () => broken.role === 'follows' && three.role === 'follows')
   await one.close()
   centrals.clock.advanceBy(LEASE_MS / 4)
-  await pollUntil('the second has let go again', () => centrals.log.beats.filter(at => at === 2).length > 1)
+  await pollUntil(
+    'the second has stepped down again',
+    () => centrals.log.beats.filter(at => at === 2).length > 1,
+  )
   t.is(broken.unable, 'the port is taken')
   centrals.clock.advanceBy(LEASE_MS / 4)
   await pollUntil('the third leads', () => leads(three))
   await three.close()
   await centrals.until('its pause is over', () => broken.unable === undefined || tries > 1)
-  t.true(centrals.clock.monotonicMs() > 10 * LEASE_MS, 'it left the lead to others for long')
+  t.true(centrals.clock.monotonicMs() > 10 * LEASE_MS, 'it did not claim leadership for a long time')
   await centrals.until('it tries again', () => tries > 1)
   await broken.close()
 })

@@ -76,7 +76,7 @@ testWithSmallDisk(
     t.is(await statusOf('/health/ready'), 503)
     rmSync(ballast)
     await pollUntil(
-      'it notices by itself that there is room',
+      'it detects free space automatically',
       async () => (await statusOf('/health/ready')) === 200,
     )
   },

@@ -20,7 +20,7 @@ test('a violation is marked at its time, and the excerpt leads up to it', t => {
   t.regex(lines.at(-1) ?? '', /… \d+ more lines$/)
   t.true(
     lines.some(line => line.includes('d0: changes /web')),
-    'deeds of the beginning are told',
+    'the first operations are printed',
   )
   t.true(lines.length < 60)
 })

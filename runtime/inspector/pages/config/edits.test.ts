@@ -11,7 +11,7 @@ test('typing changes a secret, but opening its field does not', t => {
   t.deepEqual(effectiveEdits({ token: empty }, items), {})
   t.deepEqual(effectiveEdits({ token: typed }, items), { token: typed })
   const [change] = changesOf({ token: typed }, items)
-  t.is(change?.resealed, false, 'it is shown as another value, not as one that was sealed anew')
+  t.is(change?.resealed, false, 'it is shown as a changed value, not as a resealed one')
   t.deepEqual(effectiveEdits({ token: null, name: empty, added: empty }, items), {
     token: null,
     name: empty,

@@ -58,7 +58,7 @@ const steady = (samples: number, meanMs: number, random = new SeededRandom('roun
 test('a sustained tripling of round-trip time raises an alert, which clears on recovery', t => {
   const { said: verdicts } = rising([...steady(200, 10), ...steady(60, 30), ...steady(30, 10)])
   t.deepEqual(kinds(verdicts), ['raise', 'clear'])
-  t.is(verdicts[0], 'raise@204', 'five of six samples make sure')
+  t.is(verdicts[0], 'raise@204', 'five of six samples confirm it')
 })
 
 test('a round-trip time that creeps up over an hour raises an alert', t => {

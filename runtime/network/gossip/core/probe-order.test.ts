@@ -71,7 +71,7 @@ test('at cluster startup, early members are probed as often as late ones', t => 
       turns.set(slot, (turns.get(slot) ?? 0) + 1)
       now.set(slot, (now.get(slot) ?? 0) + 1)
     }
-    t.true(Math.max(...now.values()) < 10, 'members do not all turn to the same one at a time')
+    t.true(Math.max(...now.values()) < 10, 'members do not all probe the same target at once')
   }
   // 25 probes each on average.
   for (let slot = 0; slot < slots; slot++) t.true((turns.get(slot) ?? 0) > 5, `slot ${slot}`)

@@ -58,7 +58,7 @@ test('blocking in setImmediate makes a plain timer accuse, but never a draining 
     accused.honest += Number(outcome.honest)
   }
   t.log(`${ROUNDS} rounds, ${BLOCK_MS} ms block: plain ${accused.plain}, honest ${accused.honest}`)
-  t.true(accused.plain > 0, 'the experiment shows the fault that it is about')
+  t.true(accused.plain > 0, 'the experiment reproduces the fault')
   t.is(accused.honest, 0)
 })
 

@@ -88,7 +88,10 @@ test('an eavesdropper can read nothing, and replaying recorded packets has no ef
     wire.seen.filter(({ to }) => to === seed.host.address).map(({ datagram }) => datagram),
     seed,
   )
-  await pollUntil('the recording was heard', () => seed.host.stats.channel.refused.replayed > replayed)
+  await pollUntil(
+    'the replayed packets were received',
+    () => seed.host.stats.channel.refused.replayed > replayed,
+  )
   t.is(seed.events.filter(({ type }) => type === 'EVENT_RECEIVED').length, events)
   t.is(seed.host.stats.channel.sessionsAdmitted, sessionsAdmitted)
   t.true(seed.host.stats.channel.packetsTaken >= packetsTaken)
@@ -127,7 +130,7 @@ test('an outsider without the key cannot join, kill members or flood them', asyn
   }
   const { host: name, port } = parseGossipAddress(first.host.address)
   const crowd = Array.from({ length: STREAMS_IN_MAX + 20 }, () => connect(port, name).on('error', () => {}))
-  await pollUntil('the crowd was turned away', () => first.host.stats.streamsRefused > 0)
+  await pollUntil('the excess connections were rejected', () => first.host.stats.streamsRefused > 0)
   crowd.forEach(socket => socket.destroy())
   const failed = first.host.stats.streamsFailed
   const caller = connect(port, name).on('error', () => {})
@@ -136,14 +139,14 @@ test('an outsider without the key cannot join, kill members or flood them', asyn
   await pollUntil('the caller was cut off', () => first.host.stats.streamsFailed > failed)
   t.teardown(() => void caller.destroy())
   t.teardown(() => void crowd.forEach(socket => socket.destroy()))
-  await pollUntil('the flood was heard', () => first.host.stats.datagramsIn > inBefore + 1_000)
-  await pollUntil('strangers were turned away', () => {
+  await pollUntil('the flood was received', () => first.host.stats.datagramsIn > inBefore + 1_000)
+  await pollUntil('unknown peers were rejected', () => {
     const { refused } = first.host.stats.channel
     return refused.limited > 0 && refused.unsealed > 0 && refused['unknown-key'] > 0 && refused.foreign > 0
   })
   // The cluster still works: probes continue and get responses.
   const probes = third.events.length
-  await pollUntil('the members go on', () => third.events.length > probes + 10)
+  await pollUntil('the members keep working', () => third.events.length > probes + 10)
   // A packet under a pair key that it may have forgotten triggers a challenge, but only at a limited rate.
   t.true(repliedBytes < sentBytes / 10, `${sentBytes} bytes brought ${repliedBytes}`)
   t.is(first.host.stats.channel.sessionsKnown, 2)

@@ -16,10 +16,10 @@ test('the core runs on a plain socket without the rest of the project', async t 
     const [first] = hosts
     if (first !== undefined && first !== host) host.give({ kind: 'join', seeds: [first.address] })
   }
-  await pollUntil('all know all', () => hosts.every(({ member }) => member.liveCount === 3))
+  await pollUntil('all members know each other', () => hosts.every(({ member }) => member.liveCount === 3))
   const [, , last] = hosts
   last?.give({ kind: 'leave' })
-  await pollUntil('the others hear its farewell', () =>
+  await pollUntil('the others receive its graceful leave', () =>
     hosts.slice(0, 2).every(({ member }) => member.liveCount === 2),
   )
   t.true(events.some(({ type }) => type === 'MEMBER_LEFT'))

@@ -32,7 +32,7 @@ async function startMembers(t: TeardownContext): Promise<ChildProgram[]> {
   for (let index = 0; index < MEMBERS; index++) {
     const args = [PROGRAM, `member ${index}`, 'lan', ...(seed === undefined ? [] : [seed])]
     const child = new ChildProgram(t, process.execPath, args)
-    const { address } = await child.waitUntil('it says its address', () =>
+    const { address } = await child.waitUntil('it prints its address', () =>
       linesOf(child).find(line => line.address),
     )
     seed ??= address
@@ -49,17 +49,14 @@ test('a process paused for 2.5 s neither declares others dead nor is declared de
     const stallsBefore = count(stopped, 'SELF_STALLED')
     stopped.signal('SIGSTOP')
     const stoppedAtMs = performance.now()
-    await pollUntil('it stood still for long enough', () => performance.now() - stoppedAtMs >= PAUSE_MS)
+    await pollUntil('it was paused for long enough', () => performance.now() - stoppedAtMs >= PAUSE_MS)
     stopped.signal('SIGCONT')
-    await stopped.waitUntil(
-      'it knows that it stood still',
-      () => count(stopped, 'SELF_STALLED') > stallsBefore,
-    )
+    await stopped.waitUntil('it detects its pause', () => count(stopped, 'SELF_STALLED') > stallsBefore)
     // Wait until any suspicion by or of the paused member would have expired.
     const probesBefore = children.map(child => count(child, 'PROBE_ENDED'))
     for (const [index, child] of children.entries())
       await child.waitUntil(
-        'it probes on',
+        'it resumes probing',
         () => count(child, 'PROBE_ENDED') >= (probesBefore[index] ?? 0) + 3,
       )
   }

@@ -162,7 +162,7 @@ test('a disconnect ends the response, and outgoing requests are limited', async 
     t.is(piece.length, REPLY_BYTES_MAX)
     break
   }
-  await pollUntil('the handler was told', () => wait.ended() === 1)
+  await pollUntil('the handler was notified', () => wait.ended() === 1)
   const asking = Array.from({ length: REQUESTS_OUT_MAX + 1 }, () => a.ask({ address: `${LOOPBACK}:1` }))
   const outcomes = await Promise.allSettled(asking)
   t.true(outcomes.every(({ status }) => status === 'rejected'))
@@ -187,7 +187,7 @@ test('a stream times out if the peer stops reading or never responds', async t =
   await inTime('the asker gave up', () => isRefused)
   await refusal
   wait.release()
-  await pollUntil('the handler was told', () => wait.ended() === 1)
+  await pollUntil('the handler was notified', () => wait.ended() === 1)
   let isOver = false
   server.dispatcher.serve('endless', async function* () {
     try {

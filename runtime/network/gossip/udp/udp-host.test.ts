@@ -13,17 +13,17 @@ test('five members converge, and all declare a silent one dead but not one that 
   const silentId = silent.host.member.self.id
   const leaverId = leaver.host.member.self.id
   // The first message to a member waits for a handshake, and a paused leaver could exit before it completes.
-  await pollUntil('all have spoken with each other', () =>
+  await pollUntil('all members have exchanged packets', () =>
     [first, second, third, silent, leaver].every(({ host }) => host.rotation(Infinity).peers === 4),
   )
   leaver.host.leave()
-  await pollUntil('the farewell is out', () => leaver.events.some(({ type }) => type === 'SELF_LEFT'))
+  await pollUntil('the graceful leave is sent', () => leaver.events.some(({ type }) => type === 'SELF_LEFT'))
   await leaver.host.close()
   await silent.host.close()
   const rest = [first, second, third]
   const statusesOf = ({ host }: Watched) => [silentId, leaverId].map(id => host.member.get(id)?.status)
   await pollUntil(
-    'everyone holds one dead and one left',
+    'every member sees one dead member and one that left',
     () => rest.every(one => statusesOf(one).join() === 'dead,left'),
     { onTimeout: () => JSON.stringify(rest.map(one => [statusesOf(one), one.events.slice(-20)])) },
   )
@@ -93,7 +93,7 @@ test('a process that restarts at the same address is a new session of the same m
   const again = await startHost({ name: '1', bind: address, epoch: 2 })
   t.teardown(() => again.host.close())
   again.host.join([seed.host.address])
-  await pollUntil('the seed holds the second life', () => {
+  await pollUntil('the seed knows the second epoch', () => {
     const record = seed.host.member.get(again.host.member.self.id)
     return record?.status === 'alive' && record.epoch === 2
   })

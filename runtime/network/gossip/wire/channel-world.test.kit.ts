@@ -88,7 +88,7 @@ export function talk(a: Station, b: Station, message: Message, nowMs = 0): Fligh
   const queue: Flight[] = [{ from: a.address, to: b, datagram: a.channel.seal(message, b.address, nowMs) }]
   for (let flight = queue.shift(); flight !== undefined; flight = queue.shift()) {
     flown.push(flight)
-    if (flown.length > 100) throw new Error('They never stop talking.')
+    if (flown.length > 100) throw new Error('The peers exchange packets forever.')
     const [from, to] = flight.to === b ? [b, a] : [a, b]
     for (const datagram of deliver(flight, nowMs)) queue.push({ from: from.address, to, datagram })
   }

@@ -142,5 +142,5 @@ test('the reference lists the actual limits', t => {
     limits.SOURCE_PACKETS_PER_SECOND,
     limits.KEYS_MAX,
   ])
-    t.true(page.includes(`| ${bound.toLocaleString('en')} |`), `the page says ${bound}`)
+    t.true(page.includes(`| ${bound.toLocaleString('en')} |`), `the page documents ${bound}`)
 })

@@ -132,7 +132,7 @@ function converse(a: Station, b: Station, lost: () => boolean, nowMs: number): n
   let flown = 0
   for (let flight = queue.shift(); flight !== undefined; flight = queue.shift()) {
     flown++
-    if (flown > 60) throw new Error('They never stop talking.')
+    if (flown > 60) throw new Error('The peers exchange packets forever.')
     if (lost()) continue
     const [from, to] = flight.to === b ? [b, a] : [a, b]
     for (const datagram of deliver(flight, nowMs)) queue.push({ from: from.address, to, datagram })

@@ -62,7 +62,7 @@ test('drift is reported once, is not repaired, and clears when it disappears', a
   t.deepEqual([driftChecks().length, events], [1, []])
   restart()
   await pass(MOMENT_MS)
-  t.is(driftChecks().length, 1, 'a new leader knows of the last look')
+  t.is(driftChecks().length, 1, 'a new leader knows the last drift check')
 
   world.set('/db', { count: 7 })
   await nextDay()

@@ -65,7 +65,7 @@ test('an output that disappears unexpectedly stays in its group until a second p
   t.regex(waitsFor(), /removes outputs that a group uses: host\./)
   t.is(keys(), 2)
   await apply(deploymentAt(DB, { host: 'a', port: 1 }, forWeb))
-  t.not(condition(DB)?.state, 'paused', 'the order that has the output again needs no approval')
+  t.not(condition(DB)?.state, 'paused', 'the operation that restores the output needs no approval')
   await apply(deploymentAt(DB, { port: 1 }, forWeb))
   await control('promote', DB)
   t.deepEqual([condition(DB)?.state, keys()], ['ready', 1])

@@ -57,7 +57,7 @@ test("the user who requested an upgrade cannot approve it, but the deployment's 
 
   world.set('/shop/a', { release: 'by hand' })
   await retry('/shop/a')
-  await t.throwsAsync(control('promote', '/shop/a', sam), own, 'a repair is of its author again')
+  await t.throwsAsync(control('promote', '/shop/a', sam), own, 'a repair is attributed to its author again')
   await control('promote', '/shop/a', dana)
 
   await controlUpgrade('undo', sam)

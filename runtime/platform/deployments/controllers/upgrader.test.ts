@@ -125,7 +125,7 @@ test('the owner can advance past a plan that waits for approval, but cannot appr
   await apply(db('/slow', {}, { upgrade: 'first' }) + db('/b', { size: 1 }) + db('/c', { size: 1 }))
   await apply(dbOffer({ release: 2, size: 2 }))
   await controlUpgrade('promote')
-  t.is(on(2, ['/b', '/c']).length, 1, 'the next in line tries it in its place')
+  t.is(on(2, ['/b', '/c']).length, 1, 'the next deployment in line tries it instead')
   await pass(1)
   await pass(1)
   t.like(upgrade(), { state: 'finishing', needsPerson: true, counts: { upgraded: 2, 'at-gate': 1 } })

@@ -82,7 +82,7 @@ test('a ticket expires after a few minutes, or with its session or credential', 
 
   const left = await ticketOf(one)
   t.is((await fetch(`${first.url}/api/v1/session`, { method: 'DELETE', headers: one })).status, 204)
-  t.is((await goOn(left)).status, 401, 'who signed out is out')
+  t.is((await goOn(left)).status, 401, 'a user who signed out is rejected')
 
   const revoked = await ticketOf(await signIn(READ_KEY))
   second.revoke(READ_KEY)

@@ -84,7 +84,7 @@ test("central lists and controls a server's applications, and audits the caller"
     await first('POST', 'apps/vps0/web/rollback', { to }, { 'idempotency-key': 'one' })
   const [, one, again] = server.requests
   t.truthy(one?.request)
-  t.deepEqual(one, again, 'a server can tell that it is asked again')
+  t.deepEqual(one, again, 'a server can detect a repeated request')
   const reader = await withNewKey({ name: 'reader', readOnly: true })
   t.is((await reader('POST', 'apps/vps0/web/unpin')).status, 403)
   t.is(server.requests.length, 3)

@@ -29,12 +29,12 @@ test('each central lists the status of the others and forgets silent ones', t =>
     one.list().map(({ name }) => name),
     ['a', 'b', 'c'],
   )
-  t.is(one.leader()?.name, 'b', 'of two that say so, the one of the later epoch')
+  t.is(one.leader()?.name, 'b', 'of two that claim leadership, the later epoch wins')
   two.stop()
   old.stop()
   clock.advanceBy(FORGOTTEN_AFTER_MS + 1)
   t.is(one.leader(), undefined)
-  t.is(one.linkAddresses('a:7601'), 'a:7601,b:7601,c:7601', 'tokens name who is away, too')
+  t.is(one.linkAddresses('a:7601'), 'a:7601,b:7601,c:7601', 'tokens also list unreachable centrals')
   one.stop()
   t.is(clock.pending, 0)
 })
@@ -46,7 +46,7 @@ test('a central that has just stepped down does not relay agents to itself', t =
   const registry = new CentralsRegistry({ service, secret: SECRET, clock, own: () => own })
   t.is(registry.leaderLinkFor({ name: 'a', link: 'a:7601' }), undefined)
   own = undefined
-  t.is(registry.leader()?.name, 'a', 'its own word is heard still')
+  t.is(registry.leader()?.name, 'a', 'its own announcement still counts')
   t.is(registry.leaderLinkFor({ name: 'a', link: 'a:7601' }), undefined)
   const next = open(log, clock, status('b', { role: 'leading', epoch: 4 }))
   t.is(registry.leaderLinkFor({ name: 'a', link: 'a:7601' }), 'b:7601')

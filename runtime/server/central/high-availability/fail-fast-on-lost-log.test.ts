@@ -20,5 +20,5 @@ test('a waiting write fails with an undecided outcome when the log is lost', asy
   isLost = false
   const next = submit(prepare)
   journal[2]?.(recorded)
-  t.is(await next, recorded, 'it goes on when the servers are back')
+  t.is(await next, recorded, 'it continues when the servers return')
 })

@@ -45,9 +45,9 @@ test('a pending wait continues in the next role, and an event stream ends with i
   )
   current = leader
   t.is(await waiting, job)
-  t.true((await Promise.resolve(control)).frozen(), 'it is no promise to who awaits it')
+  t.true((await Promise.resolve(control)).frozen(), 'awaiting it does not treat it as a promise')
   const guarded = guardReads(control, { seesAll: true } as Reader)
-  t.is(guarded.groups({ limit: 1 }), page, 'what is put over it still asks the role of the moment')
+  t.is(guarded.groups({ limit: 1 }), page, 'a wrapper still uses the current role')
 })
 
 test('an event reader that is ahead of this central is not reset', async t => {

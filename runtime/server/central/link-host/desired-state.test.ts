@@ -63,14 +63,14 @@ test('paused: nodes that run the candidate keep it, staged nodes wait, and other
   t.is(
     wanted(core, 'c', { candidate: offered, whileHeld: false }).candidate?.activate,
     true,
-    'it was told on this link: it may run it by now',
+    'it was sent on this link, so the node may already run it',
   )
   const staging = { candidate: { ...offered, activate: false }, whileHeld: false }
   t.is(wanted(core, 'd', staging).candidate, null)
   t.is(
     wanted(core, 'd', { ...staging, whileHeld: true }).candidate?.revision,
     2,
-    'it had begun by its own word',
+    'the node reported that it had started',
   )
   await control(core, 'resume')
   t.is(wanted(core, 'c').candidate?.activate, true)
@@ -103,7 +103,7 @@ test('a draining node stays on its revision unless that was rolled back', async 
   t.like(wanted(core, 'b').candidate, { revision: 3, activate: true })
   await control(core, 'abort')
   t.is(core.group('web').committed?.restores, 2)
-  t.is(wanted(core, 'b').committed?.revision, 4, 'the way back is for everybody who went')
+  t.is(wanted(core, 'b').committed?.revision, 4, 'the rollback reaches every node that started')
   t.is(wanted(core, 'c').committed?.revision, 1)
   await core.stop()
 })
@@ -210,11 +210,11 @@ function holds(core: TestCore, before: DesiredState, now: DesiredState): void {
   const fail = (law: string): never => {
     throw new Error(`${law}: ${JSON.stringify({ before, now })}`)
   }
-  if ((now.committed?.revision ?? 0) < (before.committed?.revision ?? 0)) fail('committed went back')
-  if (now.retry < before.retry) fail('retry went back')
+  if ((now.committed?.revision ?? 0) < (before.committed?.revision ?? 0)) fail('committed decreased')
+  if (now.retry < before.retry) fail('retry decreased')
   if (now.candidate !== null && now.candidate.revision <= (now.committed?.revision ?? 0))
     fail('a candidate is not newer than what is committed')
   if (before.candidate?.activate !== true || before.candidate.revision !== candidate?.revision) return
   if (now.candidate?.revision !== candidate.revision || !now.candidate.activate)
-    fail('an activation was taken back')
+    fail('an activation was withdrawn')
 }

@@ -147,7 +147,7 @@ test('a node that is returning to gossip is neither disputed nor offline', async
   t.deepEqual([world.liveness('a'), world.liveness('b')], ['suspect', 'offline'])
   gossip.returning.clear()
   await pass(1_500)
-  t.is(world.liveness('a'), 'offline', 'it died again, which is not told a second time')
+  t.is(world.liveness('a'), 'offline', 'its second failure is not recorded again')
   await world.stop()
 })
 

@@ -34,7 +34,7 @@ test('an agent joins with a token, receives the committed revision, and its repo
   t.deepEqual(world.core.stateOf(subscriptionAddress('web', 'n1')), { following: 'applied' })
   t.like(world.host.stats, { links: 1, connected: 1, desires: 1, reports: 1, refused: 0 })
   const seq = await agent.report('web', { revision: 1, phase: 'applied' }, 1)
-  t.is((await (await world.dial('n1')).welcomed()).reportSeq, seq, 'an agent may have forgotten what it said')
+  t.is((await (await world.dial('n1')).welcomed()).reportSeq, seq, 'an agent may have forgotten its reports')
   await world.stop()
 })
 
@@ -82,7 +82,7 @@ test("each desired state change is sent once with its job's trace, and counter c
   await a.report('web', { revision: 2, phase: 'activated' }, 2)
   await b.report('web', { revision: 2, phase: 'applied' }, 2)
   await settle()
-  t.is(a.all('desire').length, 2, 'what others report is no business of this node')
+  t.is(a.all('desire').length, 2, 'reports of other nodes do not affect this node')
   await a.report('web', { revision: 2, phase: 'applied' }, 2)
   await settle()
   t.is(a.all('desire').length, 3)
@@ -105,11 +105,15 @@ test('a pause leaves the candidate on nodes that may run it and offers it to no 
   await a?.report('web', { revision: 2, phase: 'activated' }, 2)
   await world.core.submit(ADMIN, 'control', { group: 'web', action: 'pause' })
   await settle()
-  t.like(b?.desire('web')?.candidate, { revision: 2, activate: true }, 'it may run it before we hear of it')
+  t.like(
+    b?.desire('web')?.candidate,
+    { revision: 2, activate: true },
+    'it may run the candidate before central receives its report',
+  )
   const again = await world.dial('d')
   await again.welcomed()
   await settle()
-  t.is(again.desire('web'), undefined, 'nothing is said before it says where it stands')
+  t.is(again.desire('web'), undefined, 'nothing is sent before the agent reports its status')
   await again.report('web', { revision: 1, phase: 'applied' }, 1)
   await settle()
   t.is(again.desire('web')?.candidate, null)
@@ -161,7 +165,7 @@ test('a resent candidate is not withdrawn by a report that answers the older des
   t.like(a.desire('web')?.candidate, { revision: 2, activate: false })
   await a.report('web', { revision: 2, phase: 'staged' }, 1)
   await settle()
-  t.is(a.all('desire').length, before + 1, 'they do not answer one another for ever')
+  t.is(a.all('desire').length, before + 1, 'they do not exchange messages forever')
   await world.stop()
 })
 
@@ -247,7 +251,7 @@ test('an agent on another host is admitted only if the connected agent does not 
   t.like(await copy.next('refused'), { code: 'KONOR_LINK_DUPLICATE', final: true })
   t.true(first.isOpen)
   const back = await helloFrom('here')
-  t.is(back.all('welcome').length, 1, 'who comes back from where it was does not wait')
+  t.is(back.all('welcome').length, 1, 'an agent that reconnects from the same address does not wait')
   const moved = await helloFrom('elsewhere')
   t.is(moved.all('welcome').length, 0)
   await world.pass(LINK_ANSWER_MS)
@@ -255,7 +259,7 @@ test('an agent on another host is admitted only if the connected agent does not 
   const again = await helloFrom('here')
   moved.link?.close()
   await settle()
-  t.is(again.all('welcome').length, 1, 'nobody waits for a link that has ended')
+  t.is(again.all('welcome').length, 1, 'a closed link causes no wait')
   await world.stop()
 })
 
@@ -281,7 +285,7 @@ test('if two agents share a key behind one relay, the connected one stays', asyn
   t.like(await copy.next('refused'), { code: 'KONOR_LINK_DUPLICATE', final: true })
   t.true(original.isOpen)
   const back = await helloOf('one')
-  t.is(back.all('welcome').length, 1, 'who comes back does not wait')
+  t.is(back.all('welcome').length, 1, 'a reconnecting agent does not wait')
   await world.stop()
 })
 

@@ -61,14 +61,14 @@ test('guessing is bounded, honest clients are never rejected, and no client star
             .catch((error: unknown) => {
               if (!isKonorError(error, 'KONOR_LINK_ATTEMPTS')) return
               refused++
-              t.not(address, 'honest', 'it is sent away, and never guessed')
+              t.not(address, 'honest', 'it is rejected although it never guessed')
             })
             .finally(() => waiting--)
         }
         await pass(passMs)
       }
       await pass(60_000)
-      t.is(waiting, 0, 'somebody waits for ever')
+      t.is(waiting, 0, 'a caller waits forever')
       // Concurrent attempts are admitted before the first of them is known to fail.
       const most =
         REDEEM_FAILURES_PER_ADDRESS_MAX +
@@ -78,5 +78,5 @@ test('guessing is bounded, honest clients are never rejected, and no client star
     }),
     { numRuns: RUNS, seed: 1, endOnFailure: true },
   )
-  t.true(refused > 0, 'nobody was sent away: nothing was shown')
+  t.true(refused > 0, 'no caller was rejected, so the property was not exercised')
 })

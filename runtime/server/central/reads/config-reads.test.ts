@@ -150,7 +150,7 @@ test('the blob cache is bounded in bytes, shares concurrent loads, and reports m
   await blobs.get(third)
   t.true(blobs.sizeBytes <= 250)
   await blobs.get(first)
-  t.is(loads, 3, 'the one used longest ago went')
+  t.is(loads, 3, 'the least recently used entry was evicted')
   await blobs.get(second)
   t.is(loads, 4)
   t.true(isKonorError(await t.throwsAsync(blobs.get(digestOf('none'))), 'KONOR_JOURNAL_CORRUPT'))

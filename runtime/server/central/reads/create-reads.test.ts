@@ -12,7 +12,7 @@ import { WaiterRegistry } from './waiter-registry.ts'
 
 test('an API key is authenticated only by its digest', async t => {
   const cluster = new TestCluster()
-  t.is(cluster.reads.authenticate('secret'), undefined, 'nobody is known before the cluster is')
+  t.is(cluster.reads.authenticate('secret'), undefined, 'no caller is known before the cluster exists')
   await cluster.bootstrap('secret')
   t.deepEqual(cluster.reads.authenticate('secret'), { principal: 'key/admin', scopes: ['admin'] })
   for (const wrong of ['', 'Secret', 'secret ', 'x'.repeat(10_000)]) {

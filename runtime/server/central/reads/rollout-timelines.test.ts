@@ -82,7 +82,7 @@ test('a timeline shows waves, bake times, checks and decisions, both live and af
   t.deepEqual(
     await readsOf().rolloutTimeline('web', 2, {}),
     ended,
-    'a central that was not asked meanwhile tells the same',
+    'a central without cached results returns the same',
   )
   t.deepEqual({ ...(await reads.rolloutTimeline('web', 2, { atSeq })), upTo: '' }, { ...waiting, upTo: '' })
   t.like(await reads.rolloutTimeline('web', 3, {}), { waves: [{ target: 'all', nodes: NODES.length }] })

@@ -39,13 +39,13 @@ test('a change forms one span tree from request to process, timed by its records
   t.deepEqual(
     named('node applied').map(span => span.endMs - span.startMs),
     [40],
-    'once, when it was first said',
+    'once, at the first report',
   )
   t.like(acknowledged, {
     startMs: acknowledged?.endMs,
     attributes: { 'konor.reported_by': 'process', 'konor.said_by': 'process' },
   })
-  t.like(named('node has'), [{ attributes: { 'konor.node': 'b' } }], 'nobody has applied it there')
+  t.like(named('node has'), [{ attributes: { 'konor.node': 'b' } }], 'no node has applied it there')
   t.true(spans.every(({ traceId }) => traceId === TRACE))
   t.notRegex(JSON.stringify(spans), /hunter2/)
   await core.stop()
