@@ -18,6 +18,6 @@ test('a module cannot replace a command or kind, or use an unknown command', t =
     message: /command freeze .* twice/,
   })
   t.throws(() => createRegistry([platform, { kinds: platform.kinds }]), { message: /kind rule .* twice/ })
-  const kind = { ...team, actions: [{ name: 'a', summary: 'A', command: 'missing' }] }
+  const kind = { ...team, singular: 'crew', actions: [{ name: 'a', summary: 'A', command: 'missing' }] }
   t.throws(() => createRegistry([{ kinds: [kind] }]), { message: /unknown command missing/ })
 })

@@ -124,7 +124,7 @@ export const LAYERS: readonly Layer[] = [
   },
 ]
 
-/** Central's internals, which clients of `runtime/control` must not import. */
+/** Central's internals, which clients of `runtime/core/contract` must not import. */
 export const CENTRAL_INTERNALS = {
   folders: ['runtime/server/central', 'runtime/core/leader', 'runtime/core/kernel'],
   closedTo: ['runtime/server/api', 'runtime/cli', 'runtime/core/contract', 'runtime/inspector'],

@@ -7,7 +7,7 @@ import { drawStatechart, tabulateStatechart } from '../drawing/draw-statechart.t
 import { REGISTRY } from '../../modules.ts'
 
 export const BEGIN =
-  '<!-- generated from the charts: KONOR_ACCEPT=1 npx ava build/runtime/core/leader/statechart-pages.test.js -->'
+  '<!-- generated from the statecharts: KONOR_ACCEPT=1 npx ava build/runtime/core/leader/statechart-pages.test.js -->'
 export const END = '<!-- end of what is generated -->'
 
 /** The folders that are named differently from their actor kind. */

@@ -58,8 +58,10 @@ export const CORE_STATECHARTS: readonly AnyStatechart[] = [
 
 let compiled: StatechartRegistry | undefined
 
-/** The machines of the built-in and custom policies, for the model checker. They are compiled on first use. */
+/** The machines of the rollout and of all policies, for the model checker. They are compiled on first use. */
 export function policyMachines(): StatechartRegistry {
-  compiled ??= createStatechartRegistry(POLICY_STATECHARTS, { chartNamed: customStatechartNamed })
+  compiled ??= createStatechartRegistry([rolloutStatechart, ...POLICY_STATECHARTS], {
+    chartNamed: customStatechartNamed,
+  })
   return compiled
 }
