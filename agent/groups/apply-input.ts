@@ -62,7 +62,7 @@ function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
   const { active, member, programs, bake } = draft.state.record
   if (member) change(draft, { programs: restoreProcesses(programs, draft.now) })
   if (!member || active === null) return
-  if (input.restarted) change(draft, { away: withAbsence([], null, draft.now.monotonicMs) })
+  if (input.restarted) change(draft, { absences: withAbsence([], null, draft.now.monotonicMs) })
   const wasApplied = active.outcome === 'applied' || isLastResort(draft.state.record, active)
   if (!input.recovered && wasApplied) {
     if (bake?.activation === active.activation) change(draft, { bake: restoredBake(bake, draft.now) })
@@ -203,8 +203,8 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   const pinned = [...state.registrations].map(([key, { process }]) => [key, process] as const)
   const deadlineMs = now.monotonicMs + applyTimeoutMs
   const inherited = inheritedFor(before, state)
-  const away = unexpiredAbsences(state.away, now.monotonicMs)
-  const applying = openRound(active.activation, deadlineMs, pinned, inherited, away)
+  const absences = unexpiredAbsences(state.absences, now.monotonicMs)
+  const applying = openRound(active.activation, deadlineMs, pinned, inherited, absences)
   change(draft, { applying, guard: guardFrom(now.monotonicMs), inherited: new Map() })
   if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
   pushChange(draft, applyTimeoutMs)

@@ -62,10 +62,10 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
     state.applying === null
       ? null
       : withInstanceJoined(state.applying, key, process, heldActivation === state.applying.activation)
-  const away = state.registrations.has(key) ? state.away : withoutAbsence(state.away, process)
+  const absences = state.registrations.has(key) ? state.absences : withoutAbsence(state.absences, process)
   const registrations = new Map(state.registrations).set(key, registration)
   const programs = withConnected(state.programs, registration, draft.now)
-  change(draft, { guard, applying, away, registrations, programs })
+  change(draft, { guard, applying, absences, registrations, programs })
   const arrival = {
     isReconnect: heldActivation === state.bake?.activation,
     isAwaited: state.programs.missed.has(process),
@@ -125,13 +125,13 @@ function onBye(draft: Draft, registration: Registration): void {
 }
 
 function onDisconnected(draft: Draft, registration: Registration): void {
-  const { guard, registrations, away, programs, record } = draft.state
+  const { guard, registrations, absences, programs, record } = draft.state
   if (!registrations.has(instanceKey(registration))) return
   withdraw(draft, registration, withInstanceDisconnected)
   const { process, instance } = registration
   const nowMs = draft.now.monotonicMs
   change(draft, {
-    away: withAbsence(away, process, nowMs),
+    absences: withAbsence(absences, process, nowMs),
     programs: withDisconnected(programs, registration, draft.now),
   })
   // If another instance accepted the revision, the configuration did not cause this crash.

@@ -40,7 +40,7 @@ export interface GroupHostOptions {
   /** The node's name until a name is stored. */
   readonly name: string
   /** Called when a group's report changed and must be sent to central. */
-  readonly onReport: (group: string, news: UpdateKind) => void
+  readonly onReport: (group: string, kind: UpdateKind) => void
   readonly clock: Clock
   readonly logger: Logger
   readonly faults: Faults

@@ -66,7 +66,7 @@ export interface GroupState {
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
   readonly namesDueMs: number
   /** Processes that disconnected without `bye` and may reconnect shortly. */
-  readonly away: readonly Absence[]
+  readonly absences: readonly Absence[]
   /** The prepare round in progress and its candidate. */
   readonly preparing: { readonly candidate: HeldGeneration; readonly round: Round } | null
   /** The candidate that every preparing process accepted, and its reserved activation number, if any. */
@@ -127,7 +127,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     registrations: new Map(),
     programs: EMPTY_PROCESS_TABLE,
     namesDueMs: Infinity,
-    away: [],
+    absences: [],
     preparing: null,
     prepared: null,
     inherited: new Map(record.pinned?.owed.map(({ process, instances }) => [process, instances])),

@@ -177,10 +177,10 @@ function applyRetry(draft: Draft): void {
   // The record of a group that the node has left stores no retry counter, so it would be rewritten forever.
   if (desire === null || !record.member || isFromPeer || falling !== null) return
   if (desire.timeline === record.retryTimeline && desire.retry <= record.retry) return
-  const refusedFetches = [...draft.state.bundles].filter(([, bundle]) => bundle.refusal === null)
+  const notRefused = [...draft.state.bundles].filter(([, bundle]) => bundle.refusal === null)
   const isRefused = rejectionReason(draft.state.programs) !== undefined
   if (record.refused.length > 0 || isRefused) {
-    change(draft, { bundles: new Map(refusedFetches) })
+    change(draft, { bundles: new Map(notRefused) })
     // After a cleared rejection, all processes must acknowledge again.
     const asked = record.active === null ? null : { ...record.active, outcome: 'rejected' as const }
     write(draft, { ...record, refused: [], active: isRefused ? asked : record.active }, 'retried')

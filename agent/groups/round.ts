@@ -18,7 +18,7 @@ export interface Round {
   /** The number of pending acknowledgements left by disconnected instances, by process. */
   readonly orphaned: ReadonlyMap<string, number>
   /** Disconnected processes that may reconnect shortly. The round cannot succeed while any remain. */
-  readonly away: readonly Absence[]
+  readonly absences: readonly Absence[]
   readonly result: RoundResult | null
   /** The round has already reported a failure. Later responses can only clear it. */
   readonly isLate: boolean
@@ -40,7 +40,7 @@ export function openRound(
   deadlineMs: number,
   instances: Iterable<readonly [key: string, process: string]>,
   inherited: ReadonlyMap<string, number> = new Map(),
-  away: readonly Absence[] = [],
+  absences: readonly Absence[] = [],
 ): Round {
   const owing = new Map(instances)
   let missing = inherited
@@ -55,7 +55,7 @@ export function openRound(
     settled: new Set(),
     taken: new Set(),
     orphaned: new Map(),
-    away: [...away, ...expected],
+    absences: [...absences, ...expected],
     result: null,
     isLate: false,
   })
@@ -66,7 +66,7 @@ export function openRound(
  * served, for example minutes later after an update or a database outage.
  */
 export function reopenRound(round: Round): Round {
-  return { ...round, deadlineMs: Infinity, away: [], result: null, isLate: true }
+  return { ...round, deadlineMs: Infinity, absences: [], result: null, isLate: true }
 }
 
 /**
@@ -80,18 +80,18 @@ export function withInstanceJoined(round: Round, key: string, process: string, h
   if (hasAnswered && holds) return round
   const owing = new Map(round.owing).set(key, process)
   if (hasAnswered) return { ...round, owing }
-  const away = withoutAbsence(round.away, process)
+  const absences = withoutAbsence(round.absences, process)
   if (round.orphaned.has(process))
-    return { ...round, owing, away, orphaned: withCount(round.orphaned, process, -1) }
+    return { ...round, owing, absences, orphaned: withCount(round.orphaned, process, -1) }
   // A new instance need not acknowledge for an earlier rejection to be cleared.
-  return round.isLate ? round : { ...round, owing, away }
+  return round.isLate ? round : { ...round, owing, absences }
 }
 
 /** Waives a crashed instance's pending acknowledgement, because its replacement does not take part in this round. */
 export function withAckWaived(round: Round, process: string): Round {
   if (round.result !== null) return round
-  const away = withoutAbsence(round.away, process)
-  return finished({ ...round, away, orphaned: withCount(round.orphaned, process, -1) })
+  const absences = withoutAbsence(round.absences, process)
+  return finished({ ...round, absences, orphaned: withCount(round.orphaned, process, -1) })
 }
 
 export function withInstanceResponse(round: Round, key: string, result: RoundResult): Round {
@@ -118,10 +118,10 @@ export function withInstanceExited(round: Round, key: string, nowMs: number): Ro
 export function withInstanceDisconnected(round: Round, key: string, nowMs: number): Round {
   const process = round.owing.get(key)
   if (round.result !== null || process === undefined) return round
-  const away = round.isLate ? round.away : withAbsence(round.away, process, nowMs)
+  const absences = round.isLate ? round.absences : withAbsence(round.absences, process, nowMs)
   return {
     ...round,
-    away,
+    absences,
     owing: without(round.owing, key),
     orphaned: withCount(round.orphaned, process, 1),
   }
@@ -130,7 +130,7 @@ export function withInstanceDisconnected(round: Round, key: string, nowMs: numbe
 /** Returns the next timer deadline, in monotonic milliseconds. */
 export function dueAtMs(round: Round): number {
   if (round.result !== null) return Infinity
-  return round.away.reduce((soonestMs, { untilMs }) => Math.min(soonestMs, untilMs), round.deadlineMs)
+  return round.absences.reduce((soonestMs, { untilMs }) => Math.min(soonestMs, untilMs), round.deadlineMs)
 }
 
 /**
@@ -144,7 +144,7 @@ export function advanceRound(
 ): Round {
   if (nowMs < dueAtMs(before)) return before
   const isOver = nowMs >= before.deadlineMs
-  const round = finished({ ...before, away: isOver ? [] : unexpiredAbsences(before.away, nowMs) })
+  const round = finished({ ...before, absences: isOver ? [] : unexpiredAbsences(before.absences, nowMs) })
   if (round.result !== null || !isOver) return round
   const silent = [...new Set(round.owing.values())].map(process => `${process} did not acknowledge in time`)
   const gone = unresolvedProcesses(round).map(process => {
@@ -162,7 +162,7 @@ export function advanceRound(
 }
 
 function finished(round: Round): Round {
-  const open = round.owing.size > 0 || unresolvedProcesses(round).length > 0 || round.away.length > 0
+  const open = round.owing.size > 0 || unresolvedProcesses(round).length > 0 || round.absences.length > 0
   return open || round.result !== null ? round : { ...round, result: { ok: true } }
 }
 

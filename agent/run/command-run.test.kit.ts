@@ -42,7 +42,7 @@ export async function setupRun(
       clock: lenientClock,
       environment: { ...process.env, OUT: out },
       signals,
-      say: () => undefined,
+      print: () => undefined,
       ...options,
     })
   return { ...served, folder, signals, start, lines: () => linesOf(out) }

@@ -65,7 +65,7 @@ test('a crashed service is restarted even if it briefly cannot start', async t =
   await writeFile(program, `#!/bin/sh\n${SERVICE}\n`, { mode: 0o755 })
   run.groups.activate('g', { 'rate-limit': 1 })
   const printed: string[] = []
-  const done = run.start('', { command: [program], say: line => printed.push(line) })
+  const done = run.start('', { command: [program], print: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await rename(program, `${program}.old`)
@@ -102,7 +102,7 @@ test('a service gives up only after its retry budget is spent, and reports why',
     return lenientClock.startTimer(1, fire)
   })
   const script = 'while [ ! -e "$OUT.away" ]; do sleep 0.01; done; echo crash >> "$OUT"; exit 4'
-  const done = run.start(script, { clock, say: line => printed.push(line) })
+  const done = run.start(script, { clock, print: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await writeFile(join(run.folder, 'out.away'), '')
   t.is(await done, 4)
@@ -148,7 +148,7 @@ test('a change that arrives while the executable is briefly missing is applied w
   await writeFile(program, `#!/bin/sh\n${SERVICE}\n`, { mode: 0o755 })
   run.groups.activate('g', { 'rate-limit': 1 })
   const printed: string[] = []
-  const done = run.start('', { command: [program], say: line => printed.push(line) })
+  const done = run.start('', { command: [program], print: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await rename(program, `${program}.old`)

@@ -36,7 +36,7 @@ async function reloading(
     environment: { PATH: path, FILE: file, OUT: out },
     clock: eagerClock,
     signal: stop.signal,
-    say: line => void notes.push(line),
+    print: line => void notes.push(line),
     ...options,
   })
   t.teardown(() => (stop.abort(), done))

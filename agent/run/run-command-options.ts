@@ -47,7 +47,7 @@ export interface RunCommandOptions {
   readonly signals?: SignalSource
   readonly environment?: NodeJS.ProcessEnv
   /** Prints status lines for the user. Defaults to standard error. */
-  readonly say?: (line: string) => void
+  readonly print?: (line: string) => void
 }
 
 /** Prints a status line to standard error. */

@@ -174,7 +174,7 @@ test('with none the command keeps running, and a warning names the changes that 
   run.groups.activate('g', { 'rate-limit': 1, own: 'a' })
   const printed: string[] = []
   const file = `own=${join(run.folder, 'own.txt')}`
-  const done = run.start(SERVICE, { onChange: 'none', file, say: line => printed.push(line) })
+  const done = run.start(SERVICE, { onChange: 'none', file, print: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   for (const changed of [
     { 'rate-limit': 1, own: 'b' },
@@ -199,7 +199,7 @@ test('a value too large for a variable is only in the file, with one warning', a
   const large = 'x'.repeat(200_000)
   run.groups.activate('g', { 'rate-limit': 1, large })
   const printed: string[] = []
-  const done = run.start(SERVICE, { file, say: line => printed.push(line) })
+  const done = run.start(SERVICE, { file, print: line => printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   run.groups.activate('g', { 'rate-limit': 2, large })
   await run.groups.until(() => outcomes(run).length === 2)
@@ -286,7 +286,7 @@ test('the command keeps running while the agent is unreachable, and a note is pr
   const run = await setupRun(t)
   const printed: string[] = []
   run.groups.activate('g', { 'rate-limit': 1 })
-  const done = run.start(SERVICE, { say: line => void printed.push(line) })
+  const done = run.start(SERVICE, { print: line => void printed.push(line) })
   await run.groups.until(() => outcomes(run).length === 1)
   await until(() => run.lines().length === 1)
   await run.server.close()
@@ -319,7 +319,7 @@ test('a stop signal does not wait for an unreachable agent', async t => {
     },
   }
   const printed: string[] = []
-  const done = run.start(SERVICE, { clock, say: line => printed.push(line) })
+  const done = run.start(SERVICE, { clock, print: line => printed.push(line) })
   await until(() => printed.length === 1)
   run.signals.emit('SIGINT')
   t.is(await done, 128 + 2)

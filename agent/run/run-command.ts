@@ -82,7 +82,7 @@ class CommandRun {
     this.#clock = options.clock ?? nodeClock
     this.#random = options.random ?? nodeRandom
     this.#restarts = new RestartBudget(this.#clock, this.#random)
-    this.#print = options.say ?? printRunNote
+    this.#print = options.print ?? printRunNote
     this.#reports = options.report === true ? this.#openReports() : undefined
     const ours = options.environment ?? process.env
     const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours

@@ -12,7 +12,7 @@ function once(run: Run, script: string, options: Partial<RunCommandOptions> = {}
     socket: run.path,
     environment: { ...process.env, OUT: join(run.folder, 'out') },
     signals: run.signals,
-    say: () => undefined,
+    print: () => undefined,
     ...options,
   })
 }
@@ -37,7 +37,7 @@ test('a one-off command waits for the agent, and receives stop requests', async 
   await run.server.close()
   const notes: string[] = []
   const script = `trap 'exit 9' TERM; echo up >> "$OUT"; while :; do sleep 0.01; done`
-  const done = once(run, script, { say: line => notes.push(line) })
+  const done = once(run, script, { print: line => notes.push(line) })
   await until(() => notes.length === 1)
   await run.restart()
   await until(() => run.lines().length === 1)

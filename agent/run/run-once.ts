@@ -19,7 +19,7 @@ const POLL_MS = 250
  * It reads as an observer, so no rollout waits for it. Throws the same errors as `runCommand`.
  */
 export async function runOnce(options: RunCommandOptions): Promise<number> {
-  const { clock = nodeClock, environment = process.env, say: print = printRunNote } = options
+  const { clock = nodeClock, environment = process.env, print = printRunNote } = options
   const delivery = deliveryOf(options)
   const stopping = new AbortController()
   let finish: (code: number) => void = () => undefined
@@ -58,7 +58,7 @@ export async function runOnce(options: RunCommandOptions): Promise<number> {
 
 /** Waits for the agent and the group's first revision. Resolves with undefined if it is stopped first. */
 async function firstRevision(
-  { group, socket, startTimeoutMs = 60_000, say: print = printRunNote }: RunCommandOptions,
+  { group, socket, startTimeoutMs = 60_000, print = printRunNote }: RunCommandOptions,
   clock: Clock,
   stopping: AbortSignal,
 ): Promise<Snapshot | undefined> {

@@ -31,7 +31,7 @@ test('a kill after the grace period is reported to the user and to the agent', a
   const notes: string[] = []
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `[ "$RATE_LIMIT" = 1 ] && trap "" TERM; ${LOOP}`
-  const done = run.start(script, { graceMs: 50, say: line => notes.push(line) })
+  const done = run.start(script, { graceMs: 50, print: line => notes.push(line) })
   await until(() => run.lines().length === 1)
   run.groups.activate('g', { 'rate-limit': 2 })
   await until(() => outcomes(run).includes('2 ok'))
@@ -47,7 +47,7 @@ test('a daemon is reported even if it has cleared its environment', async t => {
   const notes: string[] = []
   run.groups.activate('g', { a: 1 })
   const script = 'env -i sleep 600 >/dev/null 2>&1 & echo $! >> "$OUT"'
-  t.is(await run.start(script, { say: line => notes.push(line) }), 0)
+  t.is(await run.start(script, { print: line => notes.push(line) }), 0)
   const pid = Number(run.lines()[0])
   t.teardown(() => void process.kill(pid))
   t.regex(notes.join('\n'), new RegExp(`sh daemonized: .* left process ${pid} in the background`))

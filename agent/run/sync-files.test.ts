@@ -6,7 +6,7 @@ import { syncFiles, type SyncFilesOptions } from './sync-files.ts'
 
 function sync(run: Run, files: readonly string[], more: Partial<SyncFilesOptions> = {}): Promise<void> {
   const { signal } = new AbortController()
-  return syncFiles({ group: 'g', socket: run.path, files, signal, say: () => {}, ...more })
+  return syncFiles({ group: 'g', socket: run.path, files, signal, print: () => {}, ...more })
 }
 
 test('without a command, applied means written, and a failed write leaves every file unchanged', async t => {
@@ -56,7 +56,7 @@ test('it reports when updates pause and when they resume', async t => {
   run.groups.activate('g', { a: 1 })
   const done = sync(run, [join(run.path, '..', 'kept.json')], {
     signal: stop.signal,
-    say: line => void printed.push(line),
+    print: line => void printed.push(line),
   })
   await run.groups.until(() => outcomes(run).length === 1)
   run.groups.setStale('g', 1)

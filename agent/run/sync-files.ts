@@ -15,7 +15,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 /** The delay before a failed reload or verification is retried, if there was nothing to restore. */
 const RETRY_MS = 5_000
 
-type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'say'
+type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
 
 export interface SyncFilesOptions extends Pick<RunCommandOptions, Shared | 'environment' | 'clock'> {
   /** The arguments of `--file`. */
@@ -55,7 +55,7 @@ class FileSync {
   #cancelRetry: () => void = () => undefined
 
   constructor(options: SyncFilesOptions) {
-    const { environment = process.env, clock = nodeClock, say: print = printRunNote } = options
+    const { environment = process.env, clock = nodeClock, print = printRunNote } = options
     this.#options = options
     this.#print = print
     this.#applier = new RevisionApplier({

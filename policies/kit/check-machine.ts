@@ -10,7 +10,7 @@ export interface MachineProblem {
   readonly at: readonly (string | number)[]
   readonly message: string
   /** The name as written and the valid names, for a suggestion. */
-  readonly said?: string
+  readonly actual?: string
   readonly known?: readonly string[]
 }
 
@@ -232,7 +232,7 @@ class MachineReader {
       name === 'bakeTimeout' && BAKE_TIMEOUT_PARTS.every(part => isDuration(String(this.#options[part])))
     if (isBakeTimeout || isDuration(name) || name === 'calendar' || isDuration(String(option))) return
     const message = `expected a duration such as 10m or 1h30m, or an option of \`with\` that holds one, found ${name}`
-    this.problems.push({ at, message, said: name, known: Object.keys(this.#options) })
+    this.problems.push({ at, message, actual: name, known: Object.keys(this.#options) })
   }
 
   #fields(fields: Fields, known: readonly string[], at: Path): void {
@@ -247,7 +247,7 @@ class MachineReader {
       : UNSUPPORTED_FEATURES.get(`${what} ${actual.replace(/^xstate\./, '')}`)
     if (why !== undefined) return this.#add(at, `${actual} is not supported: ${why}`)
     const choice = known.length === 0 ? 'none is defined' : `expected one of ${known.join(', ')}`
-    this.problems.push({ at, message: `unknown ${what} ${actual}; ${choice}`, said: actual, known })
+    this.problems.push({ at, message: `unknown ${what} ${actual}; ${choice}`, actual, known })
   }
 
   #add(at: Path, message: string): void {

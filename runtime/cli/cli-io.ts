@@ -27,7 +27,7 @@ export interface CliIo {
    * Whether results go to a terminal, where likely secrets are redacted because others may see the screen. Scripts get
    * the real values.
    */
-  readonly covered: boolean
+  readonly redacts: boolean
   paint(style: Style, text: string): string
 }
 
@@ -55,7 +55,7 @@ export function createIo(settings: Settings): CliIo {
   const fitting = (line: string): string => printableText(line).replaceAll('\n', ' ').slice(0, width())
   return {
     watched,
-    covered: process.stdout.isTTY === true,
+    redacts: process.stdout.isTTY === true,
     out(text) {
       clear()
       process.stdout.write(answer(text))

@@ -58,7 +58,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
     progress() {},
     frame() {},
     watched: false,
-    covered: false,
+    redacts: false,
     paint: (_style, text) => text,
   }
   let asked = 0

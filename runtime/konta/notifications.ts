@@ -36,7 +36,7 @@ export interface SyncResult {
 
 /** Returns a sync's notifications, and the failures that have been reported after them. */
 export function notificationsOf(result: SyncResult): {
-  readonly news: readonly SyncNotification[]
+  readonly notifications: readonly SyncNotification[]
   readonly told: KnownFailures
 } {
   const { before, after, done, unread, read } = result
@@ -74,7 +74,7 @@ export function notificationsOf(result: SyncResult): {
       notifications.push({ ...common, event: 'app.updated', message: `${app} runs ${runs}: ${step.reason}` })
   }
   return {
-    news: notifications,
+    notifications,
     told: { ill: [...failing].filter(app => app in after.apps), unread: [...unread.keys()] },
   }
 }
@@ -115,7 +115,7 @@ export async function sendNotifications(
   result: Omit<SyncResult, 'after'>,
 ): Promise<void> {
   const { state, hooks, receivers } = options
-  const { news: notifications, told: reported } = notificationsOf({ ...result, after: state.now })
+  const { notifications, told: reported } = notificationsOf({ ...result, after: state.now })
   const { commits = {}, letters: waiting = [], hooks: trees = {} } = state.now
   const written = notifications.flatMap(one =>
     receivers.map(to => deliveryOf(one, to, commits[one.repository])),

@@ -26,7 +26,7 @@ test('detects a job that never ends, ends twice or is accepted twice', t => {
 
 test('detects an acknowledged job that is missing from the journal', t => {
   const operation = { id: 'd1' } as AdminOperation
-  const answers = [{ deed: operation, askedAtMs: 0, answeredAtMs: 1, job: 'j9' }]
+  const answers = [{ operation, askedAtMs: 0, answeredAtMs: 1, job: 'j9' }]
   t.deepEqual(
     acceptedJobsEnd(evidenceOf({ answers })).map(({ promise }) => promise),
     [1],
@@ -38,7 +38,10 @@ test('allows a missing job only if a restore discarded it', t => {
   const restores = [{ atMs: 9_000, keptMs: 500, keptSeq: 0, lost: journalOf([[], [audit, accepted]]) }]
   const judge = (reported: string) =>
     acceptedJobsEnd(
-      evidenceOf({ restores, answers: [{ deed: operation, askedAtMs: 0, answeredAtMs: 1, job: reported }] }),
+      evidenceOf({
+        restores,
+        answers: [{ operation: operation, askedAtMs: 0, answeredAtMs: 1, job: reported }],
+      }),
     ).length
   t.is(judge('j1'), 0)
   t.is(judge('j9'), 1)

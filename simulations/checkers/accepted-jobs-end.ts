@@ -19,7 +19,9 @@ function lost({ records, restores, answers }: Evidence): string[] {
   const known = new Set([...records, ...restores.flatMap(one => one.lost)].flatMap(jobsIn))
   return answers
     .filter(({ job }) => job !== undefined && !known.has(job))
-    .map(({ deed, job }) => `${deed.id} was accepted as job ${job}, but the journal has no such job`)
+    .map(
+      ({ operation, job }) => `${operation.id} was accepted as job ${job}, but the journal has no such job`,
+    )
 }
 
 function badEndings({ records, jobs }: Evidence): string[] {

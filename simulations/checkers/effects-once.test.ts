@@ -26,7 +26,7 @@ test('a delivery may repeat only after a lookup finds it absent, and only with t
 
 test('a request creates one job, and a different request cannot reuse its idempotency key', t => {
   const judge = (jobs: (string | undefined)[], other: string | undefined) =>
-    effectsOnce(evidenceOf({ repetitions: [{ deed: 'd1', jobs, refusals: [], other }] })).length
+    effectsOnce(evidenceOf({ repetitions: [{ operationId: 'd1', jobs, refusals: [], other }] })).length
   t.is(judge(['j1', 'j1'], 'KONOR_ENGINE_IDEMPOTENCY_REUSED'), 0)
   t.is(judge([undefined, undefined], undefined), 0)
   t.is(judge(['j1', 'j2'], 'KONOR_ENGINE_IDEMPOTENCY_REUSED'), 1)
@@ -37,7 +37,8 @@ test('a retried request may create a second job only if a restore discarded the 
   const lost = journalOf([[], [['job.accepted', { job: 'j1' }]]])
   const restores = [{ atMs: 30, keptMs: 5, keptSeq: 0, lost }]
   const judge = (jobs: string[], other: string | undefined) =>
-    effectsOnce(evidenceOf({ restores, repetitions: [{ deed: 'd1', jobs, refusals: [], other }] })).length
+    effectsOnce(evidenceOf({ restores, repetitions: [{ operationId: 'd1', jobs, refusals: [], other }] }))
+      .length
   t.is(judge(['j1', 'j2'], 'KONOR_ENGINE_IDEMPOTENCY_REUSED'), 0)
   t.is(judge(['j1', 'j1'], undefined), 0)
   t.is(judge(['j2', 'j3'], 'KONOR_ENGINE_IDEMPOTENCY_REUSED'), 1)

@@ -46,12 +46,12 @@ function deliveredAgain({ received, absences, restores }: Evidence): string[] {
 /** Also checks that central rejects a different request under the idempotency key of an accepted one. */
 function requestedTwice({ repetitions, restores }: Evidence): string[] {
   const lost = new Set(restores.flatMap(restore => restore.lost.flatMap(jobsIn)))
-  return repetitions.flatMap(({ deed: operation, jobs, other }) => {
+  return repetitions.flatMap(({ operationId, jobs, other }) => {
     const made = [...new Set(jobs.filter(job => job !== undefined))]
     if (made.some(job => lost.has(job)) || made.length === 0) return []
-    if (made.length > 1) return [`${operation}, sent twice, became ${made.join(' and ')}`]
+    if (made.length > 1) return [`${operationId}, sent twice, became ${made.join(' and ')}`]
     return other === undefined
-      ? [`a different request was accepted under the idempotency key of ${operation}`]
+      ? [`a different request was accepted under the idempotency key of ${operationId}`]
       : []
   })
 }

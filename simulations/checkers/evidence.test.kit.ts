@@ -20,7 +20,7 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
   return { topology: { groups: [], nodes: [] }, ...journal, ...admins, ...nodes, ...world, ...given }
 }
 
-/** An output is `[type, data]`. An input is `[route, body, by]`. */
+/** An output is `[type, data]`. An input is `[command, body, by]`. */
 export type Output = readonly [string, object]
 export type Input = readonly [string, object, string?]
 

@@ -34,7 +34,7 @@ export function liveNodes(evidence: Evidence): Violation[] {
 
 /** Returns the maximum time to detect a crash in a cluster of this size. */
 export function publishedBoundMs(preset: keyof typeof GOSSIP_GUARANTEES, members: number): number {
-  const { periodMs, tail, patience: suspicionMultiplier, roundMs } = GOSSIP_GUARANTEES[preset]
+  const { periodMs, tail, suspicionMultiplier, roundMs } = GOSSIP_GUARANTEES[preset]
   const probedMs = (Math.min(10, 1.25 * members) + tail) * periodMs
   const suspectMs = suspicionMultiplier * Math.max(1, Math.log10(members)) * periodMs * LONGEST_SUSPICION
   return probedMs + suspectMs + (1 + 4 * Math.ceil(Math.log10(members + 1))) * roundMs
@@ -187,10 +187,10 @@ function formatSeconds(ms: number): string {
  * the product code.
  */
 const GOSSIP_GUARANTEES = {
-  lan: { periodMs: 1_000, tail: 0.8, patience: 3, roundMs: 200 },
-  safe: { periodMs: 1_000, tail: 1, patience: 4, roundMs: 200 },
-  fast: { periodMs: 500, tail: 0.6, patience: 4, roundMs: 100 },
-  wan: { periodMs: 5_000, tail: 1, patience: 6, roundMs: 500 },
+  lan: { periodMs: 1_000, tail: 0.8, suspicionMultiplier: 3, roundMs: 200 },
+  safe: { periodMs: 1_000, tail: 1, suspicionMultiplier: 4, roundMs: 200 },
+  fast: { periodMs: 500, tail: 0.6, suspicionMultiplier: 4, roundMs: 100 },
+  wan: { periodMs: 5_000, tail: 1, suspicionMultiplier: 6, roundMs: 500 },
 } as const
 
 /** Ratio of the timeout of an unconfirmed suspicion to the minimum suspicion timeout. */

@@ -59,7 +59,7 @@ export const LOG_FAULTS: Recipes<{
     skipped: share / 4,
   })),
   'log-stall': logFault('log consumers stall', share => ({ stalls: share })),
-  'log-words-lost': logFault('leader heartbeats are lost', share => ({ wordsLost: share })),
+  'log-words-lost': logFault('leader heartbeats are lost', share => ({ heartbeatsLost: share })),
   'log-forgets': logFault('the log does not deduplicate messages, and its responses are lost', share => ({
     dedupeMs: 0,
     answersLost: share,

@@ -67,7 +67,7 @@ function atMessage(
 ): void {
   const { localCuts } = cluster.world
   const cut = (message: LocalMessage): boolean => {
-    if (message.what !== 'said' || message.server.machine.name !== machine) return false
+    if (message.what !== 'sent' || message.server.machine.name !== machine) return false
     const outcome = matches(message, decodeCbor((message.bytes ?? EMPTY).subarray(4)) as Body)
     if (outcome === undefined) return false
     localCuts.delete(cut)

@@ -53,11 +53,11 @@ test.serial(
     const before = { records: [...disk.records], head: disk.head(), blobs: disk.blobs.size }
     const origin = await originAt(journal, disk.records.length)
     t.deepEqual(openJobs(origin), [job])
-    const { open, violations, records, stormAtMs, story } = await continueFrom(origin, 1, 'none')
+    const { open, violations, records, stormAtMs, traceLines } = await continueFrom(origin, 1, 'none')
     t.deepEqual(violations, [])
     t.like(open, [{ id: job, state: 'succeeded', groups: [{ group: 'web', outcome: 'committed' }] }])
     t.true(records > before.records.length)
-    const lines = story().map(({ who, what }) => `${who} ${what}`)
+    const lines = traceLines().map(({ who, what }) => `${who} ${what}`)
     t.true(lines.some(line => /^central became the leader at (?!1-)\d+-/.test(line)))
     t.true(lines.includes('web committed revision 2: staged by 3 of 3 nodes'))
     t.false(

@@ -75,7 +75,7 @@ function planOf(origin: Origin, { seed, faults: kinds, faultCount: count }: Simu
     topology,
     origin,
     faults: present.nodes.length === 0 ? [] : drawFaults(random, present, { kinds, count, withinMs }),
-    deeds: [],
+    operations: [],
     stormMs: withinMs,
     lost: nodes.filter(({ isAbsent: isAway }) => isAway).map(({ name }) => name),
     finale: 'settle',

@@ -174,7 +174,7 @@ export class ModelledCentral {
     link.end()
     this.#links.delete(node.name)
     this.#feed.remove(link)
-    this.#liveness.down(node.name, link.heardAtMs)
+    this.#liveness.down(node.name, link.lastSeenAtMs)
     node.linkDown()
   }
 

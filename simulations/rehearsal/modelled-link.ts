@@ -54,7 +54,7 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
     return this.#isOver
   }
 
-  get heardAtMs(): number {
+  get lastSeenAtMs(): number {
     return this.#cutAtMs ?? this.#options.nowMs()
   }
 

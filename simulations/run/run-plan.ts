@@ -18,7 +18,7 @@ export interface RunPlan {
   readonly origin?: Origin
   /** Sorted by time, as are the operations. Times are relative to the end of cluster startup. */
   readonly faults: readonly Fault[]
-  readonly deeds: readonly AdminOperation[]
+  readonly operations: readonly AdminOperation[]
   /** Idle time before the storm. Defaults to 0. */
   readonly restMs?: number
   readonly stormMs: number
@@ -44,7 +44,7 @@ export function drawPlan(options: SimulationOptions): RunPlan {
   const isIn = ({ id }: { readonly id: string }): boolean => only === null || only.includes(id)
   const faults = { kinds: options.faults, count: options.faultCount, withinMs: stormMs }
   const { largeOneIn } = options
-  const deeds = { kinds: options.deeds, count: options.deedCount, withinMs: stormMs, largeOneIn }
+  const drawn = { kinds: options.deeds, count: options.deedCount, withinMs: stormMs, largeOneIn }
   const contention = { count: options.contentionCount, withinMs: stormMs }
   const contentions = drawContentions(random.fork('contention'), topology, contention)
   const bulk = drawBulk(random.fork('bulk'), topology)
@@ -52,7 +52,7 @@ export function drawPlan(options: SimulationOptions): RunPlan {
     label,
     topology,
     faults: drawFaults(random.fork('faults'), topology, faults).filter(isIn),
-    deeds: [...drawOperations(random.fork('deeds'), topology, deeds), ...contentions, ...bulk]
+    operations: [...drawOperations(random.fork('deeds'), topology, drawn), ...contentions, ...bulk]
       .filter(isIn)
       .toSorted((a, b) => a.atMs - b.atMs),
     stormMs,

@@ -6,20 +6,20 @@ import { optionsOfSeed } from './simulation-options.ts'
 test('shrinking finds the events that jointly violate a guarantee, within its run limit', async t => {
   const whole = await simulate(optionsOfSeed(11, { nodes: 3, processes: 1, deedCount: 30, faultCount: 20 }))
   const [first, , third] = whole.faults
-  const last = whole.deeds.at(-1)
+  const last = whole.operations.at(-1)
   const required = [first?.id, third?.id, last?.id]
   // A bug that needs three specific events.
   const run = async (options: typeof whole.options): Promise<SimulationResult> => {
     const isIn = ({ id }: { readonly id: string }): boolean => options.only?.includes(id) !== false
     const faults = whole.faults.filter(isIn)
-    const deeds = whole.deeds.filter(isIn)
-    const ids = [...faults, ...deeds].map(({ id }) => id)
+    const operations = whole.operations.filter(isIn)
+    const ids = [...faults, ...operations].map(({ id }) => id)
     const breaks = required.every(id => id !== undefined && ids.includes(id))
     return {
       ...whole,
       options,
       faults,
-      deeds,
+      operations,
       violations: breaks ? [{ promise: 4, what: 'as planted' }] : [],
     }
   }

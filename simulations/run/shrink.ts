@@ -39,13 +39,13 @@ export async function shrink(failed: SimulationResult, options: ShrinkOptions = 
   await shrinker.leaveOutKinds()
   await shrinker.cutTail()
   await shrinker.minimise('faults')
-  await shrinker.minimise('deeds')
+  await shrinker.minimise('operations')
   await shrinker.simplify()
   const { best, runs, isCut, simpler } = shrinker
   return { result: best, runs, isCut, simpler }
 }
 
-type Planned = SimulationResult['faults'][number] | SimulationResult['deeds'][number]
+type Planned = SimulationResult['faults'][number] | SimulationResult['operations'][number]
 
 class Shrinker {
   best: SimulationResult
@@ -82,15 +82,14 @@ class Shrinker {
     }
   }
 
-  async minimise(which: 'faults' | 'deeds'): Promise<void> {
-    const phase = which === 'deeds' ? 'operations' : which
+  async minimise(which: 'faults' | 'operations'): Promise<void> {
     for (let parts = 2; this.best[which].length > 0;) {
       const left: readonly Planned[] = this.best[which]
-      const others: readonly Planned[] = this.best[which === 'faults' ? 'deeds' : 'faults']
+      const others: readonly Planned[] = this.best[which === 'faults' ? 'operations' : 'faults']
       const size = Math.ceil(left.length / parts)
       let isFound = false
       for (let at = 0; at < left.length && !isFound; at += size)
-        isFound = await this.#stillFails(phase, [...others, ...left.slice(0, at), ...left.slice(at + size)])
+        isFound = await this.#stillFails(which, [...others, ...left.slice(0, at), ...left.slice(at + size)])
       if (isFound) parts = Math.max(2, parts - 1)
       else if (size === 1) return
       else parts = Math.min(left.length, parts * 2)
@@ -122,7 +121,7 @@ class Shrinker {
   }
 
   #planned(): readonly Planned[] {
-    return [...this.best.faults, ...this.best.deeds]
+    return [...this.best.faults, ...this.best.operations]
   }
 
   /** Returns whether this subset still violates the guarantee. If so, it becomes the best result. */

@@ -50,14 +50,14 @@ export interface SimulationResult {
   /** Empty if all guarantees held. */
   readonly violations: readonly Violation[]
   readonly faults: readonly Fault[]
-  readonly deeds: readonly AdminOperation[]
+  readonly operations: readonly AdminOperation[]
   /** Hash of all events, and its intermediate values after every 1,024 events. */
   readonly traceHash: string
   readonly traceMarks: readonly string[]
   /** Start of the storm, in true time. */
   readonly stormAtMs: number
   /** Builds the run's trace on demand. */
-  readonly story: () => readonly TraceLine[]
+  readonly traceLines: () => readonly TraceLine[]
   readonly events: number
   readonly virtualMs: number
   readonly records: number
@@ -117,11 +117,11 @@ class Simulation {
       options: this.#options,
       violations,
       faults: this.#plan.faults,
-      deeds: this.#plan.deeds,
+      operations: this.#plan.operations,
       traceHash: this.#world.trace.hash,
       traceMarks: this.#world.trace.marks,
       stormAtMs: this.#stormAtMs,
-      story: () => this.#buildTrace(),
+      traceLines: () => this.#buildTrace(),
       events: this.#world.events,
       virtualMs: this.#world.nowMs,
       records: records.length,
@@ -165,11 +165,11 @@ class Simulation {
   }
 
   async #runStorm(): Promise<Violation[]> {
-    const { stormMs, faults, deeds, restMs = 0 } = this.#plan
+    const { stormMs, faults, operations, restMs = 0 } = this.#plan
     await this.#world.run(restMs)
     this.#stormAtMs = this.#world.nowMs
     this.#injector.schedule(faults)
-    this.#admins.schedule(deeds)
+    this.#admins.schedule(operations)
     this.#watch()
     this.#sampleStatesLater()
     await this.#world.run(stormMs)
@@ -194,7 +194,7 @@ class Simulation {
     await this.#untilAnswered(this.#request('thaw', control => control.thaw(adminCaller('calm'))))
     // A run from a journal must show which jobs wait for a user, so do not resume them.
     if (this.#plan.origin === undefined) await this.#resumeAll()
-    if (lost.size > 0 || this.#plan.deeds.some(isSupervisedLoop)) this.#abortTimedOutLater()
+    if (lost.size > 0 || this.#plan.operations.some(isSupervisedLoop)) this.#abortTimedOutLater()
     const first = await awaitCalm(this.#cluster, lost, this.#plan.settleTimeoutMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
     this.#world.record('world', 'final change to every group', 'turn')
@@ -306,7 +306,10 @@ class Simulation {
     })
     const strange = answers.filter(({ refusal }) => refusal?.startsWith('an unexpected exception') === true)
     return [
-      ...strange.map(({ deed, refusal }) => ({ promise: 1, what: `${deed.id} was ${refusal ?? ''}` })),
+      ...strange.map(({ operation, refusal }) => ({
+        promise: 1,
+        what: `${operation.id} was ${refusal ?? ''}`,
+      })),
       ...this.#seen,
       ...violatedGuarantees(evidence, origin !== undefined),
     ]

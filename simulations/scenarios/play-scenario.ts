@@ -20,7 +20,7 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
     processes: Math.max(...nodes.map(({ processes }) => processes.length)),
     stormMs: plan.stormMs,
     faultCount: plan.faults.length,
-    deedCount: plan.deeds.length,
+    deedCount: plan.operations.length,
     gossip: gossip === 'wan' ? 'off' : gossip,
     contentionCount: 0,
     centrals: 1,
@@ -32,7 +32,7 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
 /** Formats a scenario's description, cluster and trace. Times are shown to a tenth of a second. */
 export function formatScenario(
   scenario: Scenario,
-  result: Pick<SimulationResult, 'story' | 'stormAtMs'>,
+  result: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>,
 ): string {
   const { name, shows, about, topology } = scenario
   const groups = topology.groups.map(
@@ -56,8 +56,8 @@ export function formatScenario(
 }
 
 /** Omits cluster startup, which the setup paragraph covers. Time 0 is when the cluster has settled. */
-function linesOf({ story, stormAtMs }: Pick<SimulationResult, 'story' | 'stormAtMs'>): TraceLine[] {
-  return story()
+function linesOf({ traceLines, stormAtMs }: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>): TraceLine[] {
+  return traceLines()
     .filter(({ atMs }) => atMs >= stormAtMs)
     .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))
 }

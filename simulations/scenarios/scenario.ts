@@ -6,7 +6,7 @@ import type { AdminOperation, OperationDetail } from '../workload/admin-operatio
 /** A scenario event, timed in seconds after cluster startup. */
 export type Event =
   | { readonly atS: number; readonly fault: FaultDetail }
-  | { readonly atS: number; readonly by: string; readonly deed: OperationDetail }
+  | { readonly atS: number; readonly by: string; readonly operation: OperationDetail }
 
 /** A short, hand-written simulation that demonstrates one behaviour. */
 export interface Scenario {
@@ -27,15 +27,22 @@ const REST_MS = 30_000
 /** Builds a scenario's plan, without random draws or timing jitter. */
 export function planOf({ name, topology, events, lastsS }: Scenario): RunPlan {
   const faults: Fault[] = []
-  const deeds: AdminOperation[] = []
+  const operations: AdminOperation[] = []
   for (const event of events) {
     const atMs = event.atS * 1_000
     if ('fault' in event) faults.push({ id: `f${faults.length + 1}`, atMs, ...event.fault })
-    else deeds.push({ id: `d${deeds.length + 1}`, atMs, patience: 'asks-again', by: event.by, ...event.deed })
+    else
+      operations.push({
+        id: `d${operations.length + 1}`,
+        atMs,
+        retryMode: 'retries',
+        by: event.by,
+        ...event.operation,
+      })
   }
   const stormMs = lastsS * 1_000
   const timing = { restMs: REST_MS, stormMs, isSteady: true }
-  return { label: `scenario ${name}`, topology, faults, deeds, ...timing, lost: [], finale: 'settle' }
+  return { label: `scenario ${name}`, topology, faults, operations, ...timing, lost: [], finale: 'settle' }
 }
 
 export function fault(atS: number, detail: FaultDetail): Event {
@@ -43,12 +50,12 @@ export function fault(atS: number, detail: FaultDetail): Event {
 }
 
 export function operation(atS: number, by: string, detail: OperationDetail): Event {
-  return { atS, by, deed: detail }
+  return { atS, by, operation: detail }
 }
 
 /** Sets all entries of `/web` to one number. `behave` controls how processes react. */
 export function change(atS: number, by: string, value: number, behave = 'accept', path = '/web'): Event {
-  return { atS, by, deed: { kind: 'change', path, value, behave, sizeBytes: 0 } }
+  return { atS, by, operation: { kind: 'change', path, value, behave, sizeBytes: 0 } }
 }
 
 export const EVENTUAL: GroupPlan['policy'] = {

@@ -7,13 +7,13 @@ import type { OperationResult } from './admins.ts'
 export type AdminOperation = {
   readonly id: string
   readonly atMs: number
-  readonly patience: RetryMode
+  readonly retryMode: RetryMode
   /** The admin's name. Defaults to `admin`. */
   readonly by?: string
 } & OperationDetail
 
 /** Whether an admin retries with the same idempotency key until a response arrives. */
-export type RetryMode = 'asks-again' | 'asks-once'
+export type RetryMode = 'retries' | 'once'
 
 /**
  * Makes the admin first poll for a suitable rollout or job. An admin who pauses a rollout resumes it after
@@ -134,10 +134,10 @@ export function countOperations(
   answers: readonly OperationResult[],
 ): ReadonlyMap<OperationKind, OperationCount> {
   const counts = new Map<OperationKind, OperationCount>()
-  for (const { deed, refusal } of answers) {
-    const { done, refused } = counts.get(deed.kind) ?? { done: 0, refused: 0 }
+  for (const { operation, refusal } of answers) {
+    const { done, refused } = counts.get(operation.kind) ?? { done: 0, refused: 0 }
     const isDone = refusal === undefined
-    counts.set(deed.kind, { done: done + (isDone ? 1 : 0), refused: refused + (isDone ? 0 : 1) })
+    counts.set(operation.kind, { done: done + (isDone ? 1 : 0), refused: refused + (isDone ? 0 : 1) })
   }
   return counts
 }

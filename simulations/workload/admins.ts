@@ -31,7 +31,7 @@ type Outcome = Pick<OperationResult, 'job' | 'index' | 'refusal'>
 
 /** The result of one operation, as its admin sees it. */
 export interface OperationResult {
-  readonly deed: AdminOperation
+  readonly operation: AdminOperation
   readonly askedAtMs: number
   readonly answeredAtMs: number
   /** The job that the operation created. */
@@ -97,7 +97,7 @@ export class Admins {
     this.#underWay++
     const outcome = await this.#outcome(operation)
     this.#underWay--
-    this.answers.push({ deed: operation, askedAtMs, answeredAtMs: world.nowMs, ...outcome })
+    this.answers.push({ operation: operation, askedAtMs, answeredAtMs: world.nowMs, ...outcome })
     this.#traceResponse(who, operation, askedAtMs, outcome)
   }
 
@@ -176,7 +176,7 @@ export class Admins {
         return await this.#cluster.central.request(this.#cluster.admin, control => ask(control, caller))
       } catch (error) {
         const mayWork = isKonorError(error) && error.spec.retryable
-        if (!mayWork || operation.patience === 'asks-once' || tries >= TRIES_MAX) throw error
+        if (!mayWork || operation.retryMode === 'once' || tries >= TRIES_MAX) throw error
         await this.#wait(RETRY_MS)
       }
     }
@@ -217,7 +217,7 @@ export class Admins {
     await this.#request(operation, (control, caller) => control.freeze(caller), 'freeze')
     await this.#wait(operation.forMs)
     await this.#request(
-      { ...operation, patience: 'asks-again' },
+      { ...operation, retryMode: 'retries' },
       (control, caller) => control.thaw(caller),
       'thaw',
     )

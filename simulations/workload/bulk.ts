@@ -11,7 +11,7 @@ export interface BulkDetail {
 }
 
 export type Bulk = { readonly id: string; readonly atMs: number } & {
-  readonly patience: 'asks-again'
+  readonly retryMode: 'retries'
 } & BulkDetail
 
 /** Bulk runs are expensive, so only one run in this many has one. */
@@ -28,7 +28,7 @@ export function drawBulk(random: SeededRandom, { groups }: Topology): readonly B
   const path = group?.sets.at(-1)
   if (path === undefined) return []
   const sizeBytes = BYTES_MIN + random.integer(BYTES_SPREAD)
-  const at = { id: 'b1', atMs: random.integer(WITHIN_MS), patience: 'asks-again' as const }
+  const at = { id: 'b1', atMs: random.integer(WITHIN_MS), retryMode: 'retries' as const }
   return [{ ...at, kind: 'bulk', path, sizeBytes }]
 }
 

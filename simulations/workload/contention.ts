@@ -39,7 +39,7 @@ export interface ContendedChange {
 
 export type ContentionKind = ContentionDetail['kind']
 export type Contention = { readonly id: string; readonly atMs: number } & {
-  readonly patience: 'asks-again' | 'asks-once'
+  readonly retryMode: 'retries' | 'once'
 } & (ContentionDetail | LateRepetition)
 
 /** Repeats a request, possibly after central has restarted. */
@@ -65,7 +65,7 @@ export function drawContentions(
   const name = (index: number): string => groups[index]?.name ?? ''
   return Array.from({ length: count }, (_, index): Contention => {
     const own = random.fork(`contention ${index}`)
-    const at = { id: `c${index + 1}`, atMs: own.integer(withinMs), patience: 'asks-again' as const }
+    const at = { id: `c${index + 1}`, atMs: own.integer(withinMs), retryMode: 'retries' as const }
     const share = own.fraction()
     if (share < 0.15)
       return { ...at, kind: 'old-write', writers: 2 + own.integer(3), gapMs: own.integer(4_000) }

@@ -55,7 +55,7 @@ const BEHAVIOUR_PHRASES: Readonly<Record<string, string>> = {
 
 /** Describes an operation for the trace. */
 export function describeOperation(operation: AdminOperation): string {
-  const { id, atMs: _, patience: __, by: ___, kind, ...detail } = operation
+  const { id, atMs: _, retryMode: __, by: ___, kind, ...detail } = operation
   const sentence = SENTENCES[kind] as ((operation: AdminOperation) => string) | undefined
   if (sentence !== undefined) return `${id}: ${sentence(operation)}`
   const fields = Object.entries(detail).map(

@@ -98,12 +98,12 @@ export function drawOperations(
     const own = random.fork(`deed ${index}`)
     const atMs = own.integer(withinMs)
     const kind = pick(own, phases[Math.floor((atMs * phases.length) / withinMs)] ?? kinds)
-    const patience = own.fraction() < 0.7 ? 'asks-again' : 'asks-once'
+    const retryMode = own.fraction() < 0.7 ? 'retries' : 'once'
     const frail = mayCrashLater(own.fork('frail'), drawDetail(own, kind, topology, index), topology, FRAIL)
     const drawn = mayCrashLater(own.fork('supervised'), frail, topology, SUPERVISED)
     const detail = mayAddSafeguards(own.fork('care'), drawn, topology)
     const sizeBytes = detail.kind === 'change' ? sizeOf(index) : undefined
-    return { id: `d${index + 1}`, atMs, patience, ...detail, ...(sizeBytes && { sizeBytes }) }
+    return { id: `d${index + 1}`, atMs, retryMode, ...detail, ...(sizeBytes && { sizeBytes }) }
   })
   return operations.toSorted((a, b) => a.atMs - b.atMs)
 }

@@ -97,7 +97,7 @@ export async function redeclare(
 
 /** The responses to a request sent twice, and to a different request with the same idempotency key. */
 export interface Repetition {
-  readonly deed: string
+  readonly operationId: string
   readonly jobs: readonly (string | undefined)[]
   /** Error codes of the rejected attempts. */
   readonly refusals: readonly (string | undefined)[]
@@ -122,7 +122,7 @@ export async function requestTwice({ ask, wait }: AdminContext, operation: Of<'t
     () => undefined,
     (error: unknown) => (error as { readonly code?: string }).code,
   )
-  return { deed: operation.id, jobs, refusals, other }
+  return { operationId: operation.id, jobs, refusals, other }
 }
 
 const OTHER_DIGEST = 'f'.repeat(64) as NonNullable<Parameters<Control['freeze']>[0]['requestDigest']>

@@ -26,7 +26,7 @@ export class Program {
   readonly life: ProgramLife
   readonly #onEnd: ((end: EndOfProgram) => void)[] = []
   readonly #backlog: (() => void)[] = []
-  #state: 'runs' | 'stands' | 'ended' = 'runs'
+  #state: 'running' | 'paused' | 'ended' = 'running'
 
   /** `life` distinguishes the runs of one program. */
   constructor(machine: Machine, name: string, life: number) {
@@ -55,8 +55,8 @@ export class Program {
 
   /** Runs `work` immediately if the program is running, later if it is suspended, and never if it has ended. */
   enter(work: () => void): void {
-    if (this.#state === 'runs') work()
-    else if (this.#state === 'stands') this.#backlog.push(work)
+    if (this.#state === 'running') work()
+    else if (this.#state === 'paused') this.#backlog.push(work)
   }
 
   /** Calls `enter` after `delayMs` of true time. */
@@ -101,15 +101,15 @@ export class Program {
 
   /** Suspends the program, as a long GC pause or SIGSTOP would. Input is queued. */
   pause(): void {
-    if (this.#state !== 'runs') return
-    this.#state = 'stands'
+    if (this.#state !== 'running') return
+    this.#state = 'paused'
     this.life.suspensions.push({ fromMs: this.machine.world.nowMs, toMs: undefined })
     this.machine.world.record(this.name, 'was suspended')
   }
 
   resume(): void {
-    if (this.#state !== 'stands') return
-    this.#state = 'runs'
+    if (this.#state !== 'paused') return
+    this.#state = 'running'
     const suspension = this.life.suspensions.at(-1)
     if (suspension !== undefined) suspension.toMs = this.machine.world.nowMs
     this.machine.world.record(this.name, 'resumed')

@@ -13,7 +13,7 @@ const PROMPT_SHARE = 0.75
  * Observes writes, reads and the close at this end before the owner does. For a write, returns whether the connection
  * breaks and the peer never reads the data.
  */
-type StreamObserver = (what: 'said' | 'heard' | 'closed', bytes?: Uint8Array) => boolean
+type StreamObserver = (what: 'sent' | 'received' | 'closed', bytes?: Uint8Array) => boolean
 
 type StreamEvent = 'data' | 'error' | 'drain' | 'connect' | 'close'
 type Listener = (argument: never) => void
@@ -64,7 +64,7 @@ export class SimulatedStream implements LocalStream {
     if (this.#isClosed || this.#isEnded || !this.#owner.isAlive || peer === undefined) return false
     this.#unreadBytes += bytes.length
     const copy = bytes.slice()
-    if (this.#show('said', copy)) {
+    if (this.#show('sent', copy)) {
       this.#break(peer)
       return false
     }
@@ -191,7 +191,7 @@ export class SimulatedStream implements LocalStream {
       const chunks = this.#inbox.splice(0)
       for (const chunk of chunks) {
         if (this.#peer !== undefined) this.#peer.#wasRead(chunk.length)
-        this.#show('heard', chunk)
+        this.#show('received', chunk)
       }
       this.#emit('data', Buffer.concat(chunks))
     }

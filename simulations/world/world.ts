@@ -22,7 +22,7 @@ export interface WireMessage {
 
 /** A write, read or close at one end of a Unix socket connection. */
 export interface LocalMessage {
-  readonly what: 'said' | 'heard' | 'closed'
+  readonly what: 'sent' | 'received' | 'closed'
   readonly end: 'server' | 'client'
   readonly server: Program
   readonly client: Program

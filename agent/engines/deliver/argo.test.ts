@@ -95,7 +95,7 @@ test('files delivered without the annotations are not drift, and a retry adds th
   const objects = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: NAMES.name }, data: { size } }]
   const delivery = { source: 'team', url, branch: 'main', folder: `apps/${NAMES.name}` }
   const planning = {
-    ground: { delivery, copyFolder: '', seenFile: '' },
+    location: { delivery, copyFolder: '', seenFile: '' },
     branch: new BranchFolder(join(home, 'copy.git'), delivery, delivery.folder),
     names: NAMES,
     state,

@@ -90,7 +90,7 @@ export class Deliver {
         commit: before?.commit,
         files: Object.fromEntries(both),
       } satisfies State)
-      this.#commit = await pushFiles(this.#work, { ...this.#context, say: text => this.#waiting.say(text) })
+      this.#commit = await pushFiles(this.#work, { ...this.#context, log: text => this.#waiting.log(text) })
     } else this.#commit = commit ?? this.#commit
     await writeJson(stateFile, { home, commit: this.#commit, files: noted } satisfies State)
     if (this.#commit !== before?.commit || this.#work.isDestroy)
@@ -118,7 +118,7 @@ export class Deliver {
       const isOld = live.metadata.annotations?.[REFRESH_ANNOTATION] !== undefined
       return isOld && wait?.isFinal !== true ? { why: 'Argo CD has not refreshed it yet' } : wait
     })
-    this.#waiting.say(`${argo.address} is Synced at ${short(commit)} and ready`)
+    this.#waiting.log(`${argo.address} is Synced at ${short(commit)} and ready`)
   }
 
   /**
@@ -185,7 +185,7 @@ export class Deliver {
     }
     await this.#until(argo, ended, waiting).catch(() => {
       summary = 'its sync could not be cancelled, and may still run'
-      waiting.say(`the sync of ${argo.address} may still run`)
+      waiting.log(`the sync of ${argo.address} may still run`)
     })
     return summary === undefined ? [] : [{ address: argo.address, summary }]
   }

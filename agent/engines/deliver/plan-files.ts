@@ -16,7 +16,7 @@ import {
 } from './work.ts'
 
 export interface FilePlanning {
-  readonly ground: DeliveryLocation
+  readonly location: DeliveryLocation
   readonly branch: BranchFolder
   readonly names: Names
   readonly state: State | undefined
@@ -48,7 +48,7 @@ interface Compared {
 export async function planFiles(given: FilePlanning): Promise<FilePlan> {
   const at = await given.branch.fetchHead()
   const planning = lacksOnlyAnnotations(given, at) ? { ...given, wanted: given.unannotated } : given
-  const { ground: location, branch, state, wanted, isDestroy, isRepair } = planning
+  const { location, branch, state, wanted, isDestroy, isRepair } = planning
   const all = await compared(planning, at)
   const isSame = all.every(({ now, want }) => now === want)
   const isNoted = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
@@ -90,7 +90,7 @@ function lacksOnlyAnnotations({ unannotated, state, isRepair }: FilePlanning, at
 }
 
 async function compared(planning: FilePlanning, at: FolderSnapshot): Promise<readonly Compared[]> {
-  const { ground: location, branch, names, state, wanted, isDestroy } = planning
+  const { location, branch, names, state, wanted, isDestroy } = planning
   const all: Compared[] = []
   for (const name of new Set([...wanted.keys(), ...Object.keys(state?.files ?? {}), ...at.files.keys()])) {
     const [file, noted] = [wanted.get(name), state?.files[name]]
@@ -119,7 +119,7 @@ function notedOf({ wanted, state }: FilePlanning, { name, want }: Compared): [st
 }
 
 function changeOf(planning: FilePlanning, one: Compared, edit: string | undefined): ShownChange | undefined {
-  const { ground: location, names, state, wanted, isDestroy, isRepair } = planning
+  const { location, names, state, wanted, isDestroy, isRepair } = planning
   const { name, now, want, text } = one
   const object = wanted.get(name)?.object ?? state?.files[name]?.object
   const file = `${location.delivery.folder}/${name}`

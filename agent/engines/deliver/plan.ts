@@ -68,7 +68,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
   const branch = branchOf(location, place.stop)
   const unannotated = filesFor(false)
   const inGit = await planFiles({
-    ground: location,
+    location,
     branch,
     names,
     state,
@@ -78,7 +78,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
     isRepair,
   })
   const commit = inGit.commit ?? state?.commit
-  const context = { cluster, owner, ground: location, names, home, state, objects, isDestroy, isRepair }
+  const context = { cluster, owner, location, names, home, state, objects, isDestroy, isRepair }
   const { argo, live, notes } = await planInArgo(context, deliver, inGit.commit)
   await recordObserved(
     location,
@@ -111,7 +111,7 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
 interface ArgoContext {
   readonly cluster: Cluster
   readonly owner: Owner
-  readonly ground: DeliveryLocation
+  readonly location: DeliveryLocation
   readonly names: Names
   readonly home: State['home']
   readonly state: State | undefined
@@ -131,7 +131,7 @@ async function planInArgo(
   deliver: Deliver,
   commit: string | undefined,
 ): Promise<PlannedInArgo> {
-  const { cluster, owner, ground: location, names, home, state, objects, isDestroy, isRepair } = context
+  const { cluster, owner, location, names, home, state, objects, isDestroy, isRepair } = context
   const options = argoOf(deliver)
   if (options === undefined) return { notes: [] }
   const namespace = home.argoNamespace ?? ARGO_NAMESPACE_DEFAULT

@@ -18,14 +18,11 @@ const PAUSE_MS_MAX = 500
 export interface PushOptions {
   readonly stop: AbortSignal
   readonly author: Author
-  readonly say: (text: string) => void
+  readonly log: (text: string) => void
 }
 
 /** Commits the planned files in one commit and returns it. Detects an earlier push whose response was lost. */
-export async function pushFiles(
-  work: Work,
-  { stop, author, say: log }: PushOptions,
-): Promise<string | undefined> {
+export async function pushFiles(work: Work, { stop, author, log }: PushOptions): Promise<string | undefined> {
   const branch = branchOf(work, stop)
   const { source, folder } = work.delivery
   const lost: { readonly head: FolderSnapshot['head']; readonly thrown: unknown }[] = []

@@ -150,7 +150,7 @@ export class Apply {
       for (const live of (await this.#cluster.get(this.#objects(), [MANAGED_FIELDS])).values())
         await claimSharedFields(this.#cluster, owner, live)
     } catch (thrown) {
-      this.#waiting.say(
+      this.#waiting.log(
         `warning: fields stay shared with another field manager: ${(thrown as Error).message}`,
       )
     }
@@ -159,7 +159,7 @@ export class Apply {
   async #expandClaims(): Promise<void> {
     for (const expansion of this.#work.expansions ?? []) {
       const address = this.#address(expansion.claim)
-      this.#waiting.say(`expand ${address} to ${expansion.storage}`)
+      this.#waiting.log(`expand ${address} to ${expansion.storage}`)
       const ran = await this.#cluster.patch(expansion.claim, expansionPatch(expansion))
       if (ran.code !== 0) throw refusalOf('kubectl patch', ran, address)
     }
@@ -168,7 +168,7 @@ export class Apply {
   /** Deployments share the namespace, so another one may have just created it, and none deletes it. */
   async #makeNamespace(): Promise<void> {
     const { home } = this.#work.owner
-    this.#waiting.say(`add Namespace/${home}`)
+    this.#waiting.log(`add Namespace/${home}`)
     const ran = await this.#cluster.exec(['create', 'namespace', home])
     if (ran.code !== 0 && !ran.stderr.includes('(AlreadyExists)')) throw refusalOf('kubectl create', ran)
   }
@@ -177,7 +177,7 @@ export class Apply {
     const { action, object } = step
     const address = this.#address(object)
     if (action === 'replace') await this.#remove([step])
-    this.#waiting.say(`${action === 'change' ? 'change' : 'add'} ${address}`)
+    this.#waiting.log(`${action === 'change' ? 'change' : 'add'} ${address}`)
     await this.#apply(object)
     if (object.kind !== 'CustomResourceDefinition') return
     await this.#waiting.until(async () => {
@@ -202,7 +202,7 @@ export class Apply {
       const live = await this.#cluster.get(steps.map(({ object }) => object))
       return [...live.values()].filter(one => steps.some(({ uid }) => uid === one.metadata.uid))
     }
-    for (const { object } of steps) this.#waiting.say(`destroy ${this.#address(object)}`)
+    for (const { object } of steps) this.#waiting.log(`destroy ${this.#address(object)}`)
     const there = await left()
     if (there.length === 0) return
     const orphaning = new Set(steps.filter(one => one.keepsDependents).map(({ uid }) => uid))

@@ -75,7 +75,7 @@ export class HelmApply {
   async adopt(newest: Revision | undefined): Promise<void> {
     const { release, adoption } = this.#helm
     if (adoption === undefined || newest === undefined) return
-    this.#waiting.say(`adopt release/${release}`)
+    this.#waiting.log(`adopt release/${release}`)
     await rewrite(this.#cluster, newest, adoption.labels)
   }
 
@@ -84,7 +84,7 @@ export class HelmApply {
     const { owner } = this.#work
     const [newest] = await revisionsOf(this.#cluster, release, owner.home)
     if (first === 'unlock' && newest !== undefined) {
-      this.#waiting.say(`mark revision ${newest.number} of release/${release} as failed`)
+      this.#waiting.log(`mark revision ${newest.number} of release/${release} as failed`)
       await unlock(this.#cluster, newest)
     }
     if (first === 'uninstall' && newest !== undefined) await this.#uninstall(newest)
@@ -98,7 +98,7 @@ export class HelmApply {
     const { wait } = await flagsOf(this.#run, file)
     // Helm fails if a Job is deleted while it waits. The apply waits for such Jobs itself.
     const jobs = this.#work.awaited.some(({ expires }) => expires) ? [] : ['--wait-for-jobs']
-    this.#waiting.say(`helm upgrade --install ${release}`)
+    this.#waiting.log(`helm upgrade --install ${release}`)
     const running = this.#run(file, [...upgrade, ...wait, ...jobs, this.#timeLeft()])
     await this.#watch(running, first === 'uninstall' ? 1 : (newest?.number ?? 0) + 1)
   }
@@ -110,7 +110,7 @@ export class HelmApply {
       idOf(object),
     )
     await keepOtherObjects(this.#cluster, owner, newest, new Set(doomed))
-    this.#waiting.say(`helm uninstall ${release}`)
+    this.#waiting.log(`helm uninstall ${release}`)
     const flags = [`--namespace=${owner.home}`, '--cascade=foreground', this.#timeLeft()]
     const ran = await this.#run(file, ['uninstall', release, ...flags])
     if (ran.code !== 0) throw refusalOf('helm uninstall', ran, `release/${release}`)

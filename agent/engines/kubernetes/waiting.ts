@@ -70,12 +70,12 @@ export class Waiting {
 
   reportWaits(waits: readonly Wait[]): void {
     for (const { address, why } of waits) {
-      if (this.#reported.get(address) !== why) this.say(`waiting for ${address}: ${why}`)
+      if (this.#reported.get(address) !== why) this.log(`waiting for ${address}: ${why}`)
       this.#reported.set(address, why)
     }
   }
 
-  say(text: string): void {
+  log(text: string): void {
     this.#print({ say: this.secrets.redact(text) })
   }
 

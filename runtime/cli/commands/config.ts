@@ -179,11 +179,11 @@ async function printConfig(
         )
     }
     const rows = query.reveal === true ? entries : redactedEntries(entries)
-    const text = (isWide: boolean, isCovered: boolean): string =>
-      renderTable(isCovered ? rows : entries, entryColumns, isWide)
+    const text = (isWide: boolean, isRedacted: boolean): string =>
+      renderTable(isRedacted ? rows : entries, entryColumns, isWide)
     await session.print({ data, names, text })
     const isText = session.format === 'table' || session.format === 'wide'
-    if (isText && session.io.covered && rows.some(({ isCovered }) => isCovered))
+    if (isText && session.io.redacts && rows.some(({ isRedacted }) => isRedacted))
       session.io.note(
         `possible secrets are redacted on a terminal; read ${path}/KEY to show one, or use --reveal to show all`,
       )

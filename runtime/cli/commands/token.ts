@@ -117,7 +117,7 @@ function declareCreate(token: Command): void {
       warnOfLoopback(session.io, created)
       // Repeat the token only on a terminal that already shows it. A script's standard error is often a log.
       const given =
-        session.io.covered && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
+        session.io.redacts && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
       session.io.note(`the token is not shown again. On the node, run:\n  sudo konor agent install ${given}`)
     })
   addExamples(create, {

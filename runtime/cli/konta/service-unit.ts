@@ -40,7 +40,7 @@ export async function refuseShellOnlySecrets(config: string, env: Environment): 
 export function unitOf(config: string, data: string): string {
   const node = process.execPath
   const script = process.argv[1] ?? ''
-  const engine = process.env['DOCKER_HOST']
+  const dockerHost = process.env['DOCKER_HOST']
   return `[Unit]
 Description=Docker Compose applications from Git
 After=docker.service network-online.target
@@ -49,9 +49,9 @@ Wants=network-online.target
 [Service]
 ExecStart="${node}" "${script}" watch --config "${resolve(config)}" --data "${resolve(data)}"
 ExecReload=kill -HUP $MAINPID
-${engine === undefined ? '' : `Environment="DOCKER_HOST=${engine}"\n`}Restart=always
+${dockerHost === undefined ? '' : `Environment="DOCKER_HOST=${dockerHost}"\n`}Restart=always
 RestartSec=5
-# Compose does not hear the signal: konta lets the step under way come to its end.
+# Only konta receives the stop signal, so that Compose can finish the current step.
 KillMode=mixed
 
 [Install]

@@ -140,21 +140,21 @@ export const auditColumns: readonly Column<AuditView>[] = [
 export interface EntryRow {
   readonly key: string
   readonly value: unknown
-  readonly isCovered?: boolean
+  readonly isRedacted?: boolean
 }
 
 export const entryColumns: readonly Column<EntryRow>[] = [
   { title: 'KEY', cell: entry => entry.key },
   {
     title: 'VALUE',
-    cell: ({ value, isCovered = false }) =>
-      isCovered ? 'redacted' : isSealed(value) ? 'sealed' : JSON.stringify(value),
+    cell: ({ value, isRedacted = false }) =>
+      isRedacted ? 'redacted' : isSealed(value) ? 'sealed' : JSON.stringify(value),
   },
 ]
 
 /** Redacts values that look like secrets, because others may see the terminal. */
 export function redactedEntries(entries: readonly EntryRow[]): readonly EntryRow[] {
-  return entries.map(entry => ({ ...entry, isCovered: isLikelySecret(entry.key, entry.value) }))
+  return entries.map(entry => ({ ...entry, isRedacted: isLikelySecret(entry.key, entry.value) }))
 }
 
 /** An older central returns no summary. Neither does the response to a write. */

@@ -4,7 +4,7 @@ import type { Column } from '../../core/kinds/column.ts'
 import { formatChange, formatChanges, type FormattedChange } from './change-text.ts'
 import { renderTable } from './print.ts'
 
-type Io = Pick<CliIo, 'paint' | 'covered'>
+type Io = Pick<CliIo, 'paint' | 'redacts'>
 
 /** One change in a version, or a version without changes. */
 interface Row extends FormattedChange {
@@ -30,10 +30,10 @@ export function renderHistory(versions: readonly HistoryView[], isWide: boolean,
   return renderTable(rows, shown, isWide, ({ below }) => below.map(line => `    ${line}`))
 }
 
-function rowsOf(version: HistoryView, isWide: boolean, { paint, covered }: Io): readonly Row[] {
+function rowsOf(version: HistoryView, isWide: boolean, { paint, redacts }: Io): readonly Row[] {
   const { changes = [], changed = 0, deleted } = version
   const options = { paint, context: 1 }
-  const shown = covered ? changes : changes.map(change => ({ ...change, isHidden: false }))
+  const shown = redacts ? changes : changes.map(change => ({ ...change, isHidden: false }))
   const unnamed = changed - changes.length
   const formatted = [
     ...(deleted ? [{ line: 'deleted', below: [] }] : []),

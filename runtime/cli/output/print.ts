@@ -13,8 +13,8 @@ export interface Printable {
   readonly data: unknown
   /** `kind/name` of each resource, for `-o name`. */
   readonly names: readonly string[]
-  /** The human-readable form. `isCovered` is the redaction flag of `CliIo`. */
-  readonly text: (isWide: boolean, isCovered: boolean) => string
+  /** The human-readable form. `isRedacted` is the redaction flag of `CliIo`. */
+  readonly text: (isWide: boolean, isRedacted: boolean) => string
   /** The result as a diagram, if supported. */
   readonly svg?: () => Promise<string>
   /** The result as XState code, if it is a statechart. */
@@ -61,7 +61,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
       return io.out(await drawn())
     }
     default:
-      return io.out(text(format === 'wide', io.covered))
+      return io.out(text(format === 'wide', io.redacts))
   }
 }
 

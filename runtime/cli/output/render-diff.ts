@@ -10,7 +10,7 @@ import { type Paint, textDiffLines } from './change-text.ts'
 import { mayChange } from '../../core/contract/deployment-views.ts'
 import { previewText } from './deployment-text.ts'
 
-type Io = Pick<CliIo, 'paint' | 'covered'>
+type Io = Pick<CliIo, 'paint' | 'redacts'>
 
 /** Large enough for a reviewer to read a whole change. */
 const BOUNDS = { lengthMax: 120, widthMax: 240, linesMax: 1_000 }
@@ -152,7 +152,7 @@ function section(of: Section, io: Io): string {
 
 function changeLines(change: EntryDiff, { path, isBrief = false }: Section, io: Io): readonly string[] {
   const { key, from, op } = change
-  const { parts, unshown } = diffValues(io.covered ? change : { ...change, isHidden: false }, BOUNDS)
+  const { parts, unshown } = diffValues(io.redacts ? change : { ...change, isHidden: false }, BOUNDS)
   const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more changes in ${key}`]
   const origin = from === undefined || from === path ? '' : `from ${from}`
   const lines = parts.map((part, at) => {

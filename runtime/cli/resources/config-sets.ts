@@ -43,7 +43,7 @@ export const configSets: ResourceType = {
     const { items: history } = await client.get<{ items: HistoryView[] }>(route, { limit: NEWEST })
     return description(`configset${head.path}`, { ...head, items, history }, [
       { title: '', content: [{ ...head, keys: items.length }], columns: headColumns },
-      { title: 'Entries', content: items, covered: redactedEntries(items), columns: entryColumns },
+      { title: 'Entries', content: items, redacted: redactedEntries(items), columns: entryColumns },
       { title: 'History', content: history, columns: historyColumns },
     ])
   },

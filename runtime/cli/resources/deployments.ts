@@ -33,11 +33,11 @@ export const deployments: ResourceType = {
     const enginePlan = await enginePlanOf(client, view)
     const rowsOf = (entries: object) => Object.entries(entries).map(([key, value]) => ({ key, value }))
     const outputs = rowsOf(view.outputs)
-    const text = (isWide: boolean, isCovered: boolean): string =>
+    const text = (isWide: boolean, isRedacted: boolean): string =>
       [
         renderTable([view], deploymentRowColumns, isWide),
         titledTable('Inputs', rowsOf(view.with), entryColumns, isWide),
-        titledTable('Outputs', isCovered ? redactedEntries(outputs) : outputs, entryColumns, isWide),
+        titledTable('Outputs', isRedacted ? redactedEntries(outputs) : outputs, entryColumns, isWide),
         block('Details', detailLines(view)),
         troubleText(view, enginePlan),
       ]

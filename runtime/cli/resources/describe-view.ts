@@ -51,7 +51,7 @@ export interface Section {
   /** Table rows, or any value to print as YAML if there are no columns. */
   readonly content: unknown
   /** The same rows with secrets redacted. */
-  readonly covered?: unknown
+  readonly redacted?: unknown
   readonly columns?: readonly Column<never>[]
 }
 
@@ -64,15 +64,15 @@ export async function description(
   const { stringify } = sections.some(({ columns }) => columns === undefined)
     ? await import('yaml')
     : { stringify: String }
-  const textOf = ({ title, columns, ...section }: Section, isWide: boolean, isCovered: boolean): string => {
-    const content = isCovered ? (section.covered ?? section.content) : section.content
+  const textOf = ({ title, columns, ...section }: Section, isWide: boolean, isRedacted: boolean): string => {
+    const content = isRedacted ? (section.redacted ?? section.content) : section.content
     return columns === undefined
       ? `${title}\n${stringify(content)}`
       : titledTable(title, content as readonly never[], columns, isWide)
   }
-  const text = (isWide: boolean, isCovered: boolean): string =>
+  const text = (isWide: boolean, isRedacted: boolean): string =>
     sections
-      .map(section => textOf(section, isWide, isCovered))
+      .map(section => textOf(section, isWide, isRedacted))
       .filter(part => part !== '')
       .join('\n')
   return { data, names: [name], text }

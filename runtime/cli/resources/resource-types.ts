@@ -188,8 +188,8 @@ export const actors: ResourceType = {
     const history = await description('', null, [
       { title: '\nHistory', content: events, columns: eventColumns },
     ])
-    const text = (isWide: boolean, isCovered: boolean): string =>
-      renderActor(actor) + history.text(isWide, isCovered)
+    const text = (isWide: boolean, isRedacted: boolean): string =>
+      renderActor(actor) + history.text(isWide, isRedacted)
     return { data: { ...actor, events }, names, text }
   },
 }

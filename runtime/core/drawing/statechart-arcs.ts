@@ -114,7 +114,7 @@ export function stateAt(chart: StateConfig, path: string): StateConfig | undefin
 export interface Step {
   readonly from: string
   readonly to: string
-  readonly way: Arc
+  readonly arc: Arc
 }
 
 export interface Flow {
@@ -126,7 +126,7 @@ export interface Flow {
 
 export function flowOf(first: string, steps: readonly Step[], isEnd: (path: string) => boolean): Flow {
   const stepsFrom = (path: string) =>
-    steps.filter(({ from }) => from === path).sort((a, b) => a.way.rank - b.way.rank)
+    steps.filter(({ from }) => from === path).sort((a, b) => a.arc.rank - b.arc.rank)
   const tried = new Set<string>()
   let usual: readonly Step[] = []
   const reachesEnd = (path: string, taken: readonly Step[]): boolean => {
@@ -135,7 +135,7 @@ export function flowOf(first: string, steps: readonly Step[], isEnd: (path: stri
     return (
       isEnd(path) ||
       stepsFrom(path).some(
-        step => step.way.rank < RANKS.trouble && !tried.has(step.to) && reachesEnd(step.to, [...taken, step]),
+        step => step.arc.rank < RANKS.trouble && !tried.has(step.to) && reachesEnd(step.to, [...taken, step]),
       )
     )
   }

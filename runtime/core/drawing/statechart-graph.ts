@@ -85,7 +85,7 @@ const LAYOUT = {
 const STRAIGHT = { 'elk.layered.priority.straightness': '1000', 'elk.layered.priority.shortness': '10' }
 
 interface GraphContext {
-  readonly ways: readonly Arc[]
+  readonly arcs: readonly Arc[]
   readonly isSpelledOut: boolean
   readonly without: readonly string[]
   /**
@@ -103,7 +103,7 @@ export function graphOf(
   const arcs = arcsOf(chart, options)
     .filter(({ from, to }) => !without.includes(from) && !without.includes(to))
     .map(arc => (arc.from === ROOT ? { ...arc, from: ANY_STATE } : arc))
-  const inside = insideOf(chart, ROOT, { ways: arcs, isSpelledOut, without, drawn: new Set() })
+  const inside = insideOf(chart, ROOT, { arcs: arcs, isSpelledOut, without, drawn: new Set() })
   return { id: '#chart', labels: [], layoutOptions: LAYOUT, ...inside }
 }
 
@@ -112,12 +112,12 @@ function insideOf(state: StateConfig, path: string, context: GraphContext) {
     Object.entries(state.states ?? {}).map(([name, one]) => [childPath(path, name), one]),
   )
   for (const id of context.without) states.delete(id)
-  if (path === ROOT && context.ways.some(({ from }) => from === ANY_STATE)) states.set(ANY_STATE, {})
+  if (path === ROOT && context.arcs.some(({ from }) => from === ANY_STATE)) states.set(ANY_STATE, {})
   const holderOf = (inner: string) =>
     [...states.keys()].find(id => inner === id || inner.startsWith(`${id}.`))
-  const steps = context.ways.flatMap((arc): Step[] => {
+  const steps = context.arcs.flatMap((arc): Step[] => {
     const [from, to] = [holderOf(arc.from), holderOf(arc.to)]
-    return from === undefined || to === undefined || from === to ? [] : [{ from, to, way: arc }]
+    return from === undefined || to === undefined || from === to ? [] : [{ from, to, arc }]
   })
   const first = childPath(path, state.initial ?? '')
   // A parallel state enters all of its regions at once.
@@ -129,7 +129,7 @@ function insideOf(state: StateConfig, path: string, context: GraphContext) {
   const begins = {
     from: dot,
     to: first,
-    way: { id: `${dot}>${first}`, from: dot, to: first, when: [], rank: 0 },
+    arc: { id: `${dot}>${first}`, from: dot, to: first, when: [], rank: 0 },
   }
   const usual = hasFirst ? [begins, ...flow.usual] : []
   const line = usual.map(({ to }) => to)
@@ -139,7 +139,7 @@ function insideOf(state: StateConfig, path: string, context: GraphContext) {
     line,
     order,
   )
-  for (const { way: arc } of [...usual, ...sides]) context.drawn.add(arc.id)
+  for (const { arc } of [...usual, ...sides]) context.drawn.add(arc.id)
   const { edges, portsOf } = arrowsOf(usual, sides, context.isSpelledOut)
   const boxes = order.map((id): GraphNode => {
     const box = boxOf(id, id.slice(childPath(path, '').length), states.get(id) ?? {}, context)
@@ -167,11 +167,11 @@ function sideArrows(
     if (same[0] === step && !line.includes(step.to)) return true
     const isBestExit =
       !line.includes(step.from) &&
-      steps.every(({ from, way: arc }) => from !== step.from || arc === step.way || arc.rank > step.way.rank)
+      steps.every(({ from, arc }) => from !== step.from || arc === step.arc || arc.rank > step.arc.rank)
     return (
-      (same.length < CROWDED_ARCS_MIN || step.way.rank === RANKS.plain || isBestExit) &&
-      step.from === step.way.from &&
-      step.to === step.way.to
+      (same.length < CROWDED_ARCS_MIN || step.arc.rank === RANKS.plain || isBestExit) &&
+      step.from === step.arc.from &&
+      step.to === step.arc.to
     )
   })
 }
@@ -186,7 +186,7 @@ function arrowsOf(usual: readonly Step[], sides: readonly Step[], isSpelledOut: 
     return ports.has(box) ? id : box
   }
   const edges = [...usual, ...sides].map((step): GraphEdge => {
-    const { from, to, way: arc } = step
+    const { from, to, arc } = step
     const isUsual = usual.includes(step)
     const side = line.includes(from) && line.includes(to) ? 'WEST' : 'EAST'
     const when = isSpelledOut ? arc.when : arc.when.slice(0, isUsual ? 1 : 0)
@@ -205,7 +205,7 @@ function arrowsOf(usual: readonly Step[], sides: readonly Step[], isSpelledOut: 
 
 function boxOf(id: string, name: string, state: StateConfig, context: GraphContext): GraphNode {
   const title = id === ANY_STATE ? 'any state' : name
-  const named = context.ways.filter(arc => arc.from === id && !context.drawn.has(arc.id))
+  const named = context.arcs.filter(arc => arc.from === id && !context.drawn.has(arc.id))
   const notes = context.isSpelledOut
     ? named.flatMap(({ when, to }) => when.map(text => `${text} → ${to}`.trim()))
     : wrapped(named.length === 0 ? '' : `→ ${named.map(({ to }) => to.split('.').at(-1)).join(', ')}`)

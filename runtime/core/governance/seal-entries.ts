@@ -25,7 +25,7 @@ export interface SealEntriesOptions {
   /** The current entries. An unchanged value retains its ciphertext. */
   readonly before: Entries
   /** Other versions that an edit may start from, since groups may run them. Called only if `before` is inconclusive. */
-  readonly standing?: () => readonly Entries[]
+  readonly liveEntries?: () => readonly Entries[]
   /** Sealed keys to store in plaintext. Not allowed for keys that the schema seals. */
   readonly unseal?: readonly string[]
   /** Documents declared in the same job. */
@@ -72,7 +72,7 @@ function sealEntry(options: SealEntriesOptions, entry: string, value: CborValue)
  */
 function sealedBefore({
   before,
-  standing: liveEntries,
+  liveEntries,
   unseal = [],
   sealed,
 }: SealEntriesOptions): (entry: string) => boolean {
@@ -87,7 +87,7 @@ function sealedBefore({
 }
 
 function isStored(
-  { seals, path, before, standing: liveEntries }: SealEntriesOptions,
+  { seals, path, before, liveEntries }: SealEntriesOptions,
   entry: string,
   value: SealedValue,
 ): boolean {

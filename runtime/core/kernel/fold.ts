@@ -20,8 +20,8 @@ export const MESSAGES_MAX = 50_000
 export const MESSAGES_PER_ACTOR_MAX = 16
 
 export interface FoldContext {
-  readonly charts: StatechartRegistry
-  readonly routes: Readonly<Record<string, CommandHandler>>
+  readonly statecharts: StatechartRegistry
+  readonly commands: Readonly<Record<string, CommandHandler>>
   /** Called for each message between actors, for inspection tools. */
   readonly onMessage?: ((message: SentMessage) => void) | undefined
 }
@@ -100,9 +100,9 @@ class Fold {
   }
 
   run(input: Input): FoldResult {
-    const route = this.#context.routes[input.route]
-    if (route === undefined) throw new TypeError(`no route ${input.route}`)
-    const result = route(this.#draft, input, this.#at, this.#position)
+    const handler = this.#context.commands[input.route]
+    if (handler === undefined) throw new TypeError(`no route ${input.route}`)
+    const result = handler(this.#draft, input, this.#at, this.#position)
     this.#audit = result.audit
     if ('refuse' in result) return this.#resultOf(input, { ok: false, refusal: result.refuse })
     if (result.reply !== undefined) this.#reply = { ok: true, body: result.reply }
@@ -249,12 +249,12 @@ class Fold {
     }
     this.where = { address, event: 'spawn' }
     if (++this.#messages > this.#messagesMax) throw RUNAWAY
-    const machine = this.#context.charts.machineOf(chart ?? this.#statechartFor(address))
+    const machine = this.#context.statecharts.machineOf(chart ?? this.#statechartFor(address))
     this.#settle(address, machine, machine.start(input, this.#at, address), {})
   }
 
   #statechartFor(address: Address): string {
-    return this.#context.charts.newestOf(kindOf(address), this.#position.foldVersion)
+    return this.#context.statecharts.newestOf(kindOf(address), this.#position.foldVersion)
   }
 
   /** Consumes the deadline even if no guard of its `after` passes, so that it does not stay in the state forever. */

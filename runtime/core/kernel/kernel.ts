@@ -30,8 +30,12 @@ export class Kernel {
   #state: KernelState
 
   /** With `trail`, the kernel retains earlier states for `past`. */
-  constructor(charts: StatechartRegistry, commands: Readonly<Record<string, CommandHandler>>, trail?: Trail) {
-    this.#context = { charts, routes: commands }
+  constructor(
+    statecharts: StatechartRegistry,
+    commands: Readonly<Record<string, CommandHandler>>,
+    trail?: Trail,
+  ) {
+    this.#context = { statecharts, commands }
     this.#trail = trail
     this.#state = new KernelState()
   }
@@ -47,7 +51,7 @@ export class Kernel {
 
   /** Loads the state from a checkpoint. */
   restore(stateBytes: Uint8Array): void {
-    this.#state = decodeState(stateBytes, this.#context.charts)
+    this.#state = decodeState(stateBytes, this.#context.statecharts)
   }
 
   /** Returns an independent kernel in the same state. */
@@ -62,7 +66,7 @@ export class Kernel {
   }
 
   #forkAt(state: KernelState): Kernel {
-    const fork = new Kernel(this.#context.charts, this.#context.routes)
+    const fork = new Kernel(this.#context.statecharts, this.#context.commands)
     fork.#state = state.copy()
     return fork
   }

@@ -271,25 +271,25 @@ export interface StatechartRegistry {
 /** Maximum number of compiled custom statecharts in the cache. */
 const CUSTOM_CACHE_MAX = 200
 
-/** @param options.chartNamed Builds unlisted statecharts, which are those of custom policies. */
+/** @param options.statechartNamed Builds unlisted statecharts, which are those of custom policies. */
 export function createStatechartRegistry(
-  charts: readonly AnyStatechart[],
+  statecharts: readonly AnyStatechart[],
   options: {
     readonly shortcuts?: boolean
-    readonly chartNamed?: (name: string) => AnyStatechart | undefined
+    readonly statechartNamed?: (name: string) => AnyStatechart | undefined
   } = {},
 ): StatechartRegistry {
   const customMachines = new Map<string, StatechartMachine>()
   const machines = new Map<string, StatechartMachine>()
   const versions = new Map<string, AnyStatechart[]>()
-  for (const chart of charts) {
-    if (machines.has(chart.name)) throw new TypeError(`two charts are called ${chart.name}`)
+  for (const chart of statecharts) {
+    if (machines.has(chart.name)) throw new TypeError(`two statecharts are called ${chart.name}`)
     machines.set(chart.name, createMachineOf(chart, options))
     versions.set(chart.kind, [...(versions.get(chart.kind) ?? []), chart])
   }
   for (const all of versions.values()) all.sort((a, b) => versionOf(b.name) - versionOf(a.name))
   const make = (name: string): StatechartMachine | undefined => {
-    const chart = options.chartNamed?.(name)
+    const chart = options.statechartNamed?.(name)
     if (chart === undefined) return undefined
     const [oldest] = customMachines.size < CUSTOM_CACHE_MAX ? [] : customMachines.keys()
     if (oldest !== undefined) customMachines.delete(oldest)

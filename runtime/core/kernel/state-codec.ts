@@ -28,7 +28,7 @@ type StoredActor = readonly [Address, string, CborValue, CborValue, boolean, Rec
  * Decodes the output of `encodeState`. The caller must have verified the bytes against the hash chain. Throws
  * `KONOR_KERNEL_FOLD_VERSION` if a newer build wrote them.
  */
-export function decodeState(bytes: Uint8Array, charts: StatechartRegistry): KernelState {
+export function decodeState(bytes: Uint8Array, statecharts: StatechartRegistry): KernelState {
   const stored = decodeCanonical(bytes) as unknown as {
     position: Position
     actors: StoredActor[]
@@ -39,7 +39,7 @@ export function decodeState(bytes: Uint8Array, charts: StatechartRegistry): Kern
   const state = new KernelState()
   state.position = stored.position
   for (const [address, chart, value, context, done, deadlines, changedSeq] of stored.actors) {
-    const machine = charts.machineOf(chart)
+    const machine = statecharts.machineOf(chart)
     state.set({
       address,
       machine,

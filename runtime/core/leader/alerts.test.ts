@@ -81,28 +81,28 @@ function missing(): never {
 }
 
 test('a duplicate raise creates one alert and one delivery per webhook', async t => {
-  const engine = await startLeader()
-  await Promise.all([engine.raise(['a', 'b']), engine.raise(['a', 'b'])])
-  t.deepEqual(await engine.outputTypes(), ['audit', 'alert.raised'])
+  const core = await startLeader()
+  await Promise.all([core.raise(['a', 'b']), core.raise(['a', 'b'])])
+  t.deepEqual(await core.outputTypes(), ['audit', 'alert.raised'])
   t.deepEqual(
-    engine.owed().map(({ data }) => (data as unknown as Delivery).target),
+    core.owed().map(({ data }) => (data as unknown as Delivery).target),
     ['a', 'b'],
   )
-  t.is(engine.state(), 'raised')
+  t.is(core.state(), 'raised')
 })
 
 test('a cleared alert finishes once every delivery has succeeded or failed', async t => {
-  const engine = await startLeader()
-  await engine.raise(['a'])
-  await engine.clear(['a'])
-  t.is(engine.state(), 'clearing')
-  const [raised, cleared] = engine.owed().map(({ key }) => key)
-  await engine.settle(raised ?? '', { type: 'DELIVERED' })
-  t.is(engine.state(), 'clearing')
-  await engine.settle(cleared ?? '', { type: 'UNDELIVERED', reason: 'away' })
-  t.is(engine.state(), 'cleared')
-  t.like(engine.context(), { delivered: 1, undelivered: 1, pending: [], reason: 'calm' })
-  t.deepEqual(await engine.outputTypes(), [
+  const core = await startLeader()
+  await core.raise(['a'])
+  await core.clear(['a'])
+  t.is(core.state(), 'clearing')
+  const [raised, cleared] = core.owed().map(({ key }) => key)
+  await core.settle(raised ?? '', { type: 'DELIVERED' })
+  t.is(core.state(), 'clearing')
+  await core.settle(cleared ?? '', { type: 'UNDELIVERED', reason: 'away' })
+  t.is(core.state(), 'cleared')
+  t.like(core.context(), { delivered: 1, undelivered: 1, pending: [], reason: 'calm' })
+  t.deepEqual(await core.outputTypes(), [
     'audit',
     'alert.raised',
     'audit',
@@ -112,43 +112,43 @@ test('a cleared alert finishes once every delivery has succeeded or failed', asy
 })
 
 test('an alert raised again with pending deliveries is the same occurrence, and otherwise a new one', async t => {
-  const engine = await startLeader()
-  await engine.raise(['a'])
-  await engine.clear(['a'])
-  await engine.raise(['a'])
-  t.is(engine.state(), 'raised')
-  t.is(new Set(engine.owed().map(({ key }) => key)).size, 3)
-  const first = engine.context().raisedSeq
-  for (const { key } of engine.owed()) await engine.settle(key, { type: 'DELIVERED' })
-  await engine.clear([])
-  t.is(engine.state(), 'cleared')
-  await engine.raise([])
-  t.true(engine.context().raisedSeq > first)
-  t.is(engine.leader.view.ended('alert').length, 0)
+  const core = await startLeader()
+  await core.raise(['a'])
+  await core.clear(['a'])
+  await core.raise(['a'])
+  t.is(core.state(), 'raised')
+  t.is(new Set(core.owed().map(({ key }) => key)).size, 3)
+  const first = core.context().raisedSeq
+  for (const { key } of core.owed()) await core.settle(key, { type: 'DELIVERED' })
+  await core.clear([])
+  t.is(core.state(), 'cleared')
+  await core.raise([])
+  t.true(core.context().raisedSeq > first)
+  t.is(core.leader.view.ended('alert').length, 0)
 })
 
 test('above the delivery limit, alerts are still raised and reported as undelivered', async t => {
-  const engine = await startLeader()
+  const core = await startLeader()
   const targets = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
   const alerts = DELIVERIES_WAITING_MAX / targets.length
-  const raised = Array.from({ length: alerts + 1 }, (_, index) => engine.raise(targets, `node/m${index}`))
+  const raised = Array.from({ length: alerts + 1 }, (_, index) => core.raise(targets, `node/m${index}`))
   await Promise.all(raised)
-  t.is(engine.owed().length, DELIVERIES_WAITING_MAX)
-  t.is((await engine.outputTypes()).filter(type => type === 'alert.undelivered').length, targets.length)
-  await engine.raise(targets, 'group/web', 'degraded-group')
-  t.is(engine.owed().length, DELIVERIES_WAITING_MAX + targets.length, 'another kind is still delivered')
+  t.is(core.owed().length, DELIVERIES_WAITING_MAX)
+  t.is((await core.outputTypes()).filter(type => type === 'alert.undelivered').length, targets.length)
+  await core.raise(targets, 'group/web', 'degraded-group')
+  t.is(core.owed().length, DELIVERIES_WAITING_MAX + targets.length, 'another kind is still delivered')
 })
 
 test('only the leader can raise an alert, and replay reproduces the state and outbox', async t => {
-  const engine = await startLeader()
+  const core = await startLeader()
   const body = { change: 'raise', kind: 'flapping', subject: SUBJECT, targets: [] }
-  await t.throwsAsync(engine.leader.submitFact({ route: 'alert', by: 'key/x', scopes: ['admin'], body }), {
+  await t.throwsAsync(core.leader.submitFact({ route: 'alert', by: 'key/x', scopes: ['admin'], body }), {
     code: 'KONOR_ENGINE_DENIED',
   })
-  await engine.raise(['a'])
-  await engine.clear(['a', 'b'])
+  await core.raise(['a'])
+  await core.clear(['a', 'b'])
   const again = REGISTRY.createKernel()
-  for await (const record of engine.journal.read(1)) again.replay(record)
-  t.deepEqual(encodeState(again.state), encodeState(engine.kernel.state))
+  for await (const record of core.journal.read(1)) again.replay(record)
+  t.deepEqual(encodeState(again.state), encodeState(core.kernel.state))
   t.is(again.state.effectCount(), 3)
 })

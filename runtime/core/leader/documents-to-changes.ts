@@ -258,14 +258,13 @@ export function sealedDocuments(
     if (document.kind !== 'ConfigSet') return document
     const { path, unseal } = document
     const before = declaredSet(preparation, path).entries
-    const getLiveVersions = () => liveVersions(preparation, path)
     const sealOptions = {
       view,
       seals,
       evaluate,
       path,
       before,
-      standing: getLiveVersions,
+      liveEntries: () => liveVersions(preparation, path),
       together: documents,
       ...mode,
       ...(unseal && { unseal }),

@@ -49,12 +49,15 @@ for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
     const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
     const { stateHash } = JSON.parse(lines.pop() ?? '{}') as { stateHash: Digest }
     const kernel = new Kernel(
-      createStatechartRegistry(REGISTRY.statecharts, { chartNamed: customStatechartNamed }),
+      createStatechartRegistry(REGISTRY.statecharts, { statechartNamed: customStatechartNamed }),
       REGISTRY.handlers,
     )
     // The transition cache must agree with XState.
     const uncached = new Kernel(
-      createStatechartRegistry(REGISTRY.statecharts, { shortcuts: false, chartNamed: customStatechartNamed }),
+      createStatechartRegistry(REGISTRY.statecharts, {
+        shortcuts: false,
+        statechartNamed: customStatechartNamed,
+      }),
       REGISTRY.handlers,
     )
     const types = new Set<string>()

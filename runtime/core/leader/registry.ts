@@ -28,7 +28,7 @@ export function createRegistry<Module extends CoreModule>(modules: readonly Modu
   // Machines are stateless and slow to compile, so all kernels share them.
   let machines: StatechartRegistry | undefined
   const createKernel = (trail?: Trail): Kernel => {
-    machines ??= createStatechartRegistry(statecharts, { chartNamed: customStatechartNamed })
+    machines ??= createStatechartRegistry(statecharts, { statechartNamed: customStatechartNamed })
     return new Kernel(machines, handlers, trail)
   }
   return { modules, kinds, statecharts, foldHooks, applyHooks, commands, handlers, createKernel }

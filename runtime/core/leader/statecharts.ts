@@ -61,7 +61,7 @@ let compiled: StatechartRegistry | undefined
 /** The machines of the rollout and of all policies, for the model checker. They are compiled on first use. */
 export function policyMachines(): StatechartRegistry {
   compiled ??= createStatechartRegistry([rolloutStatechart, ...POLICY_STATECHARTS], {
-    chartNamed: customStatechartNamed,
+    statechartNamed: customStatechartNamed,
   })
   return compiled
 }

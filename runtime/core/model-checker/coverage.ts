@@ -36,13 +36,13 @@ const CONSTANT_GUARDS = ['option-is', 'option-given']
 /** Instruments a policy's statechart to record entered states and guard results, without changing its behavior. */
 export class Coverage {
   readonly machine: StatechartMachine
-  readonly #chart: AnyStatechart
+  readonly #statechart: AnyStatechart
   readonly #states = new Map<string, StateConfig>()
   readonly #entered = new Set<string>()
   readonly #guards: WatchedGuard[] = []
 
   constructor(chart: AnyStatechart) {
-    this.#chart = chart
+    this.#statechart = chart
     const watched = (context: never, event: never, { place, guard }: { place: number; guard: NamedRef }) => {
       const { type, params = {} } = typeof guard === 'string' ? { type: guard } : guard
       const outcome = (chart.guards[type] as Guard)(context, event, params)
@@ -62,7 +62,7 @@ export class Coverage {
   }
 
   gaps(): Gaps {
-    const all = edgesOf(this.#chart.config)
+    const all = edgesOf(this.#statechart.config)
     const edges = all.filter(({ to }) => to !== '')
     // If the options disable every state that requests checks, there is never a verdict.
     const requesting = all.filter(({ actions }) => actions.some(action => action.startsWith('check')))

@@ -35,7 +35,7 @@ export function StatechartPicture({
   onChoose,
 }: StatechartPictureProps) {
   const { width, height, states, transitions } = drawing
-  const raised = [...new Set([...out, ...taken])].flatMap(way => arrowOf(way, drawing) ?? [])
+  const raised = [...new Set([...out, ...taken])].flatMap(arc => arrowOf(arc, drawing) ?? [])
   const label = lit.length === 0 ? 'Statechart' : `Statechart; active: ${lit.join(', ')}`
   return (
     <svg
@@ -59,10 +59,10 @@ export function StatechartPicture({
         />
       ))}
       {transitions.map(({ id, path, isUsual }) => (
-        <path key={id} class={isUsual ? 'way usual' : 'way'} d={path} />
+        <path key={id} class={isUsual ? 'arc usual' : 'arc'} d={path} />
       ))}
-      {raised.map(({ way, path }) => (
-        <path key={way.id} class="way raised" d={path} />
+      {raised.map(({ arc, path }) => (
+        <path key={arc.id} class="arc raised" d={path} />
       ))}
       {transitions.map(({ id, plates, lines }) => (
         <LabelText key={id} plate={plates[0]} lines={lines} />
@@ -156,17 +156,17 @@ export function LabelText({ plate, lines, isRaised = false }: LabelTextProps) {
 }
 
 interface Raised {
-  readonly way: Arc
+  readonly arc: Arc
   readonly path: string
   /** Position of its label. Undefined if the label is already drawn. */
   readonly middle: Point | undefined
 }
 
 /** Returns the layout's arrow for a transition, or else a curve. */
-function arrowOf(way: Arc, { states, transitions }: StatechartDrawing): Raised | undefined {
-  const laid = transitions.find(({ id }) => id === way.id)
-  if (laid !== undefined) return { way, path: laid.path, middle: laid.isUsual ? undefined : middleOf(laid) }
-  const [from, to] = [way.from || ANY_STATE, way.to].map(
+function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): Raised | undefined {
+  const laid = transitions.find(({ id }) => id === arc.id)
+  if (laid !== undefined) return { arc, path: laid.path, middle: laid.isUsual ? undefined : middleOf(laid) }
+  const [from, to] = [arc.from || ANY_STATE, arc.to].map(
     path => states.find(({ id }) => id === path)?.borders[0],
   )
   if (from === undefined || to === undefined) return undefined
@@ -189,7 +189,7 @@ function arrowOf(way: Arc, { states, transitions }: StatechartDrawing): Raised |
     3 * (1 - share) * share ** 2 * c +
     share ** 3 * d
   return {
-    way,
+    arc,
     path: `M${start.x} ${start.y}C${first} ${start.y} ${second.x} ${second.y} ${end.x} ${end.y}`,
     middle: { x: along(start.x, first, second.x, end.x), y: along(start.y, start.y, second.y, end.y) },
   }
@@ -203,8 +203,8 @@ function middleOf({ points }: DrawnTransition): Point | undefined {
 /** Places the labels of highlighted transitions inside the picture, and moves them down to avoid overlaps. */
 function platesOf(raised: readonly Raised[], widthMax: number) {
   const placed: { id: string; plate: DrawnBorder; lines: readonly DrawnText[] }[] = []
-  for (const { way, middle } of raised.toSorted((a, b) => (a.middle?.y ?? 0) - (b.middle?.y ?? 0))) {
-    const texts = `${way.when[0] || 'otherwise'}${way.when.length > 1 ? '…' : ''}`
+  for (const { arc, middle } of raised.toSorted((a, b) => (a.middle?.y ?? 0) - (b.middle?.y ?? 0))) {
+    const texts = `${arc.when[0] || 'otherwise'}${arc.when.length > 1 ? '…' : ''}`
       .split(/ (?=\[)/)
       .flatMap(wrapped)
     if (middle === undefined) continue
@@ -216,7 +216,7 @@ function platesOf(raised: readonly Raised[], widthMax: number) {
     const above = placed.filter(({ plate }) => plate.x < x + width && x < plate.x + plate.width)
     const y = Math.max(middle.y - height / 2, ...above.map(({ plate }) => plate.y + plate.height + 3))
     const lines = texts.map((text, at) => ({ text, x: x + width / 2, y: y + (at + 1) * LINE - 2 }))
-    placed.push({ id: way.id, plate: { x, y, width, height, rx: 4 }, lines })
+    placed.push({ id: arc.id, plate: { x, y, width, height, rx: 4 }, lines })
   }
   return placed
 }

@@ -17,7 +17,7 @@ test('reports a permanent Slack error by name, and no other text from a receiver
     const delivery = { url, headers: {}, body: '{}', signal: new AbortController().signal }
     return postJson(postOverHttp, delivery, new VirtualClock())
   }
-  t.like(await answerTo('/404/no_service'), { said: 'it returned 404 (no_service)', isPermanent: true })
-  t.deepEqual(await answerTo('/404/hunter2'), { isTaken: false, said: 'it returned 404', status: 404 })
+  t.like(await answerTo('/404/no_service'), { outcome: 'it returned 404 (no_service)', isPermanent: true })
+  t.deepEqual(await answerTo('/404/hunter2'), { isTaken: false, outcome: 'it returned 404', status: 404 })
   t.is((await answerTo('/500/no_service')).isPermanent, undefined)
 })

@@ -45,7 +45,7 @@ export const postOverHttp: PostDelivery = async ({ url, headers, body, signal })
 export interface DeliveryResult {
   readonly isTaken: boolean
   /** A description for users and logs. It contains no URL and no free text from the receiver. */
-  readonly said: string
+  readonly outcome: string
   readonly status?: number
   /** The receiver reported that the same request will fail again. */
   readonly isPermanent?: true
@@ -69,16 +69,16 @@ export async function postJson(
     const isPermanent = error !== undefined || status === 410
     return {
       isTaken: status >= 200 && status <= 299,
-      said: outcome,
+      outcome,
       status,
       ...wait,
       ...(isPermanent && { isPermanent }),
     }
   } catch (thrown) {
-    if (delivery.signal.aborted) return { isTaken: false, said: 'it did not respond in time' }
+    if (delivery.signal.aborted) return { isTaken: false, outcome: 'it did not respond in time' }
     // The message of a failed request may quote the address; its code does not.
     const code = (thrown as { readonly cause?: { readonly code?: unknown } }).cause?.code
-    return { isTaken: false, said: `it did not respond${typeof code === 'string' ? ` (${code})` : ''}` }
+    return { isTaken: false, outcome: `it did not respond${typeof code === 'string' ? ` (${code})` : ''}` }
   }
 }
 

@@ -123,14 +123,11 @@ async function deliver(
   if (answer.isTaken) return
   if (answer.status !== 410) throw refused(webhook, answer)
   disabled.add(webhook.id)
-  throw disabledError(webhook, answer.said)
+  throw disabledError(webhook, answer.outcome)
 }
 
 /** Reports only the host, because the path and query of a webhook URL are secret. */
-function refused(
-  { id, url }: Webhook,
-  { said: outcome, retryAfterMs, isPermanent }: DeliveryResult,
-): KonorError {
+function refused({ id, url }: Webhook, { outcome, retryAfterMs, isPermanent }: DeliveryResult): KonorError {
   const message = `delivery to webhook ${id} at ${url.host} failed: ${outcome}`
   if (isPermanent) return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }

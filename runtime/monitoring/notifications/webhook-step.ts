@@ -54,12 +54,7 @@ export function testWebhooks(
     options.webhooks.map(async webhook => {
       const id = deliveryIdOf(`test/${atMs}/${webhook.id}`)
       const body = bodyOf({ ...test, event: 'alert.test' }, id, options.cluster())
-      const { isTaken, said: outcome } = await postSigned(
-        options,
-        { webhook, body },
-        id,
-        createClosing().signal,
-      )
+      const { isTaken, outcome } = await postSigned(options, { webhook, body }, id, createClosing().signal)
       return {
         receiver: `${webhook.id} at ${webhook.url.host}`,
         type: 'webhook',

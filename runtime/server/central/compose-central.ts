@@ -69,7 +69,7 @@ export async function composeLeader(
     onMeasured: checks.onMeasured,
     apps: appsRegistry,
     runners: leading.find(({ runners }) => runners !== undefined)?.runners,
-    gate: history.gate,
+    guard: history.guard,
   })
   closers.push(() => links.stop())
   const rotation =
@@ -135,7 +135,7 @@ function openLinks(
   clusterId: string,
   membership: ClusterGossip | undefined,
   accusesAfterMs: number,
-  hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'gate'>,
+  hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'guard'>,
 ): Promise<LinkHost> {
   return createLinkHost({
     leader,

@@ -184,7 +184,7 @@ class SharedCentral {
     const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
     this.#replica = replica
     const forUsers = (leader: SealingLeader): SealingLeader => this.#forUsers(leader)
-    const handOver = new HandOver({ name, replica, board: this.#registry, clock, forPeople: forUsers })
+    const handOver = new HandOver({ name, replica, registry: this.#registry, clock, forUsers })
     this.#handOver = handOver
     // Finish pending requests before the role ends.
     closers.push(async () => {

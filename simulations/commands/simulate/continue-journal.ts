@@ -96,8 +96,8 @@ function namesOf(names: readonly string[]): string {
   return `${names.slice(0, NAMES_MAX).join(', ')} and ${names.length - NAMES_MAX} more`
 }
 
-function traceOf({ story, stormAtMs, violations }: Continued): string {
-  const lines = story().filter(({ atMs }) => atMs >= Math.min(stormAtMs, 1))
+function traceOf({ traceLines, stormAtMs, violations }: Continued): string {
+  const lines = traceLines().filter(({ atMs }) => atMs >= Math.min(stormAtMs, 1))
   const text = renderTrace(marked(lines, violations))
   return text === '' ? '' : `\n${excerptOf(text)}`
 }

@@ -28,7 +28,7 @@ export async function runScenario(session: Session, flags: SimulateFlags, name: 
   const { about, shows } = scenario
   const { stormAtMs } = result
   const story = result
-    .story()
+    .traceLines()
     .filter(({ atMs }) => atMs >= stormAtMs)
     .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))
   const { commits, traceHash } = summary

@@ -55,7 +55,7 @@ async function runOne(session: Session, flags: SimulateFlags, seed: number): Pro
   const result = found?.result ?? first
   // Append the options that shrinking simplified, so that they override the caller's.
   set = [...set, ...Object.entries(found?.simpler ?? {}).map(([name, value]) => `${name}=${String(value)}`)]
-  const story = flags.trace === true ? { story: result.story() } : {}
+  const story = flags.trace === true ? { story: result.traceLines() } : {}
   const data = { ...summaryOf(result), ...story }
   if (!isText) await session.print({ data, names: [`seed/${seed}`], text: () => '' })
   else {
@@ -76,19 +76,20 @@ async function shrunk({ io, format }: Session, failed: SimulationResult): Return
       io.progress(`shrinking, run ${runs}: trying ${left} faults and operations (${phase})`),
   })
   io.progress(undefined)
-  const { faults, deeds } = found.result
+  const { faults, operations } = found.result
+  const before = `${failed.faults.length} faults and ${failed.operations.length} operations`
   const cut = found.isCut ? ' (stopped at the run or time limit, so a smaller case may exist)' : ''
   if (format === 'table')
     io.out(
-      `shrunk from ${failed.faults.length} faults and ${failed.deeds.length} operations to ${faults.length} and ${deeds.length}, in ${found.runs} runs${cut}\n`,
+      `shrunk from ${before} to ${faults.length} and ${operations.length}, in ${found.runs} runs${cut}\n`,
     )
   return found
 }
 
 /** Rejects unknown IDs, which would otherwise be ignored silently. */
 function assertKnown(options: SimulationOptions): void {
-  const { faults, deeds } = drawPlan({ ...options, only: null })
-  const ids = new Set([...faults, ...deeds].map(({ id }) => id))
+  const { faults, operations } = drawPlan({ ...options, only: null })
+  const ids = new Set([...faults, ...operations].map(({ id }) => id))
   const unknown = options.only?.filter(id => !ids.has(id)) ?? []
   if (unknown.length === 0) return
   const message = `--only: seed ${options.seed} has no fault or operation ${unknown.join(', ')}. Use --trace to see the IDs`
@@ -170,8 +171,8 @@ function isFailed({ violations, commits }: SimulationResult): boolean {
 
 /** Renders a run's trace. A shrunk run omits cluster startup. */
 function traceOf(result: SimulationResult, whole: boolean, isShrunk: boolean): string {
-  const { story, stormAtMs, violations } = result
-  const lines = story().filter(({ atMs }) => !isShrunk || atMs >= stormAtMs)
+  const { traceLines, stormAtMs, violations } = result
+  const lines = traceLines().filter(({ atMs }) => !isShrunk || atMs >= stormAtMs)
   const text = renderTrace(marked(lines, violations))
   return whole ? text : excerptOf(text)
 }
@@ -183,12 +184,12 @@ function sweepText(
 ): string {
   const seconds = elapsedMs / 1_000
   const faults = [...struck].map(([kind, times]) => `${kind} ${times}`).join(', ')
-  const deeds = [...done].map(([kind, one]) => `${kind} ${one.done}/${one.refused}`).join(', ')
+  const operations = [...done].map(([kind, one]) => `${kind} ${one.done}/${one.refused}`).join(', ')
   return [
     `${runs} seeds, ${failed.length} failed, ${commits} commits, ${(virtualMs / 3_600_000).toFixed(1)} h of virtual time`,
     `${seconds.toFixed(1)} s, ${Math.round(events / seconds)} events/s, ${Math.round(virtualMs / elapsedMs)} times as fast as real time`,
     `faults: ${faults || 'none'}`,
-    `operations, completed/rejected: ${deeds}`,
+    `operations, completed/rejected: ${operations}`,
     ...(holes.length === 0 ? [] : [`FAILED: no seed covered ${holes.join(', ')}`]),
     '',
   ].join('\n')
@@ -251,12 +252,12 @@ export class Sweep {
   /** Returns the fault kinds never injected and the operation kinds never completed, if the sweep is large enough. */
   holes(
     faults: readonly FaultKind[] = FAULT_KINDS,
-    deeds: readonly OperationKind[] = OPERATION_KINDS,
+    operations: readonly OperationKind[] = OPERATION_KINDS,
   ): readonly (FaultKind | OperationKind)[] {
     if (this.runs < SEEDS_FOR_COVERAGE) return []
     return [
       ...faults.filter(kind => !this.struck.has(kind)),
-      ...deeds.filter(kind => (this.done.get(kind) ?? NONE).done === 0),
+      ...operations.filter(kind => (this.done.get(kind) ?? NONE).done === 0),
     ]
   }
 }

@@ -19,7 +19,7 @@ export interface LogConditions {
   doubled: number
   skipped: number
   stalls: number
-  wordsLost: number
+  heartbeatsLost: number
   /** Deduplication window for message IDs. */
   dedupeMs: number
 }
@@ -34,6 +34,6 @@ export const GOOD_LOG: Readonly<LogConditions> = {
   doubled: 0,
   skipped: 0,
   stalls: 0,
-  wordsLost: 0,
+  heartbeatsLost: 0,
   dedupeMs: 120_000,
 }

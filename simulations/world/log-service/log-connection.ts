@@ -116,7 +116,7 @@ export class LogConnection implements LogService, LogSubscriber {
   }
 
   onBroadcast(message: Uint8Array): void {
-    if (this.hits('wordsLost')) return
+    if (this.hits('heartbeatsLost')) return
     this.program.later(this.inboundDelayMs(), () => {
       if (!this.isUnreachable()) for (const listener of this.#listeners) listener(message)
     })
@@ -144,7 +144,14 @@ export class LogConnection implements LogService, LogSubscriber {
 
   /** Returns whether this fault occurs now. A fraction of 0 consumes no randomness. */
   hits(
-    share: 'requestsLost' | 'requestsLate' | 'answersLost' | 'doubled' | 'skipped' | 'stalls' | 'wordsLost',
+    share:
+      | 'requestsLost'
+      | 'requestsLate'
+      | 'answersLost'
+      | 'doubled'
+      | 'skipped'
+      | 'stalls'
+      | 'heartbeatsLost',
   ): boolean {
     const part = this.service.conditions[share]
     return part > 0 && this.service.random.fraction() < part

@@ -224,7 +224,7 @@ function checkUse(
 function checkOwn({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
   if (uses !== 'machine')
     return [problemAt(['uses'], 'expected either `uses` or a custom `machine`, not both')]
-  const wrong = checkMachine(machine, options).map(({ at, message, said: written = '', known = [] }) =>
+  const wrong = checkMachine(machine, options).map(({ at, message, actual: written = '', known = [] }) =>
     problemAt(['machine', ...at], `${message}${hintFor(written, known)}`),
   )
   return wrong.length > 0 ? wrong : checks.json(options, ['spec', 'with'])

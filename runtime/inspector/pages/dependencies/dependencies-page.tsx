@@ -89,7 +89,7 @@ function Graph({ view, path }: { readonly view: DependenciesView; readonly path:
   const columns = useMemo(() => columnsOf(view), [view])
   return (
     <>
-      <DependencyGraph view={view} asked={path} />
+      <DependencyGraph view={view} selected={path} />
       <Panel title="Creation order">
         <LongTable
           caption="Deployments in creation order"

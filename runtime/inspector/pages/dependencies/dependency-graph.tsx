@@ -14,11 +14,11 @@ const SCALE_MIN = 0.85
 
 interface DependencyGraphProps {
   readonly view: DependenciesView
-  readonly asked: string | undefined
+  readonly selected: string | undefined
 }
 
 /** The graph of `konor get dependencies -o svg`, with links. */
-export function DependencyGraph({ view, asked: selected }: DependencyGraphProps) {
+export function DependencyGraph({ view, selected }: DependencyGraphProps) {
   const picture = useMemo(() => pictureOf(view, selected), [view, selected])
   const key = JSON.stringify(picture.graph)
   const [laid, setLaid] = useState<{ readonly key: string; readonly placed?: Placed }>()

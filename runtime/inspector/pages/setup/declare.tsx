@@ -16,7 +16,7 @@ interface DeclareProps {
   readonly document: Declared
   /** The new resource's page. `apiPath` is its API path. */
   readonly href: string
-  readonly asked?: string
+  readonly apiPath?: string
   readonly denied?: string | undefined
   readonly lacks: string | undefined
   /** One sentence that describes the effect. */
@@ -34,7 +34,7 @@ interface Reviewed {
 
 /** A form for a new resource, next to its YAML. Only a reviewed document can be applied. */
 export function Declare(props: DeclareProps) {
-  const { document, href, asked: apiPath = href, denied, lacks, children } = props
+  const { document, href, apiPath = href, denied, lacks, children } = props
   const of = JSON.stringify(document)
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
@@ -56,15 +56,15 @@ export function Declare(props: DeclareProps) {
         {children}
       </Form>
       <div>
-        {reviewed !== undefined && <Review {...props} asked={apiPath} diff={reviewed.diff} />}
+        {reviewed !== undefined && <Review {...props} apiPath={apiPath} diff={reviewed.diff} />}
         <AsYaml document={document} />
       </div>
     </div>
   )
 }
 
-function Review(props: DeclareProps & { readonly asked: string; readonly diff: DiffView | undefined }) {
-  const { document, href, asked: apiPath, effect, done, diff } = props
+function Review(props: DeclareProps & { readonly apiPath: string; readonly diff: DiffView | undefined }) {
+  const { document, href, apiPath, effect, done, diff } = props
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => heading.current?.focus(), [])
   const apply = async (): Promise<void> => {

@@ -46,7 +46,7 @@ export function NewSet() {
     <Declare
       document={documentOf('ConfigSet', { path }, { entries: Object.fromEntries(entries) })}
       href={pathHref(path)}
-      asked={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
+      apiPath={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
       denied={denied}
       lacks={/^(\/[^/]+)+$/.test(path) ? problemIn(rows) : 'enter a path such as /shop/web'}
       effect={`This creates ${path} with ${plural(entries.length, 'key')}.`}

@@ -12,7 +12,7 @@ function runDetector<State, Item>(
   start: State,
   trace: readonly Item[],
   step: (state: State, item: Item) => Detected<State>,
-): { readonly said: string[]; readonly state: State } {
+): { readonly verdicts: string[]; readonly state: State } {
   let state = start
   const verdicts: string[] = []
   for (const [index, item] of trace.entries()) {
@@ -20,7 +20,7 @@ function runDetector<State, Item>(
     state = detected.state
     if (detected.verdict !== undefined) verdicts.push(`${detected.verdict}@${index}`)
   }
-  return { said: verdicts, state }
+  return { verdicts, state }
 }
 
 const kinds = (verdicts: readonly string[]): AnomalyChange[] =>
@@ -37,17 +37,17 @@ const minutes = (from: number, to: number): [number, boolean][] =>
 
 test('three outages in ten minutes raise one flapping alert, which clears after a calm window', t => {
   const changes: [number, boolean][] = [1, 2, 3, 4, 5, 6, 7].map(minute => [minute, true])
-  const { said: verdicts } = flapping([...changes, ...minutes(8, 40)])
+  const { verdicts } = flapping([...changes, ...minutes(8, 40)])
   t.deepEqual(verdicts, ['raise@5', 'clear@15'])
 })
 
 test('widely spaced liveness changes never count as flapping', t => {
   const changes = Array.from({ length: 60 }, (_, index): [number, boolean] => [index * 3, true])
-  t.deepEqual(flapping(changes).said, [])
+  t.deepEqual(flapping(changes).verdicts, [])
 })
 
 test('a flapping alert from before a restart clears only after a full calm window', t => {
-  t.deepEqual(flapping(minutes(1, 15), true).said, ['clear@9'])
+  t.deepEqual(flapping(minutes(1, 15), true).verdicts, ['clear@9'])
 })
 
 const rising = (trace: readonly number[], start: RisingState = RISING_START) =>
@@ -56,34 +56,36 @@ const steady = (samples: number, meanMs: number, random = new SeededRandom('roun
   Array.from({ length: samples }, () => meanMs * (0.8 + 0.4 * random.fraction()))
 
 test('a sustained tripling of round-trip time raises an alert, which clears on recovery', t => {
-  const { said: verdicts } = rising([...steady(200, 10), ...steady(60, 30), ...steady(30, 10)])
+  const { verdicts } = rising([...steady(200, 10), ...steady(60, 30), ...steady(30, 10)])
   t.deepEqual(kinds(verdicts), ['raise', 'clear'])
   t.is(verdicts[0], 'raise@204', 'five of six samples confirm it')
 })
 
 test('a round-trip time that creeps up over an hour raises an alert', t => {
   const creep = Array.from({ length: 360 }, (_, index) => 10 + index / 4)
-  t.deepEqual(kinds(rising([...steady(300, 10), ...creep]).said), ['raise'])
+  t.deepEqual(kinds(rising([...steady(300, 10), ...creep]).verdicts), ['raise'])
 })
 
 test('spikes, daily cycles and a few extra milliseconds on a fast network raise no alert', t => {
   const spikes = steady(600, 10).map((ms, index) => (index % 20 < 2 ? ms * 50 : ms))
   const day = Array.from({ length: 8_640 }, (_, index) => 10 + 3 * Math.sin((index / 8_640) * 2 * Math.PI))
   const fast = [...steady(200, 0.2), ...steady(200, 2)]
-  for (const trace of [spikes, day, fast]) t.deepEqual(rising(trace).said, [])
+  for (const trace of [spikes, day, fast]) t.deepEqual(rising(trace).verdicts, [])
 })
 
 test('the detector raises no alert before it has a baseline', t => {
   t.deepEqual(
-    rising(steady(RISING.samplesMin - 1, 10).map((ms, index) => (index > 15 ? ms * 9 : ms))).said,
+    rising(steady(RISING.samplesMin - 1, 10).map((ms, index) => (index > 15 ? ms * 9 : ms))).verdicts,
     [],
   )
 })
 
 test('an alert resumes from its baseline after a restart, and a day-long rise becomes the baseline', t => {
-  t.deepEqual(kinds(rising(steady(10, 30), resumeRising(RISING, 10)).said), [])
-  t.deepEqual(kinds(rising(steady(10, 10), resumeRising(RISING, 10)).said), ['clear'])
-  t.deepEqual(kinds(rising(steady(RISING.acceptAfter + 100, 30), resumeRising(RISING, 10)).said), ['clear'])
+  t.deepEqual(kinds(rising(steady(10, 30), resumeRising(RISING, 10)).verdicts), [])
+  t.deepEqual(kinds(rising(steady(10, 10), resumeRising(RISING, 10)).verdicts), ['clear'])
+  t.deepEqual(kinds(rising(steady(RISING.acceptAfter + 100, 30), resumeRising(RISING, 10)).verdicts), [
+    'clear',
+  ])
 })
 
 const silent = (trace: readonly GroupSilence[]) =>
@@ -92,7 +94,7 @@ const evaluations = (count: number, silentCount: number): GroupSilence[] =>
   Array.from({ length: count }, () => ({ members: 8, silent: silentCount }))
 
 test('half of a group silent for two evaluations raises an alert, which clears when most nodes return', t => {
-  const { said: verdicts } = silent([
+  const { verdicts } = silent([
     ...evaluations(3, 0),
     ...evaluations(4, 5),
     ...evaluations(4, 3),
@@ -104,14 +106,14 @@ test('half of a group silent for two evaluations raises an alert, which clears w
 test('a few silent nodes, one bad evaluation or an empty group raise no alert', t => {
   const one = evaluations(1, 8)
   t.deepEqual(
-    silent([...evaluations(10, 3), ...one, ...evaluations(5, 0), ...one, ...evaluations(5, 0)]).said,
+    silent([...evaluations(10, 3), ...one, ...evaluations(5, 0), ...one, ...evaluations(5, 0)]).verdicts,
     [],
   )
   t.deepEqual(
     silent([
       { members: 0, silent: 0 },
       { members: 0, silent: 0 },
-    ]).said,
+    ]).verdicts,
     [],
   )
 })
@@ -123,13 +125,13 @@ const skew = (trace: readonly (readonly [number, number])[]) =>
 
 test('mixed versions past the grace period raise an alert, which clears when one version remains', t => {
   const mixed = minutes(5, 50).map(([minute]): [number, number] => [minute, 2])
-  t.deepEqual(skew([[0, 1], ...mixed, [50, 1]]).said, ['raise@31', 'clear@46'])
+  t.deepEqual(skew([[0, 1], ...mixed, [50, 1]]).verdicts, ['raise@31', 'clear@46'])
 })
 
 test('upgrades that each finish within the grace period raise no alert', t => {
   const upgrade = minutes(5, 30).map(([minute]): [number, number] => [minute, 2])
   const again = minutes(40, 65).map(([minute]): [number, number] => [minute, 3])
-  t.deepEqual(skew([[0, 1], ...upgrade, [30, 1], ...again, [65, 1]]).said, [])
+  t.deepEqual(skew([[0, 1], ...upgrade, [30, 1], ...again, [65, 1]]).verdicts, [])
 })
 
 test('a constant round-trip time is never an anomaly', t => {
@@ -138,7 +140,7 @@ test('a constant round-trip time is never an anomaly', t => {
       fc.double({ min: 0, max: 1e6, noNaN: true }),
       fc.integer({ min: 1, max: 500 }),
       (ms, samples) => {
-        t.deepEqual(rising(Array.from({ length: samples }, () => ms)).said, [])
+        t.deepEqual(rising(Array.from({ length: samples }, () => ms)).verdicts, [])
       },
     ),
   )
@@ -148,7 +150,7 @@ test('raise and clear alternate for any input', t => {
   const anything = fc.array(fc.double({ min: 0, max: 1_000, noNaN: true }), { maxLength: 400 })
   fc.assert(
     fc.property(anything, samples => {
-      const verdicts = kinds(rising(samples).said)
+      const verdicts = kinds(rising(samples).verdicts)
       t.true(verdicts.every((verdict, index) => verdict === (index % 2 === 0 ? 'raise' : 'clear')))
     }),
   )

@@ -29,14 +29,14 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
   const { receivers, cluster, label, publicUrl, clock, post, logger, onAttempt } = options
   const closing = createClosing()
   // A reload creates new receiver objects, which ends their pauses.
-  const pauses = new WeakMap<Receiver, { readonly untilMs: number; readonly said: string }>()
+  const pauses = new WeakMap<Receiver, { readonly untilMs: number; readonly outcome: string }>()
   const send = async (receiver: Receiver, notification: AlertNotification): Promise<DeliveryResult> => {
     const sender = { name: label ?? `konor ${cluster()}`, ...(publicUrl === undefined ? {} : { publicUrl }) }
     const sending = { clusterId: cluster(), sender, clock, post, closing: closing.signal }
     const answer = await sendNotification(receiver, notification, sending)
-    const { isTaken, isPermanent, said: outcome } = answer
+    const { isTaken, isPermanent, outcome } = answer
     if (isTaken) pauses.delete(receiver)
-    if (isPermanent) pauses.set(receiver, { untilMs: clock.monotonicMs() + REFUSAL_PAUSE_MS, said: outcome })
+    if (isPermanent) pauses.set(receiver, { untilMs: clock.monotonicMs() + REFUSAL_PAUSE_MS, outcome })
     return answer
   }
   return {
@@ -52,7 +52,7 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
       const pause = pauses.get(receiver)
       if (pause !== undefined && clock.monotonicMs() < pause.untilMs) throw undelivered(receiver, pause)
       const answer = await send(receiver, notification)
-      const { isTaken, isPermanent, said: outcome } = answer
+      const { isTaken, isPermanent, outcome } = answer
       onAttempt?.(isTaken ? 'delivered' : 'failed')
       const about = { receiver: receiver.name, kind: notification.kind, answer: outcome }
       if (isTaken) {
@@ -71,13 +71,13 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
         receivers().map(async receiver => {
           const notification = testNotification(receiver.name, summary, clock.wallMs())
           const view = { receiver: receiver.name, type: receiver.type }
-          const { isTaken, said: outcome, status } = await send(receiver, notification)
+          const { isTaken, outcome, status } = await send(receiver, notification)
           const isRefused = !isTaken && status !== undefined && status < 500
           if (!receiver.opensIncidents || isRefused) return { ...view, taken: isTaken, answer: outcome }
           // A test must not leave an incident open, and a trigger with a lost response may have opened one.
           const end = await send(receiver, { ...notification, event: 'over' })
           const left = isTaken && !end.isTaken ? ', so resolve the incident manually' : ''
-          const answer = `trigger: ${outcome}; resolve: ${end.said}${left}`
+          const answer = `trigger: ${outcome}; resolve: ${end.outcome}${left}`
           return { ...view, taken: isTaken && end.isTaken, answer }
         }),
       ),
@@ -87,7 +87,7 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
 
 function undelivered(
   { name }: Receiver,
-  { said: outcome, retryAfterMs }: Pick<DeliveryResult, 'said' | 'retryAfterMs'>,
+  { outcome, retryAfterMs }: Pick<DeliveryResult, 'outcome' | 'retryAfterMs'>,
 ): KonorError {
   const details = retryAfterMs === undefined ? {} : { retryAfterMs }
   return new KonorError('KONOR_ANALYTICS_WEBHOOK', `cannot notify receiver ${name}: ${outcome}`, { details })

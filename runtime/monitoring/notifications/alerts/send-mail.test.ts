@@ -52,11 +52,11 @@ testWithOpenssl(
       send(port, { ca, to: ['nobody@x.invalid', 'ops@x.invalid'] }),
     ])
     t.deepEqual(answers, [
-      { isTaken: false, said: 'it does not support STARTTLS (500), so nothing was sent' },
-      { isTaken: false, said: 'its certificate is not trusted for this host: see caFile' },
-      { isTaken: false, said: 'it rejected the user name or password (535)' },
-      { isTaken: false, said: 'it rejected the recipients (550)' },
-      { isTaken: true, said: 'it accepted the email, but rejected 1 of 2 recipients' },
+      { isTaken: false, outcome: 'it does not support STARTTLS (500), so nothing was sent' },
+      { isTaken: false, outcome: 'its certificate is not trusted for this host: see caFile' },
+      { isTaken: false, outcome: 'it rejected the user name or password (535)' },
+      { isTaken: false, outcome: 'it rejected the recipients (550)' },
+      { isTaken: true, outcome: 'it accepted the email, but rejected 1 of 2 recipients' },
     ])
     t.deepEqual([...plain.logins, ...untrusted.logins], [])
   },

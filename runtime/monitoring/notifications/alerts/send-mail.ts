@@ -68,11 +68,11 @@ export async function sendMail(
     })
     connection.quit()
     const but = refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`
-    return { isTaken: true, said: `it accepted the email${but}` }
+    return { isTaken: true, outcome: `it accepted the email${but}` }
   } catch (thrown) {
     return {
       isTaken: false,
-      said: signal.aborted ? 'it did not respond in time' : failureReason(thrown as MailFault),
+      outcome: signal.aborted ? 'it did not respond in time' : failureReason(thrown as MailFault),
     }
   } finally {
     connection.close()

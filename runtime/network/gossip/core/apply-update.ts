@@ -17,7 +17,7 @@ import {
 } from './transitions.ts'
 
 /** How an update arrived: from its subject, as a broadcast, or in an anti-entropy sync, where it may be stale. */
-export type Via = 'subject' | 'news' | 'sync'
+export type Via = 'subject' | 'gossip' | 'sync'
 
 /** Accusers needed for a member to accept `dead` without running its own suspicion timer. */
 const DECLARERS_WANTED = 2
@@ -68,7 +68,7 @@ function applyAlive(state: MemberState, stored: MemberRecord | undefined, update
 /** Adds the signature to an `alive` record that was learned first-hand, so that it can be gossiped. */
 function enrich(state: MemberState, stored: MemberRecord, update: Update): void {
   if (stored.status !== 'alive' || stored.signature !== undefined || update.signature === undefined) return
-  if (proofOf(state, update, 'news') !== 'signed') return
+  if (proofOf(state, update, 'gossip') !== 'signed') return
   const record: MemberRecord = {
     ...stored,
     address: update.address ?? stored.address,

@@ -121,7 +121,7 @@ function receivePingRequest(state: MemberState, from: Sender, message: PingReque
 function applyPiggybacked(state: MemberState, from: Sender, updates: readonly Update[]): void {
   for (const update of updates) {
     const own = update.id === from.id && (update.state === 'alive' || update.state === 'left')
-    applyUpdate(state, update, own ? 'subject' : 'news')
+    applyUpdate(state, update, own ? 'subject' : 'gossip')
   }
 }
 

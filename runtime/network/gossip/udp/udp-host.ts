@@ -234,7 +234,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
 
   #seenWithin(withinMs: number) {
     const sinceMs = this.#options.clock.monotonicMs() - withinMs
-    return [...this.#channel.peers()].filter(({ lastSeenAtMs: heardAtMs }) => heardAtMs >= sinceMs)
+    return [...this.#channel.peers()].filter(({ lastSeenAtMs }) => lastSeenAtMs >= sinceMs)
   }
 
   #takeDatagram(datagram: Uint8Array, from: MemberAddress): void {

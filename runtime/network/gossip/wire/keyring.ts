@@ -117,11 +117,11 @@ export interface PeerKeys {
 
 /** Compares each peer's keys, as of its newest packet, with this member's. */
 export function peerKeysOf(own: KeyringState, peers: Iterable<Readonly<PeerSession>>): PeerKeys[] {
-  return Array.from(peers, ({ id, keyringDigest, keyId, lastSeenAtMs: heardAtMs }) => ({
+  return Array.from(peers, ({ id, keyringDigest, keyId, lastSeenAtMs }) => ({
     id,
     sameKeys: keyringDigest === own.digest,
     samePrimary: keyId === own.primary,
-    lastSeenAtMs: heardAtMs,
+    lastSeenAtMs,
   }))
 }
 

@@ -18,10 +18,10 @@ export interface HandOverOptions {
   /** This central's name in the registry. */
   readonly name: string
   readonly replica: Replica
-  readonly board: CentralsRegistry
+  readonly registry: CentralsRegistry
   readonly clock: Clock
   /** See `ComposeOptions.leaderForUsers`. */
-  forPeople(leader: SealingLeader): SealingLeader
+  forUsers(leader: SealingLeader): SealingLeader
 }
 
 /** Hands leadership to another central, before shutdown or at an admin's request. */
@@ -46,7 +46,7 @@ export class HandOver {
 
   /** Hands over before this central closes its listeners, so that writes arriving in the meantime get a response. */
   async beforeShutdown(): Promise<void> {
-    const { replica, board: registry } = this.#options
+    const { replica, registry } = this.#options
     if (replica.role !== 'leads' || registry.list().length === 1) return
     const epoch = replica.position?.epoch ?? 0
     this.#isEnding = true
@@ -60,11 +60,11 @@ export class HandOver {
    * key, so that a retry that reaches the new leader causes no second handover.
    */
   async request(caller: Caller, to: string | undefined): Promise<HandOverView> {
-    const { name, replica, board: registry, forPeople } = this.#options
+    const { name, replica, registry, forUsers } = this.#options
     const leader = replica.composed?.leader
     if (leader === undefined)
       throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is no longer the leader')
-    const { body } = await forPeople(leader).submit(preparation => {
+    const { body } = await forUsers(leader).submit(preparation => {
       // The fold rejects and audits a caller without write access.
       if (caller.scopes.includes('admin') && !isRepeated(preparation, caller))
         checkSuccessor(registry.list(), name, to)
@@ -79,7 +79,7 @@ export class HandOver {
 
   /** Makes this central a follower if it is the leader. */
   async stepDown(to?: string): Promise<void> {
-    const { replica, board: registry } = this.#options
+    const { replica, registry } = this.#options
     if (replica.role !== 'leads' || this.isUnderWay) return
     this.#underWay = { to }
     try {
@@ -92,7 +92,7 @@ export class HandOver {
   }
 
   async #leaderAfter(epoch: number, forMs: number): Promise<CentralStatus | undefined> {
-    const { board: registry, clock } = this.#options
+    const { registry, clock } = this.#options
     const untilMs = clock.monotonicMs() + forMs
     for (;;) {
       const leader = registry.leader()

@@ -20,7 +20,7 @@ const NEXT = 'Preview a takeover with konor diff, then perform it with konor up 
 
 /** How a leader relates to other histories of its cluster. */
 export interface OpenHistory {
-  readonly gate: HistoryGuard
+  readonly guard: HistoryGuard
   readonly conditions: readonly Condition[]
   readonly reads: Pick<Control, 'fleetDiff'>
   /** Set in recovery mode. Builds the whole `Control`, with the read-only parts of `writes`. */
@@ -42,8 +42,8 @@ export function openHistory(
       onOutrun: alert => void enterRecoveryMode(leader, alert),
     })
     const adoption = new Adoption({ ...signer, leader, clock, random, logger })
-    const gate = leaderLinkGuard({ leader, clock, hasTakenOver, adoption, seconds })
-    return { gate, conditions: [seconds], reads: { fleetDiff: () => fleetDiff(leader) } }
+    const guard = leaderLinkGuard({ leader, clock, hasTakenOver, adoption, seconds })
+    return { guard, conditions: [seconds], reads: { fleetDiff: () => fleetDiff(leader) } }
   }
   logger.warn(
     { cluster: clusterId, ...leader.position },
@@ -53,7 +53,7 @@ export function openHistory(
   const reads = { fleetDiff: () => fleetDiff(leader, survey) }
   const refusal = new KonorError('KONOR_ENGINE_LOOKING', `nothing was changed, because ${why}`)
   return {
-    gate: survey,
+    guard: survey,
     conditions: [],
     reads,
     recoveryControl: (writes, kernel) => ({

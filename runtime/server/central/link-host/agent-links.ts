@@ -46,7 +46,7 @@ const HEARTBEAT_JITTER_FRACTION = 0.1
 class AgentLinks implements SessionHost<AgentSession> {
   readonly leader: Leader
   readonly clusterId: string
-  readonly gate: HistoryGuard
+  readonly guard: HistoryGuard
   readonly logger: Logger
   readonly faults: Faults
   readonly membership: LinkMembership | undefined
@@ -83,7 +83,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     this.#options = options
     this.leader = leader
     this.clusterId = options.clusterId
-    this.gate = options.gate
+    this.guard = options.guard
     this.clock = clock
     this.logger = logger
     this.faults = faults
@@ -124,7 +124,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   /** Starts liveness monitoring. The listener is open now, so silence counts from here on. */
   start(): void {
     const { leader, clock, logger, membership, options } = this.#options
-    if (this.gate.closed !== undefined) return this.#sweepLater()
+    if (this.guard.closed !== undefined) return this.#sweepLater()
     const heartbeatMs = this.#heartbeatMs
     const { suspectAfterMs = SUSPECT_AFTER_MS, offlineAfterMs = OFFLINE_AFTER_MS } = options
     const liveness = createLivenessMonitor({
@@ -138,7 +138,7 @@ class AgentLinks implements SessionHost<AgentSession> {
       heartbeatMs,
       suspectAfterMs,
       offlineAfterMs,
-      suspectsAtOnce: this.gate.hasTakenOver,
+      suspectsAtOnce: this.guard.hasTakenOver,
       accusesAfterMs: Math.max(
         linkDetectionBoundMs({ heartbeatMs, suspectAfterMs, offlineAfterMs }),
         options.accusesAfterMs ?? 0,
@@ -204,7 +204,7 @@ class AgentLinks implements SessionHost<AgentSession> {
       })
     })
     // If the agent has moved, its old link closes or stays silent.
-    return this.#welcomed.get(node) === older && older.heardAtMs > askedAtMs
+    return this.#welcomed.get(node) === older && older.lastSeenAtMs > askedAtMs
   }
 
   /** For an older agent only the host is known, and many agents share one behind a relay or a swarm. */
@@ -240,7 +240,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     session.end()
     this.#sessions.delete(session)
     this.#greeting.delete(session)
-    if (this.#forget(session)) this.#liveness?.down(session.node, session.heardAtMs)
+    if (this.#forget(session)) this.#liveness?.down(session.node, session.lastSeenAtMs)
   }
 
   /** Returns false if the session no longer represented its node. */

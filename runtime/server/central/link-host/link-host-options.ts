@@ -29,7 +29,7 @@ export interface LinkHostOptions {
   /** Central's key pair. Agents pin the public key. */
   readonly keyPair: KeyPair
   readonly clusterId: string
-  readonly gate: HistoryGuard
+  readonly guard: HistoryGuard
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

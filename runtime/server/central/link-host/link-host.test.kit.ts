@@ -90,7 +90,7 @@ export class TestHost {
       ...(options.sink === undefined ? {} : { sink: options.sink }),
       ...(options.centrals === undefined ? {} : { centrals: options.centrals }),
       options: { listen: options.listen ?? 'central:0' },
-      gate: leaderLinkGuard({
+      guard: leaderLinkGuard({
         leader,
         clock: core.clock,
         hasTakenOver: options.hasTakenOver ?? false,

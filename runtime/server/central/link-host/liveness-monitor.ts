@@ -16,7 +16,7 @@ import type { ObservedTime } from './observed-time.ts'
 export interface MonitoredLink {
   readonly node: string
   /** Observed time of the last message. */
-  readonly heardAtMs: number
+  readonly lastSeenAtMs: number
   /** True while central has paused reading. Silence then does not count against the node. */
   readonly isHeld: boolean
   /** Sends a ping. */
@@ -32,8 +32,8 @@ export interface MonitoredLink {
 export interface LivenessMonitor {
   /** The node was welcomed on a link. */
   up(node: string): void
-  /** The node's link closed. `heardAtMs` is the observed time of its last message. */
-  down(node: string, heardAtMs: number): void
+  /** The node's link closed. `lastSeenAtMs` is the observed time of its last message. */
+  down(node: string, lastSeenAtMs: number): void
   /** The node announced a graceful leave. */
   left(node: string): void
   /** Updates gossip's view of the node. Undefined means that gossip no longer knows it. */
@@ -124,8 +124,8 @@ class Liveness implements LivenessMonitor {
     this.#open.add(node)
   }
 
-  down(node: string, heardAtMs: number): void {
-    this.#of(node).lost(this.#options.time.nowMs(), heardAtMs)
+  down(node: string, lastSeenAtMs: number): void {
+    this.#of(node).lost(this.#options.time.nowMs(), lastSeenAtMs)
     this.#open.add(node)
     this.#publishSoon()
   }
@@ -210,8 +210,8 @@ class Liveness implements LivenessMonitor {
     this.#publish()
   }
 
-  #silentMs({ heardAtMs, isHeld }: MonitoredLink): number {
-    return isHeld ? 0 : this.#options.time.nowMs() - heardAtMs
+  #silentMs({ lastSeenAtMs, isHeld }: MonitoredLink): number {
+    return isHeld ? 0 : this.#options.time.nowMs() - lastSeenAtMs
   }
 
   #publishSoon(): void {

@@ -32,7 +32,7 @@ interface Agent {
   readonly isMember: boolean
   state: 'alive' | 'offline' | 'left'
   epoch: number
-  link: (MonitoredLink & { heardAtMs: number }) | undefined
+  link: (MonitoredLink & { lastSeenAtMs: number }) | undefined
 }
 
 const step = fc.record({
@@ -118,11 +118,11 @@ class LivenessModel {
     if (agent.link !== undefined) return
     const { name: node } = agent
     const receive = (): void => {
-      if (agent.link === link && agent.state === 'alive') link.heardAtMs = this.#time.nowMs()
+      if (agent.link === link && agent.state === 'alive') link.lastSeenAtMs = this.#time.nowMs()
     }
     const link = {
       node,
-      heardAtMs: this.#time.nowMs(),
+      lastSeenAtMs: this.#time.nowMs(),
       isHeld: false,
       probe: () => void this.#clock.startTimer(1, receive),
       giveUp: () => this.cut(agent),
@@ -136,7 +136,7 @@ class LivenessModel {
   cut(agent: Agent): void {
     const { link } = agent
     agent.link = undefined
-    if (link !== undefined) this.#monitor.down(agent.name, link.heardAtMs)
+    if (link !== undefined) this.#monitor.down(agent.name, link.lastSeenAtMs)
   }
 
   leave(agent: Agent): void {
@@ -157,7 +157,7 @@ class LivenessModel {
     this.#time.fired(dueMs)
     for (const { link, state } of this.agents)
       if (link !== undefined && state === 'alive' && dueMs % HEARTBEAT_MS === 0)
-        link.heardAtMs = this.#time.nowMs()
+        link.lastSeenAtMs = this.#time.nowMs()
     this.#monitor.sweep()
     if (!this.isSlow) for (const write of this.#waiting.splice(0)) write()
     await new Promise(resolve => setImmediate(resolve))

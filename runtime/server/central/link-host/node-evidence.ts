@@ -6,7 +6,7 @@ export class NodeEvidence {
   #welcomedAtMs: number | undefined
   #missingSinceMs: number | undefined
   /** Time of the last message on the most recently lost link. */
-  #heardAtMs = -Infinity
+  #lastSeenAtMs = -Infinity
   #gracefulLeave: { readonly epoch: number | undefined } | undefined
   #gossip: GossipEvidence | undefined
 
@@ -16,10 +16,10 @@ export class NodeEvidence {
     this.#gracefulLeave = undefined
   }
 
-  /** @param heardAtMs Time of the last message on the closed link. */
-  lost(nowMs: number, heardAtMs: number): void {
+  /** @param lastSeenAtMs Time of the last message on the closed link. */
+  lost(nowMs: number, lastSeenAtMs: number): void {
     this.#welcomedAtMs = undefined
-    this.#heardAtMs = heardAtMs
+    this.#lastSeenAtMs = lastSeenAtMs
     this.missed(nowMs)
   }
 
@@ -57,16 +57,16 @@ export class NodeEvidence {
    * node does not count as dead.
    */
   snapshot(
-    link: { readonly heardAtMs: number; readonly isHeld: boolean } | undefined,
+    link: { readonly lastSeenAtMs: number; readonly isHeld: boolean } | undefined,
     isReturning: boolean,
   ): LivenessEvidence {
     // Central paused this link, so its silence is not the node's fault.
-    const heardAtMs = link?.isHeld === true ? Infinity : (link?.heardAtMs ?? this.#heardAtMs)
+    const lastSeenAtMs = link?.isHeld === true ? Infinity : (link?.lastSeenAtMs ?? this.#lastSeenAtMs)
     const gossip = this.#gossip
     return {
       link: {
         welcomedAtMs: this.#welcomedAtMs,
-        heardAtMs,
+        lastSeenAtMs,
         missingSinceMs: this.#missingSinceMs,
         gracefulLeave: this.#gracefulLeave,
       },

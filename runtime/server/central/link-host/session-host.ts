@@ -36,7 +36,7 @@ import type { HistoryGuard } from './survey.ts'
 export interface SessionHost<Session> {
   readonly leader: Leader
   readonly clusterId: string
-  readonly gate: HistoryGuard
+  readonly guard: HistoryGuard
   readonly logger: Logger
   readonly faults: Faults
   readonly clock: Clock

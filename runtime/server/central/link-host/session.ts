@@ -44,7 +44,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   readonly #host: SessionHost<AgentSession>
   /** Empty until `hello` is accepted. */
   node = ''
-  heardAtMs: number
+  lastSeenAtMs: number
   /** True while central makes the peer wait. Silence then does not count against it. */
   isHeld = false
   /** Observed time since which central has been waiting for the peer. */
@@ -69,8 +69,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   constructor(link: Link, host: SessionHost<AgentSession>) {
     this.link = link
     this.#host = host
-    this.heardAtMs = host.time.nowMs()
-    this.waitsSinceMs = this.heardAtMs
+    this.lastSeenAtMs = host.time.nowMs()
+    this.waitsSinceMs = this.lastSeenAtMs
   }
 
   /** The peer's key in hexadecimal. */
@@ -85,7 +85,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
 
   onMessage(bytes: Uint8Array): void | Promise<void> {
     if (this.#isEnded) return
-    this.heardAtMs = this.#host.time.nowMs()
+    this.lastSeenAtMs = this.#host.time.nowMs()
     if (++this.#messages > MESSAGES_PER_SWEEP_MAX)
       return this.refuse('KONOR_LINK_FLOOD', 'this link exceeded its message rate limit')
     try {
@@ -143,12 +143,12 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     if (this.#survey?.take(message) === true) {
       // Chunks are exempt from the rate limit. Requests bound their number, and each one is progress.
       if (message.t === 'chunk') this.#messages--
-      this.waitsSinceMs = this.heardAtMs
+      this.waitsSinceMs = this.lastSeenAtMs
       return
     }
     switch (message.t) {
       case 'redeem':
-        if (this.#host.gate.closed !== undefined) throw this.#host.gate.closed
+        if (this.#host.guard.closed !== undefined) throw this.#host.guard.closed
         return this.#holdWhile(this.#redeem(message))
       case 'hello':
         if (this.#survey !== undefined) return this.refuse('KONOR_LINK_MALFORMED', 'received a second hello')
@@ -243,11 +243,11 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   }
 
   async #hello(hello: AgentHello): Promise<void> {
-    const { leader, clusterId, gate, clock } = this.#host
+    const { leader, clusterId, guard, clock } = this.#host
     const known = this.#identity()
     checkHello(hello, clusterId, leader.position, clock.wallMs())
     // Check history before the key. A copy does not know nodes that joined later, and must not report them as removed.
-    const afterSurvey = await gate.admit(hello, known)
+    const afterSurvey = await guard.admit(hello, known)
     if (known === undefined) return this.#refuseUnknown()
     if (afterSurvey === undefined) return this.#welcome(hello, known, [])
     this.#survey = new Survey(this.link)
@@ -364,8 +364,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       this.#fail(thrown)
     } finally {
       this.isHeld = false
-      this.heardAtMs = this.#host.time.nowMs()
-      this.waitsSinceMs = this.heardAtMs
+      this.lastSeenAtMs = this.#host.time.nowMs()
+      this.waitsSinceMs = this.lastSeenAtMs
     }
   }
 

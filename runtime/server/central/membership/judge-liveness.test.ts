@@ -19,14 +19,14 @@ const link: fc.Arbitrary<LinkEvidence> = fc.oneof(
   // Connected, either active or silent.
   fc.record({
     welcomedAtMs: moment,
-    heardAtMs: fc.oneof(moment, fc.constant(Infinity)),
+    lastSeenAtMs: fc.oneof(moment, fc.constant(Infinity)),
     missingSinceMs: fc.option(moment, { nil: undefined }),
     gracefulLeave: fc.constant(undefined),
   }),
   // No link: lost, never connected, or left gracefully.
   fc.record({
     welcomedAtMs: fc.constant(undefined),
-    heardAtMs: fc.oneof(moment, fc.constant(-Infinity)),
+    lastSeenAtMs: fc.oneof(moment, fc.constant(-Infinity)),
     missingSinceMs: moment,
     gracefulLeave: fc.option(
       fc.record({ epoch: fc.option(fc.integer({ min: 1, max: 3 }), { nil: undefined }) }),
@@ -55,7 +55,7 @@ const isUp = ({ welcomedAtMs, missingSinceMs }: LinkEvidence) =>
 test('a node with a link message after the suspicion started is alive', t => {
   fc.assert(
     fc.property(link, gossip, (one, seen) => {
-      fc.pre(isUp(one) && one.heardAtMs > seen.suspectedAtMs)
+      fc.pre(isUp(one) && one.lastSeenAtMs > seen.suspectedAtMs)
       t.is(judge({ link: one, gossip: seen }).to, 'alive')
     }),
     { numRuns: 100 * MORE },
@@ -77,7 +77,7 @@ test('a graceful leave applies until gossip reports a later epoch, and is then i
 })
 
 test('only the link decides for a node that gossip does not know', t => {
-  const lost = { welcomedAtMs: undefined, heardAtMs: 0, missingSinceMs: 0, gracefulLeave: undefined }
+  const lost = { welcomedAtMs: undefined, lastSeenAtMs: 0, missingSinceMs: 0, gracefulLeave: undefined }
   t.is(judge({ link: lost, gossip: undefined }, OPTIONS.offlineAfterMs - 1).to, 'suspect')
   t.is(judge({ link: lost, gossip: undefined }, OPTIONS.offlineAfterMs).to, 'offline')
   fc.assert(
@@ -107,7 +107,7 @@ test('only gossip or a long absence makes a node offline, and never while its li
   fc.assert(
     fc.property(evidence, one => {
       if (judge(one).to !== 'offline') return
-      t.true(!isUp(one.link) || one.link.heardAtMs <= (one.gossip?.suspectedAtMs ?? Infinity))
+      t.true(!isUp(one.link) || one.link.lastSeenAtMs <= (one.gossip?.suspectedAtMs ?? Infinity))
       t.true(one.gossip === undefined || one.gossip.status === 'dead')
     }),
     { numRuns: 100 * MORE },
@@ -128,7 +128,7 @@ test('a dead member with an active link is disputed until the link falls silent'
   const dead: GossipEvidence = { status: 'dead', epoch: 1, suspectedAtMs: 90_000 }
   const speaks = {
     welcomedAtMs: 1_000,
-    heardAtMs: 95_000,
+    lastSeenAtMs: 95_000,
     missingSinceMs: undefined,
     gracefulLeave: undefined,
   }
@@ -141,7 +141,12 @@ test('a dead member with an active link is disputed until the link falls silent'
 })
 
 test('a suspected node stays alive while its link still has time to respond', t => {
-  const link = { welcomedAtMs: 1_000, heardAtMs: 90_000, missingSinceMs: undefined, gracefulLeave: undefined }
+  const link = {
+    welcomedAtMs: 1_000,
+    lastSeenAtMs: 90_000,
+    missingSinceMs: undefined,
+    gracefulLeave: undefined,
+  }
   const gossip: GossipEvidence = { status: 'suspect', epoch: 1, suspectedAtMs: 95_000 }
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.answerMs - 1).to, 'alive')
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.answerMs).to, 'suspect')
@@ -150,21 +155,21 @@ test('a suspected node stays alive while its link still has time to respond', t 
 test('a dead member that just lost an active link is suspect until the silence timeout', t => {
   const link = {
     welcomedAtMs: undefined,
-    heardAtMs: 95_000,
+    lastSeenAtMs: 95_000,
     missingSinceMs: 96_000,
     gracefulLeave: undefined,
   }
   const gossip: GossipEvidence = { status: 'dead', epoch: 1, suspectedAtMs: 94_000 }
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.silenceMs - 1).to, 'suspect')
   t.is(judge({ link, gossip }, 95_000 + OPTIONS.silenceMs).to, 'offline')
-  t.is(judge({ link: { ...link, heardAtMs: 93_000 }, gossip }, 96_000).to, 'offline')
+  t.is(judge({ link: { ...link, lastSeenAtMs: 93_000 }, gossip }, 96_000).to, 'offline')
 })
 
 test('the verdict stays pending for a node that is dead in gossip when its link is welcomed', t => {
   const gossip: GossipEvidence = { status: 'dead', epoch: 1, suspectedAtMs: 90_000 }
   const link = {
     welcomedAtMs: 90_000,
-    heardAtMs: 90_000,
+    lastSeenAtMs: 90_000,
     missingSinceMs: undefined,
     gracefulLeave: undefined,
   }
@@ -174,7 +179,7 @@ test('the verdict stays pending for a node that is dead in gossip when its link 
 test('a node that left gracefully stays left until a later epoch', t => {
   const gone = {
     welcomedAtMs: undefined,
-    heardAtMs: -Infinity,
+    lastSeenAtMs: -Infinity,
     missingSinceMs: 1_000,
     gracefulLeave: { epoch: 2 },
   }
@@ -186,6 +191,6 @@ test('a node that left gracefully stays left until a later epoch', t => {
   t.is(seen('dead', 3), 'offline')
   t.is(judge({ link: gone, gossip: undefined }).to, 'left')
   // The node sent a message just before it left for the second time.
-  const recentlyActive = { ...gone, heardAtMs: NOW_MS - 1 }
+  const recentlyActive = { ...gone, lastSeenAtMs: NOW_MS - 1 }
   t.is(judge({ link: recentlyActive, gossip: { status: 'left', epoch: 3, suspectedAtMs: 2_000 } }).to, 'left')
 })

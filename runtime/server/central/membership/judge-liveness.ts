@@ -6,7 +6,7 @@ export interface LinkEvidence {
   /** When the current link was welcomed. Undefined if there is no link. */
   readonly welcomedAtMs: number | undefined
   /** Time of the last message on the current or most recently lost link. */
-  readonly heardAtMs: number
+  readonly lastSeenAtMs: number
   /** Time since which the link has been lost or silent. */
   readonly missingSinceMs: number | undefined
   /** Set if the node left gracefully and has not been welcomed since. Holds its gossip epoch at that time. */
@@ -77,7 +77,7 @@ function judgeLink(
 
 /** A link that is now silent refutes nothing, even if it carried a message after the suspicion. */
 function isActiveSince(link: LinkEvidence, suspectedAtMs: number): boolean {
-  return isUp(link) && link.heardAtMs > suspectedAtMs
+  return isUp(link) && link.lastSeenAtMs > suspectedAtMs
 }
 
 function isUp({ welcomedAtMs, missingSinceMs }: LinkEvidence): boolean {
@@ -97,12 +97,12 @@ function mayAnswer(
  * Whether the node sent a message after the suspicion and lost its link less than `silenceMs` ago. It may reconnect.
  */
 function refutedRecently(
-  { welcomedAtMs, heardAtMs }: LinkEvidence,
+  { welcomedAtMs, lastSeenAtMs }: LinkEvidence,
   suspectedAtMs: number,
   { silenceMs }: JudgeOptions,
   nowMs: number,
 ): boolean {
-  return welcomedAtMs === undefined && heardAtMs > suspectedAtMs && nowMs - heardAtMs < silenceMs
+  return welcomedAtMs === undefined && lastSeenAtMs > suspectedAtMs && nowMs - lastSeenAtMs < silenceMs
 }
 
 /** Whether gossip knows a later epoch of the node than the one that left gracefully. */

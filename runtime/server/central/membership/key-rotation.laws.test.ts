@@ -74,7 +74,7 @@ class RotationModel {
         const sinceMs = clock.monotonicMs() - withinMs
         return peerKeysOf(
           keyring.state,
-          [...this.#lastPackets.values()].filter(({ lastSeenAtMs: heardAtMs }) => heardAtMs >= sinceMs),
+          [...this.#lastPackets.values()].filter(({ lastSeenAtMs }) => lastSeenAtMs >= sinceMs),
         )
       },
     }
@@ -128,12 +128,12 @@ class RotationModel {
   async tick(): Promise<void> {
     this.#engine.clock.advanceBy(TICK_MS)
     await new Promise(resolve => setImmediate(resolve))
-    const heardAtMs = this.#engine.clock.monotonicMs()
+    const lastSeenAtMs = this.#engine.clock.monotonicMs()
     for (const { name, keyring } of this.#holders) {
       const { primary: keyId, digest: keyringDigest } = keyring.state
       const id = memberOf(name)
       if (this.#random.integer(4) > 0 && this.#keyring.find(keyId) !== undefined)
-        this.#lastPackets.set(id, { id, keyId, keyringDigest, lastSeenAtMs: heardAtMs } as LastPacket)
+        this.#lastPackets.set(id, { id, keyId, keyringDigest, lastSeenAtMs } as LastPacket)
     }
     const all = [{ name: 'central', keyring: this.#keyring }, ...this.#holders]
     for (const one of all)

@@ -43,12 +43,12 @@ export function previewWrites(
       const prepared = prepareApply(preparation, submission, documents)
       return { ...prepared, preview: prepared.from && previewOf(preparation, documents, prepared.from) }
     }
-    return { asked: submission, prepare }
+    return { submission, prepare }
   }
   // The input is also folded, so a dry run fails wherever the apply would fail, with the same message.
   const dryRun: ControlWrites['dryRun'] = async (sources, options, caller) => {
     const documents = await check(sources, caller)
-    const { asked: submission, prepare } = preparing(documents, caller, options)
+    const { submission, prepare } = preparing(documents, caller, options)
     const made = await dryRunJob(context, submission, prepare)
     return completePreview(context, caller, documents, made)
   }

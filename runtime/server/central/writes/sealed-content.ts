@@ -103,7 +103,7 @@ function sealAt(
   const { view, seals, evaluate } = preparation
   const before = declaredSet(preparation, path).entries
   const live = () => liveVersions(preparation, path)
-  return sealEntries({ view, seals, evaluate, path, before, standing: live, ...more }, entries)
+  return sealEntries({ view, seals, evaluate, path, before, liveEntries: live, ...more }, entries)
 }
 
 /**
