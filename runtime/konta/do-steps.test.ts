@@ -51,7 +51,7 @@ async function serverWithPort(t: ExecutionContext, holder: string, signal?: Abor
 test('retries an application that was blocked by one that is removed in the same sync', async t => {
   const { tried, state, tools } = await serverWithPort(t, 'old')
   const steps = [deploy('new'), { do: 'remove', app: 'old', reason: 'it is gone' } as const]
-  t.like(await doSteps(tools, steps), { isWhole: true, failed: [], news: [], done: ['new', 'old'] })
+  t.like(await doSteps(tools, steps), { isWhole: true, failed: [], newlyFailed: [], done: ['new', 'old'] })
   t.deepEqual(tried, ['new', 'new'])
   t.deepEqual(Object.keys(state.now.apps), ['new'])
   t.like(state.of('new'), { state: 'healthy', again: null })
@@ -92,11 +92,11 @@ test('a removed application stays until its successor runs, and is restored if i
 
 test('an application that stays blocked fails once and is reported once', async t => {
   const { tried, state, tools } = await serverWithPort(t, 'old')
-  t.like(await doSteps(tools, [deploy('new')]), { failed: ['new'], news: ['new'] })
+  t.like(await doSteps(tools, [deploy('new')]), { failed: ['new'], newlyFailed: ['new'] })
   // Another application changed, but it does not hold the port.
   await state.forget('new')
   const steps = [deploy('new'), { do: 'remove', app: 'other', reason: 'it is gone' } as const]
-  t.like(await doSteps(tools, steps), { failed: ['new'], news: ['new'], done: ['other'] })
+  t.like(await doSteps(tools, steps), { failed: ['new'], newlyFailed: ['new'], done: ['other'] })
   t.deepEqual(tried, ['new', 'new', 'new'])
   t.like(state.of('new').again, { times: 1 })
   t.is(state.of('new').history.length, 1)
