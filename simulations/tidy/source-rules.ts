@@ -14,8 +14,8 @@ const UNFINISHED = new RegExp(
 
 interface SourceRule {
   readonly pattern: RegExp
-  /** Where to search: code without strings and comments, comments, or the whole text. */
-  readonly within: 'code' | 'comments' | 'text'
+  /** Where to search: code without strings and comments, or the whole text. */
+  readonly within: 'code' | 'text'
   readonly appliesTo: (path: string) => boolean
   readonly advice: string
 }
@@ -30,12 +30,6 @@ const RULES: readonly SourceRule[] = [
     within: 'text',
     appliesTo: everywhere,
     advice: 'finish the work, or remove it and document the limitation',
-  },
-  {
-    pattern: /\bwhoever\b/gi,
-    within: 'comments',
-    appliesTo: everywhere,
-    advice: 'name the noun: the caller, the leader, a member, an admin',
   },
   {
     pattern: /\b(?:test|t)(?:\.serial)?\.(?:skip|only|failing|todo)\b/g,
@@ -71,11 +65,7 @@ export function checkSources(files: readonly SourceFile[]): string[] {
 
 function breaches(file: SourceFile, rule: SourceRule): string[] {
   if (!rule.appliesTo(file.path)) return []
-  const matches =
-    rule.within === 'comments'
-      ? [...file.text.matchAll(rule.pattern)].filter(({ index }) => file.uncommented[index] === ' ')
-      : [...file[rule.within].matchAll(rule.pattern)]
-  return matches.map(
+  return [...file[rule.within].matchAll(rule.pattern)].map(
     match => `${file.path}:${lineAt(file.text, match.index)} ${match[0].trim()}: ${rule.advice}`,
   )
 }

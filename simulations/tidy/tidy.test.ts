@@ -55,15 +55,31 @@ test('shipped documents link only to shipped files', t => {
   expectNone(t, 'Move the target to docs/, or name its path without a link:', checkShippedLinks(files))
 })
 
-test('pages and messages use no retired word', t => {
+test('pages, messages, comments and test titles use no retired word', t => {
   expectNone(t, 'Use the standard term (docs/reference/glossary.md):', checkVocabulary(files))
 })
 
+const found = (path: string, text: string) => checkVocabulary([{ path, text }]).length
+
 test('retired words are found in prose and strings, but not in names or code spans', t => {
-  const found = (path: string, text: string) => checkVocabulary([{ path, text }]).length
   t.is(found('docs/a.md', 'The change goes back. The field `it said` stays.'), 1)
   t.is(found('runtime/a.ts', "log('central is away')"), 1)
   t.is(found('runtime/a.ts', "const said = fields.text('said')"), 0)
+})
+
+test('retired words are found in comments, except in code spans', t => {
+  t.deepEqual(checkVocabulary([{ path: 'runtime/a.tsx', text: 'run()\nstop() // Whoever.' }]), [
+    'runtime/a.tsx:2 Whoever: write a noun, such as "user" or "node"',
+  ])
+  t.is(found('runtime/a.test.ts', '/**\n * The agent tells central.\n */'), 1)
+  t.is(found('actors/stored-text.ts', "// It goes back.\nconst text = 'it goes back'"), 1)
+  t.is(found('runtime/a.ts', '/** Sets `said` and `it goes back`. */\nconst said = 1'), 0)
+})
+
+test('retired words are found in test titles, but not in test data', t => {
+  t.is(found('runtime/a.test.ts', "test('a change goes back', t => {})"), 1)
+  t.is(found('runtime/a.test.kit.ts', 'withHelm(\n  `${said}: nobody waits`,\n  async (t, helm) => {})'), 1)
+  t.is(found('runtime/a.test.ts', "test('sets `said`', t => parse('it goes back', t.title))"), 0)
 })
 
 /** Counts the source rule violations in one line. */
@@ -76,7 +92,6 @@ test('each source rule catches its violation', t => {
   t.is(breaches(`test.${'skip'}('x', t => t.is(1, 1))`), 1)
   t.is(breaches(`  t.${'pass'}()`), 1)
   t.is(breaches('await new Promise(resolve => setTimeout(resolve, 100))', 'runtime/a.test.ts'), 1)
-  t.is(breaches('close() // Whoever asked is gone.'), 1)
   t.is(breaches('export interface IClock {}'), 1)
   t.is(breaches('class JournalImpl {}'), 1)
   t.is(breaches(`// ${'x '.repeat(60)}`), 1)
@@ -86,7 +101,6 @@ test('each source rule catches its violation', t => {
 
 test('the source rules accept valid code', t => {
   t.is(breaches("const words = 'class JournalImpl'"), 0)
-  t.is(breaches("const words = 'whoever' // A person who reads it."), 0)
   t.is(breaches('interface Input {}\ninterface Idle {}\nclass Implement {}'), 0)
   t.is(breaches(`  help: '${'x '.repeat(60)}',`), 0)
 })

@@ -1,4 +1,4 @@
-// Checks user-facing text for retired words. The glossary has the standard terms.
+// Checks docs, messages, comments and test titles for retired words. The glossary has the standard terms.
 import { lineAt } from './imports.ts'
 import { asSource, type ProjectFile } from './project-files.ts'
 
@@ -18,30 +18,48 @@ const RETIRED: Readonly<Record<string, string>> = {
   control: 'steers?',
 }
 
-/** Files that must quote old words: past decisions, stored sentences, and accepted aliases. */
-const EXEMPT =
-  /^docs\/adr\/|deprecated-names\.md$|stored-text\.ts$|^runtime\/core\/model-checker\/run-scenario\.ts$|^simulations\/tidy\/|\.test\./
+/** Files that must quote old words: past decisions and this check. */
+const EXEMPT = /^docs\/adr\/|deprecated-names\.md$|^simulations\/tidy\//
+/** Files whose strings are stored sentences or accepted aliases. Their comments are still checked. */
+const OLD_STRINGS = /stored-text\.ts$|^runtime\/core\/model-checker\/run-scenario\.ts$/
+/** The first argument of a call whose callback takes `t`. This also covers wrappers around `test`. */
+const TITLE = /(?<=\(\s*)(['"`])(?:\\.|(?!\1)[^\\\n])*\1(?=,\s*(?:async )?\(?t\b(?!\.))/g
 
-/** Returns every retired word in the docs and in product strings, as `FILE:LINE WORD: ADVICE`. */
+/** Returns every retired word in docs, comments, product strings and test titles, as `FILE:LINE WORD: ADVICE`. */
 export function checkVocabulary(files: readonly ProjectFile[]): string[] {
   return files
     .filter(({ path }) => /\.(md|tsx?)$/.test(path) && !EXEMPT.test(path))
     .flatMap(file => {
-      const prose = proseOf(file)
+      const [prose, text] = file.path.endsWith('.md') ? ['', withoutCodeSpans(file.text)] : partsOf(file)
       return Object.entries(RETIRED).flatMap(([term, words]) =>
-        // Match only within a sentence, because a single word may be a public name.
         [
-          ...prose.matchAll(
+          ...prose.matchAll(new RegExp(String.raw`\b(?:${words})\b`, 'gi')),
+          // Match only within a sentence, because a single word may be a public name.
+          ...text.matchAll(
             new RegExp(String.raw`(?<=[a-z,.:] )(?:${words})\b|\b(?:${words})(?= [a-z])`, 'gi'),
           ),
-        ].map(match => `${file.path}:${lineAt(prose, match.index)} ${match[0]}: write ${term}`),
+        ].map(match => `${file.path}:${lineAt(match.input, match.index)} ${match[0]}: write ${term}`),
       )
     })
 }
 
-/** Returns a page without its code spans, or only a source file's string literals. Line numbers are preserved. */
-function proseOf(file: ProjectFile): string {
-  if (file.path.endsWith('.md')) return file.text.replaceAll(/`[^`\n]*`/g, '')
-  const { code, uncommented } = asSource(file)
-  return uncommented.replaceAll(/\S/g, (letter, at: number) => (code[at] === ' ' ? letter : '#'))
+/** Returns a source file's comments and test titles, and its product strings. Line numbers are preserved. */
+function partsOf(file: ProjectFile): [prose: string, strings: string] {
+  const { path, text, code, uncommented } = asSource(file)
+  const isTest = path.includes('.test.')
+  const isInTitle = new Uint8Array(text.length)
+  for (const { index, 0: title } of isTest ? uncommented.matchAll(TITLE) : [])
+    isInTitle.fill(1, index + 1, index + title.length - 1)
+  const isProse = (at: number) => uncommented[at] === ' ' || (isInTitle[at] === 1 && code[at] === ' ')
+  const strings = isTest || OLD_STRINGS.test(path) ? '' : only(uncommented, at => code[at] === ' ')
+  return [withoutCodeSpans(only(text, isProse)), strings]
+}
+
+/** Masks every other character, so that words from separate places do not form a phrase. */
+function only(text: string, isKept: (at: number) => boolean): string {
+  return text.replaceAll(/\S/g, (letter, at: number) => (isKept(at) ? letter : '#'))
+}
+
+function withoutCodeSpans(text: string): string {
+  return text.replaceAll(/`[^`\n]*`/g, '')
 }
