@@ -23,10 +23,6 @@ export interface DeclaredPolicyContext {
   readonly createdSeq?: number
 }
 
-export type DeclaredPolicyEvent =
-  | ({ readonly type: 'DECLARE' } & Omit<DeclaredPolicyContext, 'atMs'>)
-  | { readonly type: 'DELETE' }
-
 /**
  * A declared policy: a name for a built-in statechart with its options. Running rollouts keep the definition that they
  * started with.

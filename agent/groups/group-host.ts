@@ -24,7 +24,6 @@ import type {
 import { REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
 import { readProof, verifyProof } from './group-proofs.ts'
 import {
-  countProcesses,
   digestOfActivation,
   type UpdateKind,
   updateKindOf,
@@ -265,11 +264,6 @@ export class GroupHost implements GroupService {
     const cell = this.#cells.get(registration.group)
     cell?.unlisten(registration)
     cell?.dispatch({ type: 'DISCONNECTED', registration })
-  }
-
-  registered(group: string): number {
-    const cell = this.#cells.get(group)
-    return cell === undefined ? 0 : countProcesses(cell.state)
   }
 
   onServed(listener: (group: string) => void): () => void {

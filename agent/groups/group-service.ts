@@ -105,8 +105,6 @@ export interface GroupService {
    * counts a crash.
    */
   disconnected(registration: Registration): void
-  /** Returns the number of registered processes (not instances) of a group, for status output. */
-  registered(group: string): number
   /**
    * Calls `listener` when the served state of any group changes. Also used for `konor read --watch`, files and
    * metrics.

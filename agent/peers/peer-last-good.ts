@@ -271,10 +271,6 @@ class WantedBundles {
     this.#tryPeers = tryPeers
   }
 
-  get size(): number {
-    return this.#wanted.size
-  }
-
   /** Races `central` against the peers. With `isFromPeer`, central's response is no longer needed. */
   first(
     wanted: WantedBundle,

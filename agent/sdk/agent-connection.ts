@@ -84,10 +84,6 @@ export class AgentConnection {
     return this.#lastReceivedMs
   }
 
-  get closed(): boolean {
-    return this.#closed !== undefined
-  }
-
   /**
    * Sends a request and resolves with the fields of its response. Throws the agent's coded error,
    * `KONOR_SOCKET_REQUEST_TIMEOUT`, `KONOR_SOCKET_DISCONNECTED` or `KONOR_SOCKET_REQUESTS_FULL`.

@@ -121,8 +121,6 @@ export function kontaServer(t: ExecutionContext, settings = '') {
   return server
 }
 
-export type KontaServer = ReturnType<typeof kontaServer>
-
 export function docker(...args: readonly string[]): string {
   return execFileSync('docker', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim()
 }

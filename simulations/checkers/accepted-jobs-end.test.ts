@@ -26,7 +26,7 @@ test('detects a job that never ends, ends twice or is accepted twice', t => {
 
 test('detects an acknowledged job that is missing from the journal', t => {
   const operation = { id: 'd1' } as AdminOperation
-  const answers = [{ operation, askedAtMs: 0, answeredAtMs: 1, job: 'j9' }]
+  const answers = [{ operation, job: 'j9' }]
   t.deepEqual(
     acceptedJobsEnd(evidenceOf({ answers })).map(({ promise }) => promise),
     [1],
@@ -40,7 +40,7 @@ test('allows a missing job only if a restore discarded it', t => {
     acceptedJobsEnd(
       evidenceOf({
         restores,
-        answers: [{ operation: operation, askedAtMs: 0, answeredAtMs: 1, job: reported }],
+        answers: [{ operation: operation, job: reported }],
       }),
     ).length
   t.is(judge('j1'), 0)

@@ -46,10 +46,6 @@ export class SimulatedAgent {
     this.#key = key
   }
 
-  get name(): string {
-    return this.machine.name
-  }
-
   /** The requested node name, which may differ from the machine name. */
   get node(): string {
     return this.#node

@@ -32,8 +32,6 @@ type Outcome = Pick<OperationResult, 'job' | 'index' | 'refusal'>
 /** The result of one operation, as its admin sees it. */
 export interface OperationResult {
   readonly operation: AdminOperation
-  readonly askedAtMs: number
-  readonly answeredAtMs: number
   /** The job that the operation created. */
   readonly job?: string
   /** `TIMELINE-SEQ` of the record that accepted the operation. */
@@ -97,7 +95,7 @@ export class Admins {
     this.#underWay++
     const outcome = await this.#outcome(operation)
     this.#underWay--
-    this.answers.push({ operation: operation, askedAtMs, answeredAtMs: world.nowMs, ...outcome })
+    this.answers.push({ operation: operation, ...outcome })
     this.#traceResponse(who, operation, askedAtMs, outcome)
   }
 

@@ -37,7 +37,6 @@ export interface ContendedChange {
   readonly isPlanned: boolean
 }
 
-export type ContentionKind = ContentionDetail['kind']
 export type Contention = { readonly id: string; readonly atMs: number } & {
   readonly retryMode: 'retries' | 'once'
 } & (ContentionDetail | LateRepetition)

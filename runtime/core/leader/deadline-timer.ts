@@ -89,11 +89,6 @@ class DeadlineQueue {
     if (!this.#noted.has(keyOf(due))) this.#note({ ...due, dueMs })
   }
 
-  /** The heap size, including canceled entries that have not been popped yet. */
-  get size(): number {
-    return this.#heap.length
-  }
-
   #note(due: DueDeadline): void {
     const key = keyOf(due)
     if (this.#noted.get(key) === due.dueMs) return

@@ -9,14 +9,12 @@ interface PanelProps {
   readonly aside?: ComponentChildren
   /** `main` is the page's primary content and appears on a card. `minor` is reference information. */
   readonly weight?: 'main' | 'minor' | undefined
-  /** Colors the edge of a section that has a problem or waits for a user. Its text must convey the same. */
-  readonly tone?: 'waits' | 'warn' | 'bad' | undefined
   readonly children: ComponentChildren
 }
 
-export function Panel({ title, aside, weight, tone, children }: PanelProps) {
+export function Panel({ title, aside, weight, children }: PanelProps) {
   return (
-    <section class="panel" data-weight={weight} data-tone={tone} aria-label={title}>
+    <section class="panel" data-weight={weight} aria-label={title}>
       <header>
         <h2>{title}</h2>
         {aside}

@@ -95,11 +95,6 @@ export class NoiseLink implements Link {
     return key
   }
 
-  /** The close reason, once the link is closing. */
-  get reason(): Error | undefined {
-    return this.#reason
-  }
-
   send(message: Uint8Array): boolean {
     if (message.length > LINK_MESSAGE_BYTES_MAX) throw tooLong(message.length)
     if (this.#closing) return true

@@ -24,8 +24,6 @@ interface Stream {
   readonly group: string | undefined
   /** Whether to send each event's type as the SSE event type. */
   readonly isTyped: boolean
-  /** Whether the client is still authorized. Checked on each revocation and periodically. */
-  readonly isAllowed?: () => boolean
   readonly clock: Clock
   readonly metrics: Metrics
 }

@@ -262,8 +262,6 @@ export function createMemoryControl() {
   }
 }
 
-export type MemoryControl = ReturnType<typeof createMemoryControl>
-
 function steadyGroup(name: string): GroupView {
   return {
     name,

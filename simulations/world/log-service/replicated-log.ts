@@ -20,17 +20,16 @@ export class ReplicatedLog {
   readonly #messages: { readonly operation: number; readonly message: LogMessage }[] = []
   readonly #versions = new Map<string, Version[]>()
   readonly #seqById = new Map<string, { readonly seq: number; readonly atMs: number }>()
-  #cuts: { readonly operation: number; readonly firstSeq: number }[] = []
-  readonly #committedAtMs: number[] = []
+  readonly #cuts: { readonly operation: number; readonly firstSeq: number }[] = []
+  #operations = 0
 
   /** Number of committed operations. */
   get operations(): number {
-    return this.#committedAtMs.length
+    return this.#operations
   }
 
   commit(operation: Operation, nowMs: number): { readonly seq: number; readonly revision: number } {
-    this.#committedAtMs.push(nowMs)
-    const revision = this.operations
+    const revision = ++this.#operations
     if (operation.kind === 'cut') this.#cuts.push({ operation: revision, firstSeq: operation.firstSeq })
     if (operation.kind === 'value')
       this.#store(operation.key, { operation: revision, bytes: operation.bytes })
@@ -86,20 +85,6 @@ export class ReplicatedLog {
     const found = this.#seqById.get(messageId)
     if (found === undefined || found.atMs < sinceMs) return undefined
     return found.seq <= this.lastSeq(operations) ? found.seq : undefined
-  }
-
-  /** Discards everything committed after `sinceMs`, like servers that acknowledge before they sync. */
-  loseSince(sinceMs: number): void {
-    const kept = this.#committedAtMs.findIndex(atMs => atMs > sinceMs)
-    if (kept < 0) return
-    for (const { message } of this.#messages.splice(this.lastSeq(kept)))
-      this.#seqById.delete(message.messageId)
-    for (const versions of this.#versions.values()) {
-      const left = versions.filter(({ operation }) => operation <= kept)
-      versions.splice(0, versions.length, ...left)
-    }
-    this.#cuts = this.#cuts.filter(({ operation }) => operation <= kept)
-    this.#committedAtMs.length = kept
   }
 
   #store(key: string, version: Version): void {

@@ -72,10 +72,6 @@ export class SimulatedLog {
     return this.machine.world
   }
 
-  get term(): number {
-    return this.#term
-  }
-
   /** Returns whether traffic from this machine cannot reach the service. */
   isCutFrom(name: string): boolean {
     return !this.machine.isUp || this.network.isBlocked(name, this.machine.name)
@@ -187,15 +183,6 @@ export class SimulatedLog {
 
   healSides(): void {
     this.#oldSide = undefined
-  }
-
-  /** Cuts the power of all servers, which lose the acknowledged but unsynced writes of the last `lostMs`. */
-  losePower(lostMs: number): void {
-    this.#proposals.length = 0
-    this.log.loseSince(this.world.nowMs - lostMs)
-    const { operations } = this.log
-    for (const shown of this.#shown) shown.splice(0, shown.length, { atMs: this.world.nowMs, operations })
-    this.changeLeader(1_000)
   }
 
   #propose(operation: Operation, writer: Program, committed: Proposal['committed']): void {

@@ -25,7 +25,6 @@ const AXIS_PERCENT = 88
 /** Maps times to positions, in percent of the picture's width. */
 interface Scale {
   readonly timeline: RolloutTimelineView
-  readonly widthPx: number
   readonly moments: readonly string[]
   /** Position at which the known data ends. */
   readonly end: number
@@ -51,7 +50,6 @@ function scaleOf(timeline: RolloutTimelineView, widthPx: number): Scale {
   const x = (at: string): number => axis.place(Date.parse(at)) * AXIS_PERCENT
   return {
     timeline,
-    widthPx,
     moments: axis.moments.map(ms => new Date(ms).toISOString()),
     end: lastAt === undefined ? 100 : x(lastAt),
     x,

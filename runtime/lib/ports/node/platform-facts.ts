@@ -28,12 +28,10 @@ function readSignals(environment: Readonly<Record<string, string | undefined>>):
   const cpu = readSignal('/proc/cpuinfo')
   const flags = /^flags\s*:.*$/m.exec(cpu ?? '')?.[0]
   const type = readSignal('/sys/hypervisor/type')
-  const uuid = readSignal('/sys/hypervisor/uuid')
   const { container } = environment
   return {
     dmi,
     ...(type === undefined ? {} : { hypervisorType: type }),
-    ...(uuid === undefined ? {} : { hypervisorUuid: uuid }),
     ...(flags === undefined ? {} : { isVirtualCpu: /\bhypervisor\b/.test(flags) }),
     cgroup: readSignal('/proc/1/cgroup') ?? readSignal('/proc/self/cgroup') ?? '',
     hasDockerEnv: existsSync('/.dockerenv'),
@@ -56,9 +54,8 @@ function readSignal(path: string): string | undefined {
 export interface PlatformSignals {
   /** Firmware strings from `/sys/class/dmi/id/NAME`. A virtual machine gets them from its hypervisor. */
   readonly dmi: Readonly<Partial<Record<DmiName, string>>>
-  /** `/sys/hypervisor/type` and `/sys/hypervisor/uuid`. */
+  /** `/sys/hypervisor/type`. */
   readonly hypervisorType?: string
-  readonly hypervisorUuid?: string
   /** Whether the CPU has the `hypervisor` flag. Undefined if the flags are unreadable. */
   readonly isVirtualCpu?: boolean
   /** `/proc/1/cgroup`, or `/proc/self/cgroup` as a fallback. */

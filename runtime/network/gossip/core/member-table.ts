@@ -41,7 +41,6 @@ export class MemberTable {
   readonly #buckets: Uint32Array
   #viewHash: number
   #live: number
-  #writes = 0
 
   constructor(base: TableBase = EMPTY) {
     this.#base = base
@@ -106,11 +105,6 @@ export class MemberTable {
     return this.#viewHash
   }
 
-  /** Number of inserts and deletes. No record changes while this is constant. */
-  get writes(): number {
-    return this.#writes
-  }
-
   get buckets(): readonly number[] {
     return [...this.#buckets]
   }
@@ -129,7 +123,6 @@ export class MemberTable {
   }
 
   #account(id: MemberId, before: MemberRecord | undefined, after: MemberRecord | undefined): void {
-    this.#writes++
     const bucket = bucketOf(id)
     const added = after === undefined ? 0 : recordHash(after)
     const difference = added - (before === undefined ? 0 : recordHash(before))

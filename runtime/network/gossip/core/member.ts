@@ -73,11 +73,6 @@ export class Member {
     return this.#state.table.records()
   }
 
-  /** Number of table writes. `records` is unchanged while this is. */
-  get writes(): number {
-    return this.#state.table.writes
-  }
-
   /** Number of alive and suspect members, including itself. */
   get liveCount(): number {
     return this.#state.table.live

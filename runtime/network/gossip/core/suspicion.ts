@@ -47,10 +47,6 @@ export class Suspicion {
     return this.#startedAtMs + this.timeoutMs + this.#shiftMs
   }
 
-  get startedAtMs(): number {
-    return this.#startedAtMs
-  }
-
   /** Extends the deadline by a local pause, during which this member could not receive from the suspect. */
   shift(lagMs: number, nowMs: number): void {
     this.#shiftMs += Math.max(0, Math.min(lagMs, nowMs - this.#startedAtMs))
@@ -124,10 +120,6 @@ const EARLY_ACCUSATIONS_MAX = 1_024
  */
 export class EarlyAccusations {
   readonly #bySubject = new Map<MemberId, Update>()
-
-  get size(): number {
-    return this.#bySubject.size
-  }
 
   hold(update: Update): void {
     const held = this.#bySubject.get(update.id)
