@@ -48,7 +48,7 @@ export interface RequestContext extends Wording {
   readonly changedAtMs: number
 }
 
-interface Stamped {
+interface Attributed {
   readonly by: string
   readonly reason?: string | null
   readonly at: { readonly wallMs: number }
@@ -60,7 +60,7 @@ type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[]
  * `isAsWritten` means that the sender submits without editing. The content may still differ, because central seals
  * values with the newest key.
  */
-type EditEvent = Stamped & Wording & { readonly title?: string; readonly isAsWritten?: true }
+type EditEvent = Attributed & Wording & { readonly title?: string; readonly isAsWritten?: true }
 
 const announce = (as: string) => ({ type: 'announce', params: { as } })
 const SUBMIT = { target: 'pending-review', actions: ['rewrite', 'answer'] }
@@ -74,7 +74,7 @@ const OPEN = {
 }
 
 /** An event that can notify webhooks. Each webhook lists the events that it subscribes to. */
-interface NotifyingEvent extends Omit<Stamped, 'at'> {
+interface NotifyingEvent extends Omit<Attributed, 'at'> {
   readonly at: Stamp
   readonly notify?: readonly {
     readonly namespace: string
@@ -205,13 +205,13 @@ export const requestStatechart = defineStatechart<RequestContext>({
         changedAtMs: at.wallMs,
       }
     },
-    approve({ approvals }, { by, digest, at, instead }: Stamped & Approved) {
+    approve({ approvals }, { by, digest, at, instead }: Attributed & Approved) {
       const others = approvals.filter(one => !instead.includes(one.by))
       return { approvals: [...others, { by, digest, atMs: at.wallMs }], changedAtMs: at.wallMs }
     },
     dropApprovals: () => ({ approvals: [] }),
-    note: (_, { reason, at }: Stamped) => ({ reason: reason ?? null, changedAtMs: at.wallMs }),
-    noteJob: (_, { job, reason, at }: Stamped & { readonly job: string }) => ({
+    note: (_, { reason, at }: Attributed) => ({ reason: reason ?? null, changedAtMs: at.wallMs }),
+    noteJob: (_, { job, reason, at }: Attributed & { readonly job: string }) => ({
       job,
       reason: reason ?? null,
       changedAtMs: at.wallMs,

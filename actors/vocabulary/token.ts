@@ -98,7 +98,7 @@ function readToken(text: string): Token | string {
   return { ...common, group, ...(bundleKey === undefined ? {} : { bundleKey }) }
 }
 
-function ephemeralField({ ephemeral }: { readonly ephemeral?: unknown }): Pick<Token, 'ephemeral'> {
+export function ephemeralField({ ephemeral }: { readonly ephemeral?: unknown }): Pick<Token, 'ephemeral'> {
   return ephemeral === true ? { ephemeral } : {}
 }
 

@@ -16,6 +16,7 @@ import { endPlansIn, SHARED_FOLDER, WorkDir } from './work-dir.ts'
 import { type Report, TaskWork } from './task-work.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { findOnPath } from './engine-process.ts'
+import { Semaphore } from '../../runtime/lib/ports/semaphore.ts'
 
 /** Maximum number of concurrent tasks. Each may run Terraform with providers of several hundred megabytes. */
 export const TASKS_AT_ONCE_MAX = 8
@@ -43,10 +44,9 @@ export class Runner {
   readonly #options: RunnerOptions
   /** The latest task per work directory. A finished plan is retained, because central may request it again. */
   readonly #tasksByDir = new Map<string, ActiveTask>()
-  readonly #queue: (() => void)[] = []
+  readonly #slots = new Semaphore(TASKS_AT_ONCE_MAX)
   /** Starts with the first link, because only then is the data directory certain to belong to this agent. */
   #swept: Promise<void> | undefined
-  #running = 0
   #link: LongMessages | undefined
   #isStopping = false
 
@@ -112,7 +112,7 @@ export class Runner {
     // Drift checks bypass the limiter. Central limits and preempts them, and one that is slow to stop must not hold a
     // slot.
     active.ended = Promise.resolve(before?.ended ?? this.#swept)
-      .then(() => (task.isLook ? work() : this.#withSlot(work)))
+      .then(() => (task.isLook ? work() : this.#slots.run(work)))
       .catch((err: unknown) =>
         this.#options.logger.error({ err, path: task.path }, 'task failed unexpectedly'),
       )
@@ -150,18 +150,6 @@ export class Runner {
       const progress: Progress = { t: 'progress', task: id, path, ...rest, ...(isNew && { state }) }
       return encodeRunnerMessage(progress)
     })
-  }
-
-  async #withSlot(work: () => Promise<void>): Promise<void> {
-    if (this.#running < TASKS_AT_ONCE_MAX) this.#running++
-    else await new Promise<void>(resolve => this.#queue.push(resolve))
-    try {
-      await work()
-    } finally {
-      const next = this.#queue.shift()
-      if (next === undefined) this.#running--
-      else next()
-    }
   }
 
   /** Removes previews left by a crash, and the records of deployments that were destroyed long ago. */

@@ -1,4 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import {
   type Entries,
   entriesAsEnvironment,
@@ -8,7 +8,6 @@ import {
   variableName,
   withoutKeys,
 } from './entries-as-environment.ts'
-import { isMap } from './render-entries.ts'
 import type { FileSpec } from './run-command-options.ts'
 
 const KEYS_NAMED_MAX = 10
@@ -50,7 +49,9 @@ function keysThatHideProperties(values: Entries, files: readonly FileSpec[]): st
   const formats = new Set(files.flatMap(file => ('format' in file ? [file.format] : [])))
   if (formats.size !== 1 || !formats.has('properties')) return []
   return Object.entries(values).flatMap(([key, value]) =>
-    value === null || Array.isArray(value) || (isMap(value) && Object.keys(value).length === 0) ? [key] : [],
+    value === null || Array.isArray(value) || (isCborMap(value) && Object.keys(value).length === 0)
+      ? [key]
+      : [],
   )
 }
 
@@ -61,7 +62,7 @@ export function secretReferenceKeys(values: Entries): string[] {
 
 function referencesIn(value: CborValue, path: string): string[] {
   if (Array.isArray(value)) return value.flatMap((item, at) => referencesIn(item, `${path}[${at}]`))
-  if (!isMap(value)) return []
+  if (!isCborMap(value)) return []
   if (Object.hasOwn(value, '$secret')) return [path]
   return Object.entries(value).flatMap(([key, member]) => referencesIn(member, `${path}.${key}`))
 }

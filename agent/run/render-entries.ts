@@ -1,6 +1,6 @@
 import { stringify } from 'smol-toml'
 import { yamlText } from '../../runtime/lib/ports/yaml-text.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import {
   type Entries,
@@ -120,7 +120,7 @@ function withUniqueKeys(flat: readonly FlatEntry[]): readonly FlatEntry[] {
 
 function withDots(entries: Entries, above: string): [string, string][] {
   return Object.entries(entries).flatMap(([key, value]) =>
-    isMap(value) && Object.keys(value).length > 0
+    isCborMap(value) && Object.keys(value).length > 0
       ? withDots(value, `${above}${key}.`)
       : [[`${above}${key}`, variableText(value)] satisfies [string, string]],
   )
@@ -138,7 +138,7 @@ function propertiesText(entries: Entries): string {
  * list. An empty map has no line, because Spring cannot convert an empty string to a map.
  */
 function springProperties(key: string, value: CborValue): FlatEntry[] {
-  if (isMap(value))
+  if (isCborMap(value))
     return Object.entries(value).flatMap(([name, member]) =>
       springProperties(name.startsWith('[') ? key + name : `${key}.${name}`, member),
     )
@@ -158,10 +158,6 @@ function escaped(text: string, special: RegExp): string {
       const short = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\f': '\\f' }[character]
       return short ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
     })
-}
-
-export function isMap(value: CborValue): value is { readonly [key: string]: CborValue } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value)
 }
 
 /**
@@ -206,8 +202,8 @@ const MISREAD = /^[^=\n]*(?::[^=\n]*|\]) = | = ["']|\s[#;]/m
  */
 export function iniText(entries: Entries): string {
   const all = Object.entries(entries)
-  const own = Object.fromEntries(all.filter(([, value]) => !isMap(value)))
-  const sections = all.flatMap(([name, value]) => (isMap(value) ? [section(name, value)] : []))
+  const own = Object.fromEntries(all.filter(([, value]) => !isCborMap(value)))
+  const sections = all.flatMap(([name, value]) => (isCborMap(value) ? [section(name, value)] : []))
   const text = [...(Object.keys(own).length === 0 ? [] : [section('DEFAULT', own)]), ...sections].join('\n')
   return MISREAD.test(text) ? `${VERBATIM_VALUES_HEADER}\n\n${text}` : text
 }
@@ -266,12 +262,12 @@ function textInQuotes(value: string): string | undefined {
  */
 function keysOfIniReadDifferently(entries: Entries): string[] {
   const all = Object.entries(entries)
-  const twins = caseCollisions(all.flatMap(([key, value]) => (isMap(value) ? [] : [key])))
+  const twins = caseCollisions(all.flatMap(([key, value]) => (isCborMap(value) ? [] : [key])))
   const isAlike = (name: string, text: string, twins: ReadonlySet<string>): boolean =>
     !/[;#%]|^["']/.test(text) && !mustBeQuoted(text) && !name.includes(':') && !twins.has(name.toLowerCase())
   return all.flatMap(([key, value]) => {
-    const texts = flatTexts(isMap(value) ? value : { [key]: value })
-    const others = isMap(value) ? caseCollisions(texts.map(([name]) => name)) : twins
+    const texts = flatTexts(isCborMap(value) ? value : { [key]: value })
+    const others = isCborMap(value) ? caseCollisions(texts.map(([name]) => name)) : twins
     return texts.every(([name, text]) => isAlike(name, text, others)) ? [] : [key]
   })
 }

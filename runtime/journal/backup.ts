@@ -9,7 +9,7 @@ import { withCodedErrors } from './sqlite/journal-error.ts'
 import { pathExists, openDatabase } from './sqlite/open-database.ts'
 import { readSegments } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
-import { syncDirectory } from './sync-directory.ts'
+import { syncDirectory, syncFile } from './sync-directory.ts'
 import { type JournalReport, verifyBackup } from './verify-journal.ts'
 
 /** Pages copied per step. A step blocks appends for about 0.25 ms. */
@@ -95,14 +95,5 @@ async function addSegments(store: SqliteStore, file: string): Promise<void> {
     }
   } finally {
     await connection.close()
-  }
-}
-
-async function syncFile(file: string): Promise<void> {
-  const handle = await open(file, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
   }
 }

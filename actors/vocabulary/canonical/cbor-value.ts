@@ -10,3 +10,9 @@ export type CborValue =
   | Uint8Array
   | readonly CborValue[]
   | { readonly [key: string]: CborValue }
+
+export function isCborMap(value: CborValue | undefined): value is { readonly [key: string]: CborValue } {
+  return (
+    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
+  )
+}

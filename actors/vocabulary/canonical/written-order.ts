@@ -1,4 +1,4 @@
-import type { CborValue } from './cbor-value.ts'
+import { type CborValue, isCborMap } from './cbor-value.ts'
 import { CBOR_DEPTH_MAX, sortKeys } from './encode-canonical.ts'
 
 /** The reserved entry that records the original key order of the maps inside entry values. */
@@ -31,7 +31,7 @@ export function withWrittenOrder(entries: Entries): Entries {
 /** Restores the original key order that `withWrittenOrder` recorded. */
 export function inWrittenOrder(entries: Entries): Entries {
   const orders = Object.hasOwn(entries, ORDER_KEY) ? entries[ORDER_KEY] : undefined
-  if (!isMap(orders)) return entries
+  if (!isCborMap(orders)) return entries
   const written: Record<string, CborValue> = {}
   for (const [key, value] of Object.entries(entries))
     if (key !== ORDER_KEY) put(written, key, Object.hasOwn(orders, key) ? ordered(value, orders[key]) : value)
@@ -99,12 +99,6 @@ function isPermutation(indexes: unknown, length: number): indexes is readonly nu
   return (
     new Set(indexes).size === length &&
     indexes.every(index => Number.isInteger(index) && index >= 0 && index < length)
-  )
-}
-
-function isMap(value: CborValue | undefined): value is Members {
-  return (
-    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
   )
 }
 

@@ -5,6 +5,7 @@ import { hooksOf } from './helm-hooks.ts'
 import { DEPLOYMENT_LABEL, objectsOf, type Release, type Revision } from './helm-release.ts'
 import { failure } from './objects.ts'
 import { noteOn } from './plan-steps.ts'
+import { isMap } from '../../../actors/vocabulary/is-map.ts'
 
 /** Helm's own naming rule. It also prevents the name from being parsed as a flag or a label selector. */
 const RELEASE_NAME = /^(?=.{1,53}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
@@ -104,8 +105,4 @@ function merged(defaults: unknown, values: unknown): unknown {
   if (!isMap(defaults) || !isMap(values)) return values
   const entries = Object.entries(values).map(([key, value]) => [key, merged(defaults[key], value)])
   return { ...defaults, ...Object.fromEntries(entries) }
-}
-
-function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

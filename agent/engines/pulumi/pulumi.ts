@@ -25,10 +25,19 @@ import {
   secretsIn,
   withoutPending,
 } from './checkpoint.ts'
-import { diagnosticsIn, hasEndedSteps, logLineOf, planIn, type Preview } from './events.ts'
+import {
+  diagnosticsIn,
+  hasEndedSteps,
+  logLineOf,
+  planIn,
+  type Preview,
+  addressOf,
+  isRealResource,
+} from './events.ts'
 import { configOf, type Project, projectIn, encodeConfigValue } from './project.ts'
-import { replaceFlags } from './replace.ts'
 
+/** Maximum number of resources that an error about `--replace` lists. */
+const LISTED_MAX = 20
 /** A shell reports death by signal with exit codes from this value up. The exception is 255, a Pulumi error. */
 const SIGNALLED = 128
 /** Inherited environment variables that would add flags, move or reduce the state, or contact Pulumi Cloud. */
@@ -265,4 +274,25 @@ function program(
 
 function configFlag({ scratch }: Workplace): string {
   return `--config-file=${join(scratch, 'config.yaml')}`
+}
+
+/** Turns URNs, or the addresses that plans show, into flags. Pulumi would ignore a URN that matches nothing. */
+function replaceFlags(given: readonly string[], { checkpoint }: Checkpoint): readonly string[] {
+  const resources = (checkpoint.latest?.resources ?? []).filter(({ urn, custom }) =>
+    isRealResource(urn, custom),
+  )
+  const urns = [...new Set(resources.map(({ urn }) => urn))]
+  return given.map(address => {
+    const found = urns.filter(urn => urn === address || addressOf(urn) === address)
+    if (found.length === 1) return `--replace=${found[0]}`
+    const [summary, choices] =
+      found.length === 0
+        ? ['--replace matches no resource of this deployment', urns.map(addressOf)]
+        : ['--replace matches several resources', found]
+    const detail =
+      choices.length === 0
+        ? 'It has no resources yet. Deploy it without --replace'
+        : `Use one of: ${choices.slice(0, LISTED_MAX).join(', ')}`
+    throw new EngineFailure([{ address, summary, detail }])
+  })
 }

@@ -49,7 +49,7 @@ function commandNodesOf(command: Command, words: readonly string[]): CommandNode
     name: subcommand.name(),
     summary: subcommand.summary(),
   }))
-  const inherited = command.parent === null ? [] : rootOptions(command)
+  const inherited = command.parent === null ? [] : rootOf(command).options
   const flags = [...command.options, ...inherited].flatMap(option =>
     [option.long, option.short].flatMap(flag =>
       flag ? [{ flag, help: option.description, takesValue: option.required || option.optional }] : [],
@@ -59,12 +59,6 @@ function commandNodesOf(command: Command, words: readonly string[]): CommandNode
     { words, subcommands, operands: completionWordsOf(command), flags },
     ...command.commands.flatMap(subcommand => commandNodesOf(subcommand, [...words, subcommand.name()])),
   ]
-}
-
-function rootOptions(command: Command): Command['options'] {
-  let root = command
-  while (root.parent !== null) root = root.parent
-  return root.options
 }
 
 const RENDERERS: Readonly<Record<Shell, (name: string, nodes: readonly CommandNode[]) => string>> = {

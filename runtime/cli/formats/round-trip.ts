@@ -3,6 +3,7 @@ import { variableName } from '../../../agent/run/entries-as-environment.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
+import { isMap } from '../../../actors/vocabulary/is-map.ts'
 
 /**
  * Returns the keys whose values would change if `config import` read the exported text. A text-only format has no
@@ -41,7 +42,7 @@ function* leavesOf<Value>(
   above: string,
 ): Generator<readonly [string, Value]> {
   for (const [key, value] of Object.entries(values))
-    if (!isTree(value) || Object.keys(value).length === 0 || '$secret' in value || isSealed(value))
+    if (!isMap(value) || Object.keys(value).length === 0 || '$secret' in value || isSealed(value))
       yield [above + key, value]
     else yield* leavesOf(value as Readonly<Record<string, Value>>, `${above}${key}.`)
 }
@@ -49,11 +50,7 @@ function* leavesOf<Value>(
 /** Encodes each nested object as JSON, for formats that would flatten it. */
 export function treesAsText<Value>(values: Readonly<Record<string, Value>>): Record<string, Value | string> {
   const texts = Object.entries(values).map(
-    ([key, value]) => [key, isTree(value) ? JSON.stringify(value) : value] as const,
+    ([key, value]) => [key, isMap(value) ? JSON.stringify(value) : value] as const,
   )
   return Object.fromEntries(texts)
-}
-
-function isTree(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,4 +1,5 @@
 import type { Schema } from './json-schema.ts'
+import { isMap } from '../../../actors/vocabulary/is-map.ts'
 
 export const PREFIX = 'x-confman-'
 export const ALLOWED = `${PREFIX}allowed-values`
@@ -60,11 +61,11 @@ export function notesOf(schema: Schema, entry: string): EntryNotes {
 
 /** Returns the schemas for one member of the object that `node` describes. */
 function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown>): unknown[] {
-  if (!isObject(node) || seen.has(node)) return []
+  if (!isMap(node) || seen.has(node)) return []
   seen.add(node)
   const { properties, patternProperties, additionalProperties, unevaluatedProperties } = node
-  const named = isObject(properties) && Object.hasOwn(properties, entry) ? [properties[entry]] : []
-  const alike = Object.entries(isObject(patternProperties) ? patternProperties : {})
+  const named = isMap(properties) && Object.hasOwn(properties, entry) ? [properties[entry]] : []
+  const alike = Object.entries(isMap(patternProperties) ? patternProperties : {})
     .filter(([pattern]) => new RegExp(pattern, 'u').test(entry))
     .map(([, one]) => one)
   const rest = named.length + alike.length > 0 ? [] : [additionalProperties]
@@ -80,7 +81,7 @@ function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown
 
 function partsOf(member: unknown, name: string): readonly unknown[] {
   if (Array.isArray(member)) return member
-  return name === 'dependentSchemas' && isObject(member) ? Object.values(member) : [member]
+  return name === 'dependentSchemas' && isMap(member) ? Object.values(member) : [member]
 }
 
 /** Collects the values of a keyword in a schema and all of its subschemas. */
@@ -90,10 +91,10 @@ function keywordValues(root: Schema, node: unknown, name: string, seen: Set<unkn
   const inside = Object.entries(node).flatMap(([key, value]) => {
     if (key === name) return [value]
     if (DATA.has(key)) return []
-    const parts = NAMES.has(key) && isObject(value) ? Object.values(value) : [value]
+    const parts = NAMES.has(key) && isMap(value) ? Object.values(value) : [value]
     return parts.flatMap(one => keywordValues(root, one, name, seen))
   })
-  const referred = isObject(node) ? referredBy(root, node) : []
+  const referred = isMap(node) ? referredBy(root, node) : []
   return [...inside, ...referred.flatMap(one => keywordValues(root, one, name, seen))]
 }
 
@@ -118,8 +119,4 @@ function at(root: Schema, pointer: string): unknown {
         : undefined,
     root,
   )
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -6,6 +6,7 @@ import type {
 } from '../../../actors/vocabulary/statechart.ts'
 import { edgesOf } from '../drawing/draw-statechart.ts'
 import { createMachineOf, type StatechartMachine } from '../kernel/machine.ts'
+import { childPath } from '../../../actors/vocabulary/statechart-parts.ts'
 
 /** The parts of a statechart that the search did not cover. States are identified by path. */
 export interface Gaps {
@@ -117,7 +118,7 @@ export class Coverage {
       ...(always && { always: watchAll(always) }),
       ...(on && { on: table(on, watchAll) }),
       ...(after && { after: table(after, watchAll) }),
-      ...(states && { states: table(states, (child, name) => this.#watch(child, below(path, name))) }),
+      ...(states && { states: table(states, (child, name) => this.#watch(child, childPath(path, name))) }),
     }
   }
 
@@ -127,7 +128,7 @@ export class Coverage {
     for (const path of found) {
       const { type, initial, states = {} } = this.#states.get(path) ?? {}
       const inner = type === 'parallel' ? Object.keys(states) : initial === undefined ? [] : [initial]
-      for (const name of inner) found.add(below(path, name))
+      for (const name of inner) found.add(childPath(path, name))
       found.add(path.slice(0, Math.max(0, path.lastIndexOf('.'))))
       for (const edge of edges) if (edge.from === path) found.add(edge.to)
     }
@@ -140,8 +141,4 @@ function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
   if (outcomes.size === 2) return []
   const what = outcomes.size === 0 ? 'evaluated' : String(!outcomes.has(true))
   return [`the guard ${name} in ${where} was never ${what}`]
-}
-
-function below(path: string, name: string): string {
-  return path === '' ? name : `${path}.${name}`
 }

@@ -2,12 +2,17 @@ import { createHmac } from 'node:crypto'
 import type { Clock } from '../ports/clock.ts'
 import { retryAfterMsOf, textOf } from '../ports/http-response.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
-import { permanentErrorIn } from './refusals.ts'
 
 /** Timeout for a receiver's response. */
 export const DELIVERY_TIMEOUT_MS = 10_000
 /** Enough for the name of an error. */
 const REFUSAL_BYTES_MAX = 256
+/** The errors of Slack's incoming webhooks that a repeated request cannot fix. Slack sends the name as the body. */
+const SLACK_ERRORS: ReadonlySet<string> = new Set(
+  `action_prohibited channel_is_archived channel_not_found invalid_attachments invalid_blocks invalid_blocks_format
+  invalid_payload invalid_token no_active_hooks no_service no_service_id no_team no_text team_disabled
+  posting_to_general_channel_denied too_many_attachments user_not_found`.split(/\s+/),
+)
 
 /** One attempt to post a body to a receiver. */
 export interface DeliveryPost {
@@ -80,6 +85,11 @@ export async function postJson(
     const code = (thrown as { readonly cause?: { readonly code?: unknown } }).cause?.code
     return { isTaken: false, outcome: `it did not respond${typeof code === 'string' ? ` (${code})` : ''}` }
   }
+}
+
+/** The name of a permanent error in a response. Other text is never reported, because it may quote the secret URL. */
+function permanentErrorIn(status: number, body = ''): string | undefined {
+  return status >= 400 && status < 500 && SLACK_ERRORS.has(body.trim()) ? body.trim() : undefined
 }
 
 /** Runs an attempt with a signal that aborts on timeout or when central shuts down. */

@@ -12,6 +12,7 @@ import {
   withinDeliveryTime,
 } from '../../lib/webhook/delivery.ts'
 import type { Webhook } from '../../lib/webhook/webhook.ts'
+import { Semaphore } from '../../lib/ports/semaphore.ts'
 
 /** Maximum attempts per delivery. With backoff of up to five minutes, retries last about 90 minutes on average. */
 export const DELIVERY_ATTEMPTS_MAX = 45
@@ -69,7 +70,7 @@ export function createClosing(): AbortController {
  */
 export function createPostingStep(options: PostingOptions): WebhookStep {
   const closing = createClosing()
-  const limiters = new Map<string, Limiter>()
+  const limiters = new Map<string, Semaphore>()
   /**
    * Webhooks that returned 410. They stay disabled until a restart, which implies that an operator has checked them.
    */
@@ -78,7 +79,7 @@ export function createPostingStep(options: PostingOptions): WebhookStep {
     ...DELIVERY_OUTCOMES,
     async perform(effect) {
       const { target } = effect.data as { readonly target: string }
-      const limiter = limiters.get(target) ?? new Limiter(DELIVERIES_AT_ONCE_MAX)
+      const limiter = limiters.get(target) ?? new Semaphore(DELIVERIES_AT_ONCE_MAX)
       limiters.set(target, limiter)
       try {
         await limiter.run(() => deliver(options, disabled, effect, closing.signal))
@@ -137,32 +138,4 @@ function refused({ id, url }: Webhook, { outcome, retryAfterMs, isPermanent }: D
 function disabledError({ id, url }: Webhook, outcome = 'it answered 410'): KonorError {
   const message = `webhook ${id} at ${url.host} ${outcome.replace(/^it /, '')}: it is disabled until central restarts`
   return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
-}
-
-/** A FIFO semaphore. Its queue is bounded by the number of deliveries that the state can hold. */
-class Limiter {
-  readonly #waiting: (() => void)[] = []
-  readonly #width: number
-  #free: number
-
-  constructor(width: number) {
-    this.#width = width
-    this.#free = width
-  }
-
-  get isIdle(): boolean {
-    return this.#free === this.#width
-  }
-
-  async run<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free--
-    else await new Promise<void>(enter => this.#waiting.push(enter))
-    try {
-      return await work()
-    } finally {
-      const next = this.#waiting.shift()
-      if (next === undefined) this.#free++
-      else next()
-    }
-  }
 }

@@ -1,6 +1,6 @@
 // Bounds-checked decoding of message fields and of the structures nested in messages.
 
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
@@ -45,7 +45,7 @@ export class MessageFields {
 
   constructor(value: CborValue, path: string) {
     this.#path = path
-    if (!isMap(value)) throw this.#wrong('', 'a map')
+    if (!isCborMap(value)) throw this.#wrong('', 'a map')
     this.#map = value
   }
 
@@ -105,7 +105,7 @@ export class MessageFields {
   /** Reads a map of short texts, such as labels or platform facts. */
   texts(name: string, lengthMax: number): Record<string, string> {
     const value = this.#get(name)
-    const entries = isMap(value) ? Object.entries(value) : undefined
+    const entries = isCborMap(value) ? Object.entries(value) : undefined
     if (entries === undefined || entries.length > LINK_LABELS_MAX)
       throw this.#wrong(name, `a map of at most ${LINK_LABELS_MAX} strings`)
     for (const [key, text] of entries)
@@ -148,12 +148,6 @@ export class MessageFields {
       },
     )
   }
-}
-
-function isMap(value: CborValue | undefined): value is CborMap {
-  return (
-    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
-  )
 }
 
 /**

@@ -2,7 +2,7 @@
 // them.
 
 import type { Order } from '../../../actors/stack/context.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { isReference } from '../../core/manifest/output-references.ts'
@@ -31,6 +31,5 @@ function merged(base: Entries, fixed: Entries): Entries {
 }
 
 function isMap(value: CborValue | undefined): value is Entries {
-  const isObject = typeof value === 'object' && value !== null && !(value instanceof Uint8Array)
-  return isObject && !Array.isArray(value) && !isReference(value)
+  return isCborMap(value) && !isReference(value)
 }

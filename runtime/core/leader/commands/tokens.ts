@@ -21,6 +21,7 @@ import { recordOpenJoin } from './open-groups.ts'
 import { notFound, refuse } from './refusals.ts'
 import { bindLabels } from './selectors.ts'
 import { whyTokenInvalid } from './token-validity.ts'
+import { ephemeralField } from '../../../../actors/vocabulary/token.ts'
 
 /** Maximum number of active tokens. */
 export const TOKENS_MAX = 10_000
@@ -98,11 +99,6 @@ function hasTooManyTokens(view: StateView, by: string, at: Stamp): boolean {
 function isSpent(record: ActorRecord<'token'>, at: Stamp): boolean {
   const { ephemeral, expiresAtMs } = contextOf(record)
   return (isIn(record, 'exhausted') && ephemeral !== true) || expiresAtMs < at.wallMs
-}
-
-/** Returns no fields for an ordinary token, so that its records keep their original format. */
-function ephemeralField({ ephemeral }: Pick<TokenContext, 'ephemeral'>): Pick<TokenContext, 'ephemeral'> {
-  return ephemeral === true ? { ephemeral } : {}
 }
 
 /** Returns the tokens that can admit no new nodes, least recently used first. */

@@ -1,5 +1,6 @@
 import type { Clock } from '../clock.ts'
 import type { Logger } from '../logger.ts'
+import { textOf } from '../http-response.ts'
 
 /** Total timeout for all requests. It limits the delay on a machine that only appears to be in a cloud. */
 export const METADATA_TIMEOUT_MS = 1_000
@@ -81,7 +82,9 @@ export async function readCloudMetadata(
       signal: timeout.signal,
     })
     if (!response.ok) throw new Error(`the metadata service returned ${response.status} for ${path}`)
-    return textOf(response)
+    const text = await textOf(response, METADATA_BYTES_MAX)
+    if (text === undefined) throw new Error("the metadata service's response is too large")
+    return text.trim()
   }
   try {
     return textsIn(await cloud(request))
@@ -98,18 +101,6 @@ export async function readCloudMetadata(
 
 async function readOpenStack(request: MetadataRequest): Promise<Facts> {
   return { zone: fieldsIn(await request('/openstack/latest/meta_data.json'))['availability_zone'] }
-}
-
-async function textOf(response: Response): Promise<string> {
-  const parts: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const part of response.body ?? []) {
-    const bytes = part as Uint8Array
-    sizeBytes += bytes.length
-    if (sizeBytes > METADATA_BYTES_MAX) throw new Error("the metadata service's response is too large")
-    parts.push(bytes)
-  }
-  return Buffer.concat(parts).toString('utf8').trim()
 }
 
 function fieldsIn(text: string): Facts {

@@ -11,6 +11,7 @@ import {
   type ProbeSubject,
 } from './probe.ts'
 import { runProgram } from './run-program.ts'
+import { Semaphore } from '../../../lib/ports/semaphore.ts'
 
 export const URL_TIMEOUT_MS = 10_000
 /** Includes the time spent waiting for a free slot. */
@@ -32,19 +33,17 @@ type ProbeCall = (ended: AbortSignal) => Promise<ProbeResult>
 
 /** Creates a function that calls allowed URLs and runs allowed programs, each with a timeout. */
 export function createProbeRunner({ urls, programs }: AllowedProbes, clock: Clock): RunProbe {
-  const limited = createLimiter(PROGRAMS_RUNNING_MAX)
+  // All programs have the same timeout, so earlier ones have finished by the time a waiting one expires.
+  const slots = new Semaphore(PROGRAMS_RUNNING_MAX)
   return (probe, subject, closing) => {
     const address = 'url' in probe ? urls.get(probe.url) : undefined
     if (address !== undefined)
       return withTimeout(URL_TIMEOUT_MS, clock, closing, ended => probeUrl(address, subject, ended))
     const path = 'program' in probe ? programs.get(probe.program) : undefined
     if (path === undefined) return notAllowed(probe, subject, closing)
-    return withTimeout(
-      PROGRAM_TIMEOUT_MS,
-      clock,
-      closing,
-      limited(ended => runProgram(path, subject, ended)),
-    )
+    const run: ProbeCall = async ended =>
+      ended.aborted ? { verdict: 'unknown', how: 'was not started' } : runProgram(path, subject, ended)
+    return withTimeout(PROGRAM_TIMEOUT_MS, clock, closing, ended => slots.run(() => run(ended)))
   }
 }
 
@@ -65,25 +64,6 @@ async function withTimeout(
     return { verdict: 'unknown', how: 'could not be started' }
   } finally {
     cancel()
-  }
-}
-
-/**
- * A FIFO semaphore. All calls have the same timeout, so earlier ones have finished by the time a waiting one expires.
- */
-function createLimiter(runningMax: number): (call: ProbeCall) => ProbeCall {
-  const waiting: (() => void)[] = []
-  let running = 0
-  return call => async ended => {
-    if (running < runningMax) running++
-    else await new Promise<void>(resolve => waiting.push(resolve))
-    try {
-      return ended.aborted ? { verdict: 'unknown', how: 'was not started' } : await call(ended)
-    } finally {
-      const next = waiting.shift()
-      if (next === undefined) running--
-      else next()
-    }
   }
 }
 

@@ -6,6 +6,7 @@ import { mailAdapter } from './adapters/mail.ts'
 import { pagerDutyAdapter } from './adapters/pagerduty.ts'
 import type { Channel } from './receiver-adapter.ts'
 import { choiceField, type ReceiverFields } from './receiver-fields.ts'
+import { isMap } from '../../../../actors/vocabulary/is-map.ts'
 
 const RECEIVER_ADAPTERS = {
   slack: chatAdapter('slack'),
@@ -73,8 +74,4 @@ function receiverOf(name: string, fields: ReceiverFields): Receiver {
     fields.refuse(`unknown field. The fields of type ${type} are ${known.join(', ')}`)
   const severity = choiceField(fields, 'severity', ['warning', 'critical'], 'warning')
   return { name, type, severity, ...adapter.parse(fields) }
-}
-
-function isMap(value: unknown): value is ReceiverFields['values'] {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

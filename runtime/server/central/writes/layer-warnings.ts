@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
@@ -121,6 +121,5 @@ function isSecret(value: CborValue): boolean {
 }
 
 function isMap(value: CborValue): value is Entries {
-  const isObject = typeof value === 'object' && value !== null
-  return isObject && !Array.isArray(value) && !(value instanceof Uint8Array) && !isSecret(value)
+  return isCborMap(value) && !isSecret(value)
 }
