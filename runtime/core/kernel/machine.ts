@@ -16,7 +16,7 @@ import {
   type Microstep,
   startFromCache,
   stepFromCache,
-} from './known-moves.ts'
+} from './transition-cache.ts'
 import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 /**
