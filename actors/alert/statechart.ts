@@ -5,7 +5,7 @@ import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction } from '../vocabulary/instruction.ts'
 
 /** Maximum number of cleared alerts that stay readable. Older ones remain only in the journal. */
-export const ALERTS_KEPT_MAX = 1_000
+const ALERTS_KEPT_MAX = 1_000
 
 export type AlertSeverity = 'warning' | 'critical'
 
@@ -41,7 +41,7 @@ export interface AlertContext extends AlertContent {
 }
 
 /** `targets` lists the webhooks to notify by opaque ID, never by URL. */
-export type AlertEvent =
+type AlertEvent =
   | ({ readonly type: 'RAISE'; readonly isDated?: true; readonly targets: readonly string[] } & Pick<
       AlertContent,
       'severity' | 'summary' | 'evidence'

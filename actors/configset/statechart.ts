@@ -8,7 +8,7 @@ import type { Pin } from '../vocabulary/revision.ts'
 export const VERSIONS_KEPT_MAX = 200
 
 /** Maximum number of days for which the time of the day's last version outlives the version itself. */
-export const DAYS_KNOWN_MAX = 400
+const DAYS_KNOWN_MAX = 400
 
 const DAY_MS = 24 * 60 * 60 * 1_000
 

@@ -19,10 +19,10 @@ import { storedText } from '../vocabulary/stored-text.ts'
  * Maximum amount by which an agent's report can raise a group's revision counter. It bounds the revisions that a
  * restored backup can have missed.
  */
-export const REVISION_JUMP_MAX = 1_000_000
+const REVISION_JUMP_MAX = 1_000_000
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
-export const GROUPS_KEPT_MAX = 1_000
+const GROUPS_KEPT_MAX = 1_000
 
 type RollEvent = On<GroupEvent, 'ROLL'>
 type UndoneEvent = On<GroupEvent, 'ROLLOUT_UNDONE'>

@@ -22,7 +22,7 @@ import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
 /** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
 export const JOBS_KEPT_MAX = 2_000
 /** Maximum number of times that a job recompiles after a concurrent change to a group. The job then fails. */
-export const STALE_MAX = 16
+const STALE_MAX = 16
 
 type Context = JobContext & { readonly restore: CborValue | undefined }
 

@@ -2,7 +2,7 @@ import { defineStatechart } from '../vocabulary/statechart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** Maximum number of revoked keys whose names are retained for readers of the audit log. */
-export const KEYS_KEPT_MAX = 1_000
+const KEYS_KEPT_MAX = 1_000
 
 export interface KeyContext {
   /** The principal appears as `key/NAME` in the audit log, jobs and team member lists. */

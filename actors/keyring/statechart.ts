@@ -15,7 +15,7 @@ export interface KeyringContext {
 
 export type KeyringPhase = 'settled' | 'installing' | 'using' | 'removing'
 
-export type KeyringEvent =
+type KeyringEvent =
   | { readonly type: 'ROTATE'; readonly by: string }
   /** Every awaited member has confirmed this phase's keys. The rotation no longer waits for the `missing` members. */
   | {

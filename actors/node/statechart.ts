@@ -33,7 +33,7 @@ export interface NodeContext {
   readonly sinceMs: number
 }
 
-export type NodeEvent =
+type NodeEvent =
   | {
       readonly type: 'JOIN_GROUP'
       readonly group: string

@@ -26,9 +26,7 @@ export interface Notice {
   readonly atMs: number
 }
 
-export type NoticeEvent =
-  | { readonly type: 'DELIVERED' }
-  | { readonly type: 'UNDELIVERED'; readonly reason: string }
+type NoticeEvent = { readonly type: 'DELIVERED' } | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
 /** Tracks one webhook notification until it is delivered or abandoned. */
 export const noticeStatechart = defineStatechart<Notice & { readonly id: string }>({

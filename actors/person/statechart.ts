@@ -30,7 +30,7 @@ export interface PersonContext {
 }
 
 /** `MET` reports that a user presented a token signed by the identity provider. */
-export interface PersonEvent extends Pick<
+interface PersonEvent extends Pick<
   PersonContext,
   'subject' | 'fits' | 'issuedAtMs' | 'restsOnMs' | 'toldAtMs'
 > {

@@ -5,7 +5,7 @@ import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** Maximum number of open incidents per receiver. Beyond this limit, the oldest is dropped. */
-export const INCIDENTS_OPEN_MAX = 1_000
+const INCIDENTS_OPEN_MAX = 1_000
 
 /** Alerts of one kind that were reported in one notification. The incident resolves when its last alert clears. */
 export interface Incident {
@@ -44,7 +44,7 @@ export interface ReceiverContext {
   readonly owed: AlertNotification | null
 }
 
-export type ReceiverEvent =
+type ReceiverEvent =
   | { readonly type: 'TELL'; readonly bulletin: AlertNotification }
   | { readonly type: 'DELIVERED' }
   | { readonly type: 'UNDELIVERED'; readonly reason: string }

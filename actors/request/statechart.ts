@@ -5,7 +5,7 @@ import { emit, type Instruction, spawn, type Stamp } from '../vocabulary/instruc
 import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Maximum number of closed change requests that stay readable. Older ones remain only in the journal. */
-export const REQUESTS_KEPT_MAX = 2_000
+const REQUESTS_KEPT_MAX = 2_000
 
 export interface Approval {
   readonly by: string

@@ -7,13 +7,13 @@ import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruct
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
-export const RESTORE_SETTLE_MS = 60_000
+const RESTORE_SETTLE_MS = 60_000
 
 /** Maximum number of finished rollouts that stay readable. */
 export const ROLLOUTS_KEPT_MAX = 200
 
 /** Limits on the number and length of retained rejection reasons. */
-export const REJECTIONS_KEPT_MAX = 3
+const REJECTIONS_KEPT_MAX = 3
 const REJECTION_LENGTH_MAX = 200
 /** Policy reasons to which the nodes' rejection reasons are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])

@@ -23,7 +23,7 @@ import { isAborted, belongsToJob, stackInstructions } from './instructions.ts'
 import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
 
 /** An apply that is killed this many times, for example for lack of memory, is not retried. */
-export const APPLY_INTERRUPTIONS_MAX = 3
+const APPLY_INTERRUPTIONS_MAX = 3
 /** Twice the maximum number of references per operation. */
 const SEALED_KEPT_MAX = 128
 

@@ -25,7 +25,7 @@ export interface SubscriptionContext extends CountedNode {
   readonly sinceMs: number
 }
 
-export type SubscriptionEvent =
+type SubscriptionEvent =
   | { readonly type: 'REPORT'; readonly report: GroupReport }
   | { readonly type: 'LIVENESS'; readonly offline: boolean }
   | { readonly type: 'REDEEMED' }

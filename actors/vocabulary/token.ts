@@ -24,7 +24,7 @@ export interface Token {
 }
 
 /** Maximum length of an encoded token. */
-export const TOKEN_LENGTH_MAX = 2_048
+const TOKEN_LENGTH_MAX = 2_048
 const PREFIX = 'konor1.'
 const VERSION = 1
 /** An older agent cannot store a token without a group. The higher version makes it request an upgrade. */

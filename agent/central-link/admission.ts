@@ -4,7 +4,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { HeldToken, NodeState } from '../store/node-state.ts'
 
 /** Central removes a lost ephemeral node within two minutes, unless a rollout keeps it. */
-export const NAME_WAIT_MS_MAX = 10 * 60_000
+const NAME_WAIT_MS_MAX = 10 * 60_000
 
 /** Tracks, across links, whether central knows this node and whether an ephemeral node can still join. */
 export class Admission {

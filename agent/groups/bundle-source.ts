@@ -21,7 +21,7 @@ import type { ObtainFailure } from './group-input.ts'
 import { textsOf } from './without-secrets.ts'
 
 /** Bundles that are inlined in the agent state are written to files once no new one has arrived for this long. */
-export const FLUSH_INLINED_AFTER_MS = 1_000
+const FLUSH_INLINED_AFTER_MS = 1_000
 
 /**
  * Loads bundles from the store, central or a peer. A returned bundle is durable, or becomes durable with the next

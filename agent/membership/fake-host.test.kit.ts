@@ -7,7 +7,7 @@ import { createRecordSeal } from '../../runtime/network/gossip/wire/member-ident
 import type { GossipHost } from './gossip-host.ts'
 
 /** A fake member without a network. The test supplies the members that it sees. */
-export class FakeGossipHost {
+class FakeGossipHost {
   readonly options: UdpHostOptions<Member>
   readonly #member: Member
   readonly others: MemberRecord[] = []

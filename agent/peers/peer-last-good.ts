@@ -256,10 +256,7 @@ interface Entry extends WantedBundle {
  * Tries to fetch a bundle from peers. Returns undefined if none can supply it now. `shouldContinue` returns false once
  * it is no longer needed.
  */
-export type TryPeers = (
-  wanted: WantedBundle,
-  shouldContinue: () => boolean,
-) => Promise<Uint8Array | undefined>
+type TryPeers = (wanted: WantedBundle, shouldContinue: () => boolean) => Promise<Uint8Array | undefined>
 
 /** Bundles that were requested from central and have not arrived. During an outage, each round tries peers for them. */
 class WantedBundles {

@@ -115,7 +115,7 @@ export class PeerWorld {
 export async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 /** An agent without links or sockets. The test acts as central. */
-export class PeerNode {
+class PeerNode {
   readonly groups: GroupHost
   readonly peers: PeerLastGood
   readonly store: AgentStore

@@ -7,7 +7,7 @@ import { REASON_LENGTH_MAX } from './socket-limits.ts'
 /** The socket protocol version that this agent supports. */
 export const SOCKET_PROTOCOL = 1
 /** Maximum length of a group, process, instance or ID. */
-export const SOCKET_NAME_LENGTH_MAX = 128
+const SOCKET_NAME_LENGTH_MAX = 128
 
 /** Chosen by the process and echoed in the response. */
 export type RequestId = number | string

@@ -6,7 +6,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 
 /** The first build downloads and compiles the plugin framework. */
-export const GO_HANG_MS = 15 * 60_000
+const GO_HANG_MS = 15 * 60_000
 
 /** Declares tests that need these programs. They run serially, because each one saturates the machine. */
 export function testNeeding(...programs: readonly string[]) {

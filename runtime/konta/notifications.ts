@@ -35,7 +35,7 @@ export interface SyncResult {
 }
 
 /** Returns a sync's notifications, and the failures that have been reported after them. */
-export function notificationsOf(result: SyncResult): {
+function notificationsOf(result: SyncResult): {
   readonly notifications: readonly SyncNotification[]
   readonly told: KnownFailures
 } {

@@ -97,7 +97,7 @@ async function driveWorkload({ control }: CrashCluster, generation: number): Pro
 }
 
 /** The progress of an injected crash. */
-export interface InjectedCrash {
+interface InjectedCrash {
   readonly victim: Member
   readonly armed: Armed
   readonly struck: boolean
@@ -113,7 +113,7 @@ const POINT_TIMEOUT_MS = 150_000
  * Restarts the victim with one fault point armed. When the victim stops at that point, kills it and restarts it
  * without the fault.
  */
-export async function injectCrash(victim: Member, armed: Armed): Promise<InjectedCrash> {
+async function injectCrash(victim: Member, armed: Armed): Promise<InjectedCrash> {
   const program = await victim.restart(armed)
   let struck = false
   let abandoned = false

@@ -5,7 +5,7 @@ import type { WireMessage } from '../world/world.ts'
 import { type Recipes, seconds } from './recipe.ts'
 
 /** Message types at which a link can be cut. */
-export const CUT_AT = [
+const CUT_AT = [
   'redeem',
   'redeemed',
   'hello',

@@ -9,7 +9,7 @@ import type { JournalStore } from '../world/simulated-journal.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
 /** Maximum journal length for a fork. Every run holds all records in memory and checks them. */
-export const FORK_RECORDS_MAX = 100_000
+const FORK_RECORDS_MAX = 100_000
 
 /** An immutable journal prefix and its state. Many runs may share it. */
 export interface JournalFork {

@@ -44,7 +44,7 @@ export function addressOf(number: number): MemberAddress {
 const numbers = new Map<MemberAddress, number>()
 
 /** Returns the member number of an address. The result is cached, because simulations send millions of datagrams. */
-export function numberAt(address: MemberAddress): number {
+function numberAt(address: MemberAddress): number {
   const known = numbers.get(address)
   if (known !== undefined) return known
   const [, a = '0', b = '0', c = '0'] = address.split(/[.:]/)

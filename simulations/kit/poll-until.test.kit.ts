@@ -1,5 +1,5 @@
 /** Deliberately generous, because test machines are slow and noisy. It only limits a hang. */
-export const POLL_TIMEOUT_MS = 30_000
+const POLL_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 15
 
 export interface PollOptions {

@@ -10,10 +10,10 @@ export type RehearsalFault = { readonly atMs: number } & (
   | { readonly kind: 'partition'; readonly nodes: readonly string[]; readonly forMs: number }
   | { readonly kind: 'central-crash'; readonly forMs: number }
 )
-export type RehearsalFaultKind = RehearsalFault['kind']
+type RehearsalFaultKind = RehearsalFault['kind']
 
 /** All kinds, in the order in which a swarm draws them. Append new kinds at the end. */
-export const REHEARSAL_FAULT_KINDS = [
+const REHEARSAL_FAULT_KINDS = [
   'node-lost',
   'agent-restart',
   'process-crash',

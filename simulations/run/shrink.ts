@@ -2,7 +2,7 @@ import { simulate, type SimulationResult } from './simulate.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
 /** Maximum number of runs for shrinking. */
-export const SHRINK_RUNS_MAX = 400
+const SHRINK_RUNS_MAX = 400
 /** Time limit for shrinking. After it, the smallest run so far is the result. */
 export const SHRINK_MS_MAX = 300_000
 

@@ -39,7 +39,7 @@ const SAMPLE_MS = 1_000
  * Several times the busiest second of a normal run. A higher rate indicates a feedback loop within central, or between
  * central and an agent.
  */
-export const RECORDS_PER_SECOND_MAX = 300
+const RECORDS_PER_SECOND_MAX = 300
 /** Interval for sampling each central's full state, which is expensive. */
 const STATES_MS = 20_000
 /** Delay from the final change to central's crash, and from the crash to its restart. */

@@ -2,9 +2,9 @@ import { lineAt } from './imports.ts'
 import type { SourceFile } from './project-files.ts'
 
 export const FILE_LINES_MAX = 400
-export const LINE_COLUMNS_MAX = 110
+const LINE_COLUMNS_MAX = 110
 /** A ratchet. Only lower it, until it reaches `LINE_COLUMNS_MAX`. */
-export const COMMENT_COLUMNS_MAX = 120
+const COMMENT_COLUMNS_MAX = 120
 
 /** Markers of unfinished work, split so that this file does not match them. */
 const UNFINISHED = new RegExp(

@@ -5,7 +5,7 @@ import type { RetryingRequest } from './admins.ts'
 import type { AdminOperation } from './admin-operation.ts'
 
 /** No group includes this path, so races cause no rollouts. */
-export const RACE_PATH = '/races'
+const RACE_PATH = '/races'
 const FRESH_WAIT_MS = 30_000
 
 /** An operation on a key, with the version that a read returned. */

@@ -6,7 +6,7 @@ const EVENTS_PER_LOOP_TURN = 4_096
  * the microtask queue is empty, and alternates between them without entering the event loop. So this waits for chains
  * of any depth, at a fraction of the cost of `setImmediate`.
  */
-export function drainMicrotasks(): Promise<void> {
+function drainMicrotasks(): Promise<void> {
   return new Promise(resolve => process.nextTick(resolve))
 }
 

@@ -17,7 +17,7 @@ export interface Claim {
   readonly template: KubeObject
 }
 
-export function isStatefulSet(object: KubeObject): boolean {
+function isStatefulSet(object: KubeObject): boolean {
   return object.kind === 'StatefulSet' && groupOf(object) === 'apps'
 }
 

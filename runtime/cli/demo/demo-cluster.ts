@@ -246,7 +246,7 @@ function freePort(wanted: number): Promise<number> {
 }
 
 /** A temporary directory that is removed after its last holder exits, for any reason. */
-export interface DemoDirectory {
+interface DemoDirectory {
   readonly path: string
   /** Pass this to each process that uses the directory. */
   readonly hold: Writable

@@ -260,7 +260,7 @@ const DAY_MS = 86_400_000
 export type Fields = Readonly<Record<string, unknown>>
 
 /** Reads user-written fields and collects the problems, so that all are reported at once. */
-export class FieldReader {
+class FieldReader {
   readonly problems: string[] = []
 
   /** Returns the fields of a map. An unknown field is a problem, because it may be a typo. */

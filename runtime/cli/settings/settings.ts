@@ -8,7 +8,7 @@ import {
 } from './service-declarations.ts'
 import type { Setting } from './setting.ts'
 
-export const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg', 'xstate'] as const
+const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg', 'xstate'] as const
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
 const logging = (section: 'up' | 'agent'): readonly Setting[] => [

@@ -60,7 +60,7 @@ export function treeIn(text: string): unknown {
 }
 
 /** A changed span of a long line, with some context. */
-export interface ChangedSpan {
+interface ChangedSpan {
   /** One-based offset in the new line. */
   readonly at: number
   readonly before: string

@@ -17,7 +17,7 @@ export const MESSAGES_MAX = 50_000
  * Since fold version 7, the message limit scales with the number of actors, so that an input can reach all of them. A
  * group has at least three actors, and a change costs it about sixteen messages.
  */
-export const MESSAGES_PER_ACTOR_MAX = 16
+const MESSAGES_PER_ACTOR_MAX = 16
 
 export interface FoldContext {
   readonly statecharts: StatechartRegistry

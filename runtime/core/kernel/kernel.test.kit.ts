@@ -83,7 +83,7 @@ export const tallyStatechart = defineStatechart<Tally>({
 })
 
 /** A test actor with a one-minute deadline that events can cancel or restart. */
-export const ovenStatechart = defineStatechart<{ readonly done: number; readonly minutes: number }>({
+const ovenStatechart = defineStatechart<{ readonly done: number; readonly minutes: number }>({
   kind: 'oven',
   name: 'oven@1',
   initialContext: input => ({ done: 0, minutes: Number(input ?? 1) }),

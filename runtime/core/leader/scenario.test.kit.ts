@@ -55,7 +55,7 @@ const path = fc.constantFrom(...PATHS)
 const value = fc.integer({ min: 0, max: 5 })
 
 /** Generates actions of every kind. Those that advance rollouts are the most frequent. */
-export const clusterAction: fc.Arbitrary<ClusterAction> = fc.oneof(
+const clusterAction: fc.Arbitrary<ClusterAction> = fc.oneof(
   {
     weight: 8,
     arbitrary: fc.record(

@@ -2,7 +2,7 @@
 const LENGTH_MAX = 64
 
 /** Returns the closest candidate for a "did you mean" hint, if one is close enough. The first wins a tie. */
-export function nearestName(text: string, candidates: Iterable<string>): string | undefined {
+function nearestName(text: string, candidates: Iterable<string>): string | undefined {
   if (text.length > LENGTH_MAX) return undefined
   let nearest: string | undefined
   let least = Math.max(1, Math.floor(text.length / 3)) + 1

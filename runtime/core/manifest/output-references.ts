@@ -7,7 +7,7 @@ import type { Problem } from './problems.ts'
 /** The only key of a reference: `{ $output: "/platform/network#id" }`. */
 export const OUTPUT_KEY = '$output'
 /** Maximum number of references in one operation. */
-export const NEEDS_MAX = 64
+const NEEDS_MAX = 64
 
 type Values = Readonly<Record<string, CborValue>>
 

@@ -190,7 +190,7 @@ export interface ReadMode {
 }
 
 /** The result for one scalar. `aside` is a warning about how other parsers read it. */
-export type ScalarValue =
+type ScalarValue =
   | { readonly value: null | boolean | number | string; readonly aside?: string }
   | { readonly refused: string }
 

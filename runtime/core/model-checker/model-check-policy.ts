@@ -33,7 +33,7 @@ export type GuaranteeName = keyof typeof POLICY_GUARANTEES
 
 const NODES = 4
 const NODES_MIN = 3
-export const MODEL_STATES_MAX = 50_000
+const MODEL_STATES_MAX = 50_000
 const NO_GAPS: Gaps = { orphans: [], unplayed: [], untried: [], remarks: [] }
 
 /**

@@ -153,7 +153,7 @@ function policyRef(
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
 
-export interface PinAdvance {
+interface PinAdvance {
   readonly group: string
   /** The declared ConfigSets after this job. */
   readonly declared: readonly string[]
@@ -167,7 +167,7 @@ export interface PinAdvance {
   baseVersionOf(path: string): Head | undefined
 }
 
-export interface AdvancedPins extends PinVector {
+interface AdvancedPins extends PinVector {
   readonly touched: readonly string[]
   readonly held: readonly HeldPin[]
 }

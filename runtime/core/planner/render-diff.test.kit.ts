@@ -22,7 +22,7 @@ export function renderDiff(diffs: readonly EntryDiff[]): string[] {
 }
 
 /** Formats a value on one truncated line. A secret reference shows only its name. */
-export function showValue(value: CborValue): string {
+function showValue(value: CborValue): string {
   const text = show(value)
   if (text.length <= SHOWN_LENGTH_MAX) return text
   return `${text.slice(0, SHOWN_LENGTH_MAX).toWellFormed()}… (${text.length} characters)`

@@ -54,7 +54,7 @@ export function assumptionNotes({
 type Described = Pick<PolicyShape, 'uses' | 'with'>
 
 /** Returns a policy and the inline policies in its `then` chain. Policies referenced by name have their own shapes. */
-export function policyChain(policy: Described): readonly Described[] {
+function policyChain(policy: Described): readonly Described[] {
   const { then } = policy.with
   const next = typeof then === 'object' ? (then as unknown as Partial<Described>) : undefined
   return next?.uses === undefined

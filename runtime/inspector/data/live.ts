@@ -35,7 +35,7 @@ const LOCK = `konor-events${BASE}`
 const EVENTS_KEPT_MAX = 200
 
 /** Recent events, newest first. They are retained across navigation. */
-export const recentEvents = createStore<readonly EventView[]>([])
+const recentEvents = createStore<readonly EventView[]>([])
 let lastId: string | undefined
 let restart: () => void = () => undefined
 

@@ -254,7 +254,7 @@ const READ_TIMEOUT_MS = 5_000
 const READ_BYTES_MAX = 8 * 1024 * 1024
 const NOT_FOUND = 404
 
-export interface StoredMessage extends LogMessage {
+interface StoredMessage extends LogMessage {
   readonly subject: string
 }
 

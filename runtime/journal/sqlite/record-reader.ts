@@ -5,7 +5,7 @@ import { bytesIn, type Connection, digestIn, numberIn, type SqlRow, textIn } fro
 export const PAGE_ROWS = 256
 const INLINE_BYTES_MAX = 64 * 1024
 /** Number of newest records that are scanned for an ID that the index lacks. */
-export const FIND_SCAN_MAX = 10_000
+const FIND_SCAN_MAX = 10_000
 
 /** A record as stored in its row. Its `prevHash` is in the previous row. */
 export type StoredRecord = Omit<JournalRecord, 'prevHash'>

@@ -11,7 +11,7 @@ import { drainWriteAheadLog, shortenWriteAheadLog } from './write-ahead-log.ts'
  * Maximum lifetime of a snapshot. Writes to the database file then resume, so that the write-ahead log cannot grow
  * forever.
  */
-export const SNAPSHOT_MS_MAX = 6 * 60 * 60 * 1_000
+const SNAPSHOT_MS_MAX = 6 * 60 * 60 * 1_000
 
 /** The socket protocol, with one line per message. */
 const SNAPSHOT_READY = 'still\n'

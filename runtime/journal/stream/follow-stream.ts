@@ -11,9 +11,9 @@ import { STREAM_START, type StreamEnd, verifyMessage } from './stream-end.ts'
 import type { StreamValues } from './stream-values.ts'
 
 /** Interval at which a follower checks whether the log has advanced without it. */
-export const STALL_CHECK_MS = 1_000
+const STALL_CHECK_MS = 1_000
 /** Maximum number of messages awaiting verification. Further ones are dropped, and the consumer restarts later. */
-export const FOLLOW_WAITING_MAX = 1_024
+const FOLLOW_WAITING_MAX = 1_024
 
 export interface FollowOptions {
   readonly service: LogService

@@ -6,11 +6,11 @@ import type { PrometheusResult } from './prometheus/prometheus.ts'
 import { meanOf, type Bucket } from './measured-store.ts'
 
 /** Check verdicts, worst first. `unknown` means that there was no data, which does not count as healthy. */
-export const CHECK_VERDICTS = ['failed', 'unknown', 'inconclusive', 'passed'] as const
+const CHECK_VERDICTS = ['failed', 'unknown', 'inconclusive', 'passed'] as const
 export type CheckVerdict = (typeof CHECK_VERDICTS)[number]
 
 /** Maximum number of findings per verdict. Findings are written to the journal. */
-export const FINDINGS_MAX = 32
+const FINDINGS_MAX = 32
 const NAME_SHOWN_MAX = 80
 
 /** The samples of one metric during the rollout, for the candidate and the control. */

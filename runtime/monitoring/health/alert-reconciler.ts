@@ -7,9 +7,9 @@ import type { Logger } from '../../lib/ports/logger.ts'
 import { anomalyKey } from './anomalies/anomaly.ts'
 
 /** Maximum changes recorded per pass. A large incident is recorded in batches. */
-export const ALERT_CHANGES_MAX = 50
+const ALERT_CHANGES_MAX = 50
 /** Maximum changes of one kind that are logged individually. More are summarized in one line. */
-export const ALERT_LINES_MAX = 5
+const ALERT_LINES_MAX = 5
 
 export interface AlertReconcilerOptions {
   readonly leader: Leader

@@ -5,9 +5,9 @@ import type { Statistics } from '../../network/links/statistics-codec.ts'
 /** Older statistics are stale. This is six times the agents' reporting interval. */
 export const FRESH_MS = 30_000
 /** Thresholds for `degraded`: event loop lag, probe loss to peers, and share of free memory. */
-export const LAG_DEGRADED_MS = 250
-export const LOSS_DEGRADED = 0.2
-export const MEMORY_FREE_DEGRADED = 0.03
+const LAG_DEGRADED_MS = 250
+const LOSS_DEGRADED = 0.2
+const MEMORY_FREE_DEGRADED = 0.03
 
 export interface HealthSignals {
   readonly liveness: Liveness

@@ -11,7 +11,7 @@ import {
 } from './health-store.ts'
 
 /** Maximum number of rows in memory per resolution. */
-export const MEMORY_ROWS_MAX = 100_000
+const MEMORY_ROWS_MAX = 100_000
 
 /** Creates a non-persistent `HealthStore` for embedded use, the simulator and tests. */
 export function createMemoryHealthStore(

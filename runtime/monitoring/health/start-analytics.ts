@@ -23,7 +23,7 @@ import type { HealthFleet } from './health-fleet.ts'
 import { type HealthStore, RESOLUTION_MS } from './health-store.ts'
 
 /** Maximum number of pending bucket writes. Further buckets are dropped. */
-export const WRITES_WAITING_MAX = 3
+const WRITES_WAITING_MAX = 3
 
 export interface AnalyticsOptions {
   readonly leader: Leader

@@ -6,7 +6,7 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
-export const ALERT_REASON_LENGTH_MAX = 500
+const ALERT_REASON_LENGTH_MAX = 500
 
 const PAUSED_BY_USER = 'paused by an admin'
 

@@ -15,7 +15,7 @@ import type { Webhook } from '../../lib/webhook/webhook.ts'
 import { Semaphore } from '../../lib/ports/semaphore.ts'
 
 /** Maximum attempts per delivery. With backoff of up to five minutes, retries last about 90 minutes on average. */
-export const DELIVERY_ATTEMPTS_MAX = 45
+const DELIVERY_ATTEMPTS_MAX = 45
 const DELIVERY_BACKOFF = { minMs: 500, maxMs: 300_000 }
 /** Maximum concurrent deliveries per webhook, so that a slow receiver delays only its own. */
 export const DELIVERIES_AT_ONCE_MAX = 4

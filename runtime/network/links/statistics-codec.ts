@@ -5,9 +5,9 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 /** Maximum encoded size. The statistics must fit in a gossip packet and in a link ping. */
 export const STATISTICS_BYTES_MAX = 192
 /** The format version that this build writes. Later versions only add fields, and readers ignore unknown ones. */
-export const STATISTICS_FORMAT = 1
+const STATISTICS_FORMAT = 1
 /** Longer version strings are truncated. */
-export const STATISTICS_VERSION_LENGTH_MAX = 40
+const STATISTICS_VERSION_LENGTH_MAX = 40
 
 export const PLATFORM_KINDS = ['unknown', 'cloud', 'on-premises'] as const
 export type PlatformKind = (typeof PLATFORM_KINDS)[number]

@@ -1,7 +1,7 @@
 /** Total memory for the partial messages of all links of one server. */
-export const LINK_UNFINISHED_BYTES_MAX = 64 * 1024 * 1024
+const LINK_UNFINISHED_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum time from a message's first byte to its last: 256 KiB at 9 kB/s. */
-export const LINK_FRAME_TIMEOUT_MS = 30_000
+const LINK_FRAME_TIMEOUT_MS = 30_000
 /** Maximum concurrent handshakes. Beyond it, the oldest is evicted. */
 export const LINK_HANDSHAKES_MAX = 1_024
 /** The kernel's accept backlog. The kernel may apply a lower limit. */

@@ -26,7 +26,7 @@ export interface StackFacts {
   readonly declare?: CborValue
 }
 
-export interface ControlStackBody {
+interface ControlStackBody {
   readonly path: string
   readonly action: 'promote' | 'abort'
   /** The digest of the plan that the caller reviewed. */

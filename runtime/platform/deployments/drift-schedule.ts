@@ -8,7 +8,7 @@ import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 
 // The drift check schedule. It derives only from the state, so every leader computes the same schedule.
 
-export const DRIFT_CHECK_INTERVAL_DEFAULT = '1d'
+const DRIFT_CHECK_INTERVAL_DEFAULT = '1d'
 
 /** Caches each deployment's phase. Hashing the path on every read would dominate the cost. */
 const phases = new WeakMap<Order, number>()

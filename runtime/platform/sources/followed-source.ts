@@ -18,7 +18,7 @@ import { checkedDocuments } from '../../core/manifest/deferred-checks.ts'
 import { withBlobs } from '../../server/central/writes/preview.ts'
 
 /** Timeout of the Git fetch in one poll. */
-export const FETCH_MS_MAX = 120_000
+const FETCH_MS_MAX = 120_000
 
 export interface FollowOptions {
   readonly context: WritesContext

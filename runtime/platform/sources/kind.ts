@@ -144,12 +144,12 @@ export function troubleOf({ status: { failure, problems, kept } }: SourceView): 
   return failure ?? (parts.filter(Boolean).join(', ') || undefined)
 }
 
-export const problemColumns: readonly Column<SourceProblem>[] = [
+const problemColumns: readonly Column<SourceProblem>[] = [
   { title: 'LOCATION', cell: problem => `${problem.file}:${problem.line}` },
   { title: 'PROBLEM', cell: problem => problem.message },
 ]
 
-export const keptColumns: readonly Column<KeptDocument>[] = [
+const keptColumns: readonly Column<KeptDocument>[] = [
   { title: 'DOCUMENT', cell: one => one.address },
   { title: 'REASON', cell: one => one.reason },
 ]

@@ -30,7 +30,7 @@ export function sealCursor(list: string, inner: string): string {
   return Buffer.from(JSON.stringify([list, inner])).toString('base64url')
 }
 
-export function openCursor(list: string, cursor: string): string {
+function openCursor(list: string, cursor: string): string {
   if (cursor.length > CURSOR_LENGTH_MAX) throw invalidCursor()
   let opened: unknown
   try {

@@ -210,10 +210,7 @@ export function signForwardedFor(
  * Returns the client address of a forwarded request. Returns undefined without a valid signature, because any client
  * can send the header.
  */
-export function forwardedClientIp(
-  centrals: Pick<Centrals, 'seal'>,
-  request: ForwardedRequest,
-): string | undefined {
+function forwardedClientIp(centrals: Pick<Centrals, 'seal'>, request: ForwardedRequest): string | undefined {
   const header = request.headers[FORWARDED_HEADER]
   if (typeof header !== 'string') return undefined
   const [ip = ''] = header.split(' ', 1)

@@ -24,7 +24,7 @@ import type { Reader } from '../../core/governance/vocabulary.ts'
 import { seqIn } from './cursor.ts'
 
 /** Replaces free text that the caller may not read. */
-export const WITHHELD = 'details are visible only to readers of the group'
+const WITHHELD = 'details are visible only to readers of the group'
 
 /** Replaces each of the given text fields, if it is set. */
 function withheld<View extends object>(view: View, ...fields: readonly (keyof View)[]): View {

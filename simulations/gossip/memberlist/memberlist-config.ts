@@ -65,7 +65,7 @@ export function peerPushPullMs(config: MemberlistConfig, members: number): numbe
 }
 
 /** `remainingSuspicionTime` of suspicion.go, measured from the start of the suspicion. */
-export function peerTimeoutMs(confirmations: number, wanted: number, minMs: number, maxMs: number): number {
+function peerTimeoutMs(confirmations: number, wanted: number, minMs: number, maxMs: number): number {
   if (wanted < 1) return minMs
   const fraction = Math.log(confirmations + 1) / Math.log(wanted + 1)
   return Math.max(minMs, Math.floor(maxMs - fraction * (maxMs - minMs)))

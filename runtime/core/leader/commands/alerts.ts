@@ -11,7 +11,7 @@ import { refuse } from './refusals.ts'
 import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
 
 /** Maximum number of open alerts of one kind. Allows one per node or group in the largest fleet. */
-export const ALERTS_OF_KIND_MAX = 20_000
+const ALERTS_OF_KIND_MAX = 20_000
 /** The limit on open alerts of all kinds, before fold version 7. */
 const ALERTS_OPEN_MAX = 1_000
 /** Maximum number of queued webhook deliveries. An unreachable receiver must not fill the shared outbox. */
@@ -21,7 +21,7 @@ export const DELIVERIES_WAITING_MAX = 1_000
  * Deliveries that each alert kind may still queue past that limit, so that a storm of one kind cannot silence the
  * others.
  */
-export const DELIVERIES_OF_KIND_MIN = 100
+const DELIVERIES_OF_KIND_MIN = 100
 
 export type AlertChange = { readonly targets: readonly string[] } & (
   | ({ readonly change: 'raise' } & AlertContent)

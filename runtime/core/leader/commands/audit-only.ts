@@ -22,7 +22,7 @@ export const controlAppCommand: CommandHandler = (view, input) => {
 }
 
 /** The sealed values that a caller is about to see. */
-export interface RevealBody {
+interface RevealBody {
   readonly path: string
   readonly keys: readonly string[]
 }

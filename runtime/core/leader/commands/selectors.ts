@@ -17,7 +17,7 @@ import { groupsSelecting, joinedVia, type NodeMoves, nodesSelected, reselecting 
 import type { DeclareBody } from './declare-body.ts'
 
 /** Maximum number of group joins and leaves in one apply. In a larger fleet, the limit is the node count. */
-export const NODE_MOVES_MAX = 5_000
+const NODE_MOVES_MAX = 5_000
 
 /**
  * Returns why the groups cannot have these selectors now. A selector takes effect immediately, so a warning would be

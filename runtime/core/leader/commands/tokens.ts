@@ -31,7 +31,7 @@ export const TOKENS_PER_PERSON_MAX = 1_000
  * Number of used-up or expired tokens to retain once the total reaches `TOKENS_MAX`. The last agent to redeem one may
  * have lost the response and may retry.
  */
-export const TOKENS_SPENT_KEPT_MAX = 1_000
+const TOKENS_SPENT_KEPT_MAX = 1_000
 
 export const createTokenCommand: CommandHandler = (view, input, at, position) => {
   const token = input.body as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs' | 'by'>

@@ -9,7 +9,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
 
 /** Maximum number of known users. Inactive users are evicted to make room, and expire after a while. */
-export const PEOPLE_MAX = 20_000
+const PEOPLE_MAX = 20_000
 
 /** `renews` means that only the issue time is new. */
 type MeetBody = PersonContext & { readonly renews?: boolean }

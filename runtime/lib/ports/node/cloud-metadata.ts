@@ -3,9 +3,9 @@ import type { Logger } from '../logger.ts'
 import { textOf } from '../http-response.ts'
 
 /** Total timeout for all requests. It limits the delay on a machine that only appears to be in a cloud. */
-export const METADATA_TIMEOUT_MS = 1_000
+const METADATA_TIMEOUT_MS = 1_000
 /** Maximum size of one response. */
-export const METADATA_BYTES_MAX = 65_536
+const METADATA_BYTES_MAX = 65_536
 const FACT_LENGTH_MAX = 64
 const LINK_LOCAL = 'http://169.254.169.254'
 

@@ -303,7 +303,7 @@ export function createTables(): string {
 }
 
 /** Upserts the rows of one bucket, merging them with existing rows. */
-export function insertRows(rows: number): string {
+function insertRows(rows: number): string {
   const values = Array.from(
     { length: rows },
     () => `(?, ?, ${HEALTH_COLUMN_NAMES.map(() => '?').join(', ')})`,

@@ -5,13 +5,13 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 
 /** Grouping delay for alerts of one kind. It exceeds the ten-second evaluation interval. */
-export const GROUP_WAIT_MS = 12_000
+const GROUP_WAIT_MS = 12_000
 /** Maximum delay of the first alert while more of its kind keep arriving. */
-export const GROUP_WAIT_MS_MAX = 60_000
+const GROUP_WAIT_MS_MAX = 60_000
 /** How long an alert that was raised and cleared while a receiver was unreachable is still reported. */
-export const PASSED_AGE_MS_MAX = 86_400_000
+const PASSED_AGE_MS_MAX = 86_400_000
 /** Maximum number of alerts that a notification lists. The rest are only counted. */
-export const ALERTS_NAMED_MAX = 8
+const ALERTS_NAMED_MAX = 8
 const CHANGES_NAMED_MAX = 3
 
 /**

@@ -10,7 +10,7 @@ import { nextNotification } from './next-notification.ts'
 import type { Receiver } from './receivers.ts'
 
 /** Minimum interval between notifications to one receiver. Slack accepts one message per second. */
-export const NOTIFICATION_INTERVAL_MS = 2_000
+const NOTIFICATION_INTERVAL_MS = 2_000
 /**
  * Maximum number of receivers in the state. A receiver that is temporarily missing from the file resumes where it
  * stopped.

@@ -19,7 +19,7 @@ type ReceiverType = keyof typeof RECEIVER_ADAPTERS
 
 export const RECEIVER_TYPES = Object.keys(RECEIVER_ADAPTERS) as readonly ReceiverType[]
 
-export const RECEIVERS_MAX = 16
+const RECEIVERS_MAX = 16
 /** Shorter than a routing key, so that a key pasted as a name is never quoted in an error. */
 const NAME = /^[a-z][a-z0-9-]{0,29}$/
 

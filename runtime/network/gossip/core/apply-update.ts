@@ -112,7 +112,7 @@ function applyAccusation(
 }
 
 /** Applies an accusation that arrived before the member's new epoch was known. */
-export function applyEarly(state: MemberState, id: MemberId): void {
+function applyEarly(state: MemberState, id: MemberId): void {
   const stored = state.table.get(id)
   const early = stored === undefined ? undefined : state.early.take(id, stored)
   // Treat it as a sync. The member is responsive, so it gets a chance to refute before it counts as dead.

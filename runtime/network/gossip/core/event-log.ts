@@ -1,9 +1,9 @@
 import type { EventMessage } from './messages.ts'
 
 /** Number of application events remembered for deduplication. */
-export const EVENTS_REMEMBERED_MAX = 512
+const EVENTS_REMEMBERED_MAX = 512
 /** Maximum application events awaiting forwarding. The oldest is evicted. Membership updates have a separate queue. */
-export const EVENTS_QUEUED_MAX = 64
+const EVENTS_QUEUED_MAX = 64
 
 interface Waiting {
   readonly message: EventMessage

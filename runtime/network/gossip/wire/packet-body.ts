@@ -10,7 +10,7 @@ import { SESSION_KEY_BYTES } from './session-keys.ts'
 import { COOKIE_BYTES } from './wire-limits.ts'
 
 /** The wire number of the handshake between two hosts. The core never sees it. */
-export const HANDSHAKE_KIND = 10
+const HANDSHAKE_KIND = 10
 const KIND_NUMBER_MAX = 255
 const KINDS = new Map<number, MessageKind>(
   Object.entries(MESSAGE_KIND_NUMBERS).map(([kind, number]) => [number, kind as MessageKind]),

@@ -11,7 +11,7 @@ export const FLAG_KEYRING_DIGEST = 1
 export const FLAG_PAIR_KEY = 2
 
 /** Maximum cached pair keys. The oldest is evicted. */
-export const PAIRS_REMEMBERED_MAX = 1_024
+const PAIRS_REMEMBERED_MAX = 1_024
 
 /**
  * Encrypts this process's packets. The session ID and key are random per start and the counter never repeats, so no

@@ -42,7 +42,7 @@ import type { AdmitPreview, Undeclared } from '../writes/engine-previews.ts'
  * `unknown`.
  */
 export const RUNNER_LEASE_MS = 10 * 60_000
-export const PREVIEWS_MAX = 64
+const PREVIEWS_MAX = 64
 /**
  * Maximum number of concurrent scheduled drift checks per runner. Two, so that one hung check does not block all
  * others.

@@ -22,7 +22,7 @@ export const RETRY_PAUSE_MS = 60_000
  */
 export const RUNNER_GRACE_MS = 60_000
 /** A drift check that is preempted this many times in a row counts as failed. */
-export const PREEMPTIONS_MAX = 5
+const PREEMPTIONS_MAX = 5
 
 interface WatchOptions {
   readonly leader: Leader

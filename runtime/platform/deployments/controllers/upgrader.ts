@@ -30,7 +30,7 @@ import type { Preparation } from '../../../core/leader/preparation.ts'
  * Maximum number of open operations per upgrade. Each is a job, and plans that wait for approval must not exhaust the
  * job limit.
  */
-export const UPGRADE_ORDERS_OPEN_MAX = 1_000
+const UPGRADE_ORDERS_OPEN_MAX = 1_000
 /** A round scans all deployments of an offer, so changes are batched. */
 const ROUND_EVERY_MS = 1_000
 

@@ -31,7 +31,7 @@ import {
 } from './upgrade-text.ts'
 
 /** Maximum deployments listed per upgrade. The deployment list has all of them. */
-export const UPGRADE_LISTED_MAX = 50
+const UPGRADE_LISTED_MAX = 50
 
 export function createUpgradeReads(positioned: PositionedState, now: () => TimeReference): UpgradeReads {
   return {

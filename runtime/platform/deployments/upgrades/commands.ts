@@ -14,7 +14,7 @@ import { storeReceipt, replayedResult } from '../../../core/leader/commands/idem
 import { refuse } from '../../../core/leader/commands/refusals.ts'
 import { type StoredText, storedText } from '../../../../actors/vocabulary/stored-text.ts'
 
-export interface ControlUpgradeBody {
+interface ControlUpgradeBody {
   readonly offer: string
   readonly action: UpgradeAction
   /** For `start` and `retry`. Omitted if no deployment can be upgraded. */

@@ -9,8 +9,8 @@ import type { ManifestSource } from '../../../core/manifest/manifest-document.ts
 import { isWithin, withModules } from './offer-modules.ts'
 
 /** Limits for all files under the `path` of one source. */
-export const SOURCE_FILES_MAX = 20_000
-export const SOURCE_BYTES_MAX = 128 * 1024 * 1024
+const SOURCE_FILES_MAX = 20_000
+const SOURCE_BYTES_MAX = 128 * 1024 * 1024
 
 const MAY_BE_MANIFEST = /\.(ya?ml|json)$/i
 /** Also matches a mistyped version, so that the file is reported instead of skipped. */

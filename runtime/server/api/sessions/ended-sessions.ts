@@ -1,7 +1,7 @@
 import type { Clock } from '../../../lib/ports/clock.ts'
 
 /** Maximum ended sessions remembered. The oldest are evicted, which makes a copy of their cookie valid again. */
-export const ENDED_SESSIONS_MAX = 10_000
+const ENDED_SESSIONS_MAX = 10_000
 
 /**
  * A denylist of signed-out sessions, retained until they would have expired. `save` persists it across restarts.

@@ -11,7 +11,7 @@ import type { SecondCentrals } from './second-centrals.ts'
  * For this long after a takeover, central also accepts nodes from a later journal timeline. Timeline IDs derive from
  * the clock, and this machine's clock may be behind.
  */
-export const ACCEPT_ANY_NODE_MS = 10 * 60_000
+const ACCEPT_ANY_NODE_MS = 10 * 60_000
 
 export interface LeaderLinkGuardOptions {
   readonly leader: Pick<RunningLeader, 'view' | 'position' | 'fence'>

@@ -15,7 +15,7 @@ import { claimsOf } from '../../../core/leader/own-history.ts'
  */
 export const MET_ALERT_MS = 60 * 60_000
 /** A rejected agent retries within seconds. One that has not retried for this long has found its central. */
-export const STRAY_ALERT_MS = 5 * 60_000
+const STRAY_ALERT_MS = 5 * 60_000
 const MET_KEPT_MAX = 16
 const NODES_NAMED_MAX = 5
 

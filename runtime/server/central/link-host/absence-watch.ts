@@ -19,7 +19,7 @@ import { absenceInput, forgetInput } from './inputs.ts'
 import { ABSENCE_CHECK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-options.ts'
 
 /** An agent that is being updated leaves gracefully, and resumes its part of a rollout after the restart. */
-export const RESTARTED_WITHIN_MS = 60_000
+const RESTARTED_WITHIN_MS = 60_000
 
 /**
  * An ephemeral node that is offline for this long is presumed killed. The limit can be short, because a partitioned

@@ -119,6 +119,6 @@ export class CentralMember {
 }
 
 /** Returns a boot number that increases with each leadership and exceeds all numbers of earlier timelines. */
-export function gossipEpoch(timeline: number, epoch: number): number {
+function gossipEpoch(timeline: number, epoch: number): number {
   return timeline * (timeline < COUNTED_TIMELINES_END ? EPOCHS_PER_COUNTED : EPOCHS_PER_MS) + epoch
 }

@@ -10,16 +10,16 @@ import { type ClusterGossip, countsAsLive } from './cluster-gossip.ts'
 import { type KeyStage, keyStageOf, stageNumber } from './gossip-keys.ts'
 
 /** Interval for checking whether the current phase is complete. */
-export const ROTATION_POLL_MS = 500
+const ROTATION_POLL_MS = 500
 /** How long a phase waits for unresponsive members. They receive the newest keys with their next welcome. */
-export const ROTATION_PHASE_MAX_MS = 120_000
+const ROTATION_PHASE_MAX_MS = 120_000
 /** Debounces node removals, so that several share one rotation. */
-export const ROTATION_DEBOUNCE_MS = 5_000
+const ROTATION_DEBOUNCE_MS = 5_000
 /**
  * Time for packets encrypted before the phase to arrive, and for keys acknowledged on a link to reach the member's
  * disk.
  */
-export const ROTATION_SETTLE_MS = 2_000
+const ROTATION_SETTLE_MS = 2_000
 /** Maximum missing members named in the record, the log and the status. */
 export const ROTATION_NAMES_MAX = 32
 

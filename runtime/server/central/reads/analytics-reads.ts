@@ -19,7 +19,7 @@ import { alertView, bucketView } from '../../../monitoring/health/health-views.t
 import { evaluateHealth } from '../../../monitoring/health/evaluate-health.ts'
 
 /** Maximum buckets per response: six hours at the finest resolution, or two days by the minute. */
-export const HISTORY_BUCKETS_MAX = 2_880
+const HISTORY_BUCKETS_MAX = 2_880
 const HISTORY_BUCKETS_DEFAULT = 60
 
 export interface AnalyticsReadsOptions {

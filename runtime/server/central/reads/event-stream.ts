@@ -184,7 +184,7 @@ function* untilAborted(events: readonly EventView[], signal: AbortSignal): Gener
 const STREAM_EVENTS_MAX = 10_000
 
 /** The result of waiting for live events. */
-export type InboxResult =
+type InboxResult =
   | { readonly batches: readonly (readonly EventView[])[] }
   /** The feed skipped records from this sequence number on. They must be read from the journal. */
   | { readonly missing: number }

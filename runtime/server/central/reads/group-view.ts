@@ -130,11 +130,7 @@ function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {
  * Returns the group's newest change if it was rolled back or ended before its rollout. Returns undefined if it is
  * committed or in progress. An undo counts as a change, so it supersedes the change that it reverts.
  */
-export function rolledBackChange(
-  view: StateView,
-  group: GroupContext,
-  isHeld: boolean,
-): RolledBackView | undefined {
+function rolledBackChange(view: StateView, group: GroupContext, isHeld: boolean): RolledBackView | undefined {
   const [newest] = group.revisions
   // Fast path. Most groups have no failed change, and scanning all jobs is expensive.
   if (!isHeld && newest?.kind !== 'restore' && !isUndone(newest)) return undefined

@@ -221,7 +221,7 @@ function errorOf(
 }
 
 /** A group whose rollout needs manual action to continue. */
-export interface HaltedGroup {
+interface HaltedGroup {
   readonly group: string
   /** If true, `konor rollout resume` continues the rollout. Otherwise the policy defines the action. */
   readonly isPaused: boolean

@@ -1,7 +1,7 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Page, PageRequest } from '../../../core/contract/views.ts'
 
-export const CURSOR_CHARS_MAX = 2_048
+const CURSOR_CHARS_MAX = 2_048
 
 export interface PageSource<Item, View> {
   /** All items, sorted by key. Ascending unless `newestFirst` is set. */

@@ -15,7 +15,7 @@ import { SandboxProcess, unavailable } from './sandbox-process.ts'
 /** An owner uses one process at a time, so a second process keeps serving the other owners. */
 const PROCESSES_MAX = 2
 /** Maximum queued requests per owner. */
-export const WAITING_PER_OWNER_MAX = 1_000
+const WAITING_PER_OWNER_MAX = 1_000
 const IDLE_MS_MAX = 5 * 60_000
 
 export interface SandboxLimits {
