@@ -42,8 +42,7 @@ export interface InitialMove extends Move {
 /**
  * Memoizes the transitions of one XState machine. The exit and entry sets of a transition depend only on the
  * statechart, and computing them is most of a step's cost. The cache is bounded by the statechart's transitions and
- * configurations. Without it, folding takes 2.5 times as long (`shortcutsWorth` in `node
- * build/runtime/engine/kernel.bench.js`).
+ * configurations. `docs/reference/benchmarks.md` has the measured savings.
  */
 export class TransitionCache {
   readonly #configurations = new Map<string, Configuration>()

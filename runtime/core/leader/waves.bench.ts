@@ -2,8 +2,8 @@ import { TestCore } from './core.test.kit.ts'
 
 /**
  * Measures the per-node CPU time of a rollout in waves, from the change to the commit. This includes reports, node
- * selection and policy decisions. Run `node build/runtime/engine/waves.bench.js`. Similar figures at each size mean
- * that the cost is linear.
+ * selection and policy decisions. Run `node build/runtime/core/leader/waves.bench.js`. Similar figures at each size
+ * mean that the cost is linear.
  */
 const SIZES = [100, 1_000, 10_000]
 
