@@ -1,13 +1,11 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import {
-  DEPLOYMENT_STATES,
-  type DeploymentView,
-  isInDesiredState,
-} from '../core/contract/deployment-views.ts'
+import type { DeploymentView } from '../core/contract/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../core/contract/views.ts'
 import { isSpread } from '../core/kinds/group/spread.ts'
-import { OPEN_UPGRADE_STATES, UPGRADE_STATES, type UpgradeView } from '../core/contract/upgrade-views.ts'
+import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import { displayName } from '../core/contract/display-name.ts'
+import { DEPLOYMENT_STATES, isInDesiredState } from '../core/contract/deployment-states.ts'
+import { OPEN_UPGRADE_STATES, UPGRADE_STATES } from '../core/contract/upgrade-states.ts'
 
 /** Whether a condition holds, may hold later, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'

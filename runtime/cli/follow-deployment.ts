@@ -1,5 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type DeploymentView, isInDesiredState } from '../core/contract/deployment-views.ts'
+import type { DeploymentView } from '../core/contract/deployment-views.ts'
+import { isInDesiredState } from '../core/contract/deployment-states.ts'
 import { printOnInterrupt } from './cli-io.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'

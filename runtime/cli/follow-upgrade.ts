@@ -1,11 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import {
-  OPEN_UPGRADE_STATES,
-  type UpgradeAction,
-  type UpgradeState,
-  upgradeActionPath,
-  type UpgradeView,
-} from '../core/contract/upgrade-views.ts'
+import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import type { Column } from '../core/kinds/column.ts'
 import { printOnInterrupt } from './cli-io.ts'
 import { jsonBody, retryingClient } from './client/client.ts'
@@ -16,6 +10,12 @@ import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { catalog } from './resources/deployments.ts'
 import { displayName } from '../core/contract/display-name.ts'
+import {
+  OPEN_UPGRADE_STATES,
+  type UpgradeAction,
+  type UpgradeState,
+  upgradeActionPath,
+} from '../core/contract/upgrade-states.ts'
 
 /** An upgrade advances at most once per second. */
 const POLL_MS = 500

@@ -16,7 +16,7 @@ const SEPARATOR = /(?<!\\)\./
 type Form = OfferView['form']
 
 /** The JSON Schema keywords that describe a field's input. Central validates all other keywords. */
-interface Shape {
+interface Shape extends Schema {
   readonly type?: string | readonly string[]
   readonly enum?: readonly unknown[]
   readonly const?: unknown

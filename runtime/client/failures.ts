@@ -1,5 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { PROBLEM_MEDIA_TYPE, type Problem } from '../core/contract/problem.ts'
+import { PROBLEM_MEDIA_TYPE } from '../core/contract/problem.ts'
+import type { Problem } from '../core/contract/problem-views.ts'
 import { RemoteError } from './remote-error.ts'
 
 /** Statuses that a proxy returns when its upstream does not respond. */

@@ -1,6 +1,6 @@
 import { errors } from '../../actors/vocabulary/errors/index.ts'
 import type { ErrorDetail } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Problem } from '../core/contract/problem.ts'
+import type { Problem } from '../core/contract/problem-views.ts'
 
 /** A problem document from central. Its code may be newer than this client. */
 export class RemoteError extends Error {

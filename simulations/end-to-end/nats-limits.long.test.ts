@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import type { HealthView } from '../../runtime/core/contract/reads.ts'
+import type { HealthView } from '../../runtime/core/contract/fleet-views.ts'
 import { onlyUser, permissionsOfGuide, withoutPermission } from '../kit/nats-permissions.test.kit.ts'
 import { startNats } from '../kit/nats-servers.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { DiffView, PlanView } from '../../core/contract/reads.ts'
+import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import type { Body } from '../client/client.ts'
 import type { Query } from '../../client/requester.ts'

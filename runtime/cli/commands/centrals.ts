@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { AnnouncedView } from '../../core/contract/writes.ts'
+import type { AnnouncedView } from '../../core/contract/fleet-views.ts'
 import type { CentralView, HandOverView } from '../../core/contract/fleet-views.ts'
 import { jsonBody } from '../client/client.ts'
 import { centralColumns } from '../output/columns.ts'

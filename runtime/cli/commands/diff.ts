@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { DiffView } from '../../core/contract/reads.ts'
+import type { DiffView } from '../../core/contract/views.ts'
 import type { FleetDiffView } from '../../core/contract/fleet-views.ts'
 import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { DiffView, PlanView } from '../../core/contract/reads.ts'
+import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { openSession } from '../session.ts'

@@ -2,7 +2,7 @@ import { labelsText, type NodeLabels } from '../../../actors/vocabulary/node-lab
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
-import type { TokenView } from '../../core/contract/views.ts'
+import type { NewToken, TokenView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
@@ -10,14 +10,6 @@ import { listOf } from '../output/print.ts'
 import { openSession } from '../session.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
 import { addExamples } from '../command-help.ts'
-
-interface Created {
-  readonly id: string
-  readonly token: string
-  readonly address?: string
-  readonly uses: number
-  readonly expiresAt: string
-}
 
 interface CreateOptions {
   readonly label?: readonly string[]
@@ -101,7 +93,7 @@ function declareCreate(token: Command): void {
       })
       const route =
         group === undefined ? '/api/v1/tokens' : `/api/v1/groups/${encodeURIComponent(group)}/tokens`
-      const created = await session.client().write<Created>('POST', route, { body })
+      const created = await session.client().write<NewToken>('POST', route, { body })
       await session.print({
         data: created,
         names: [`token/${created.id}`],
@@ -131,7 +123,7 @@ function declareCreate(token: Command): void {
   })
 }
 
-function warnOfLoopback(io: CliIo, { address }: Created): void {
+function warnOfLoopback(io: CliIo, { address }: NewToken): void {
   const hosts = address?.split(',').map(one => one.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''))
   if (hosts?.every(isLoopback) !== true) return
   io.note(

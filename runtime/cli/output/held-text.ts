@@ -1,6 +1,5 @@
-import type { GroupView, HeldView, JobView, RolledBackView } from '../../core/contract/views.ts'
+import type { DiffView, GroupView, HeldView, JobView, RolledBackView } from '../../core/contract/views.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { DiffView } from '../../core/contract/reads.ts'
 import type { Body, Client } from '../client/client.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'

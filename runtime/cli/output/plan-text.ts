@@ -1,5 +1,5 @@
 import { nodeMoveLines } from './render-diff.ts'
-import type { DiffView, PlanView } from '../../core/contract/reads.ts'
+import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import type { EntryDiff, GroupNodeView, Page } from '../../core/contract/views.ts'
 import type { Plan, PlannedGroup } from '../../core/planner/plan.ts'
 import type { Client } from '../client/client.ts'

@@ -1,4 +1,4 @@
-import type { DiffView } from '../../core/contract/reads.ts'
+import type { DiffView } from '../../core/contract/views.ts'
 import type { GroupView, JobView, RevisionView } from '../../core/contract/views.ts'
 import type { Client } from '../client/client.ts'
 import { linesOf, formatChanges } from './change-text.ts'

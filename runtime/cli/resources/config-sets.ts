@@ -1,6 +1,6 @@
-import type { HistoryView } from '../../core/contract/views.ts'
+import type { ConfigSetRow, HistoryView } from '../../core/contract/views.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { type ConfigSetRow, configSet, historyColumns } from '../../core/kinds/configset/configset.ts'
+import { configSet, historyColumns } from '../../core/kinds/configset/configset.ts'
 import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
 import { description, NEWEST } from './describe-view.ts'

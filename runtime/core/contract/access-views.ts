@@ -1,58 +1,88 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { JobView } from './views.ts'
+import {
+  array,
+  boolean,
+  type Infer,
+  integer,
+  nullable,
+  object,
+  oneOf,
+  ref,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import type { JobView } from './job-views.ts'
 
+export const apiKeySchema = object(
+  {
+    id: text('the key name, shown as `key/ID` in the audit log'),
+    state: oneOf('active', 'revoked', 'expired'),
+    readOnly: boolean,
+    teams: array(text()),
+    by: text(),
+  },
+  {
+    person: text('the user who owns the key'),
+    /** Absent for the root key. */
+    createdAt: time,
+    /** Absent if the key does not expire. */
+    expiresAt: time,
+  },
+)
 /** An API key's metadata, without the secret. */
-export interface ApiKeyView {
-  /** The key's name. The audit log shows it as `key/ID`. */
-  readonly id: string
-  readonly state: 'active' | 'revoked' | 'expired'
-  readonly readOnly: boolean
-  readonly teams: readonly string[]
-  /** The user who owns the key, if any. */
-  readonly person?: string
-  readonly by: string
-  /** Absent for the root key. */
-  readonly createdAt?: string
-  /** Absent if the key does not expire. */
-  readonly expiresAt?: string
-}
+export interface ApiKeyView extends Infer<typeof apiKeySchema> {}
 
+export const keyOwner = text(
+  'the user who owns the key. All keys and tokens of a user count as the same identity',
+)
+
+export const newApiKeySchema = object(
+  { id: text(), key: text(), readOnly: boolean, teams: array(text()) },
+  { person: keyOwner, expiresAt: time },
+)
 /** The response to creating an API key. No other response contains the secret. */
-export interface NewApiKey extends Pick<ApiKeyView, 'id' | 'readOnly' | 'teams' | 'person' | 'expiresAt'> {
-  readonly key: string
-}
+export interface NewApiKey extends Infer<typeof newApiKeySchema> {}
 
+export const sealKeySchema = object({
+  id: text(),
+  createdAt: time,
+  isNewest: { ...boolean, description: 'true if central seals new values with this key' },
+  /** A value is in use if it is declared, runs in a group, or is in an open change request. */
+  values: { ...integer, description: 'the number of values in use that are sealed with this key' },
+})
 /** The metadata of one key in the key ring. */
-export interface SealKeyView {
-  readonly id: string
-  readonly createdAt: string
-  /** True for the key that seals new values. */
-  readonly isNewest: boolean
-  /** The number of values in use under this key: declared, running in groups, or in open change requests. */
-  readonly values: number
-}
+export interface SealKeyView extends Infer<typeof sealKeySchema> {}
 
-export interface SealView {
-  readonly keys: readonly SealKeyView[]
-  /** The number of values in use that no available key can decrypt. */
-  readonly lost: number
-  /** The number of ConfigSets and Namespaces that a renewal would reseal. */
-  readonly behind: number
-}
+export const sealSchema = object({
+  keys: array(sealKeySchema),
+  lost: { ...integer, description: 'the number of values in use that no available key can decrypt' },
+  behind: {
+    ...integer,
+    description: 'the number of ConfigSets and Namespaces that a renewal would re-encrypt',
+  },
+})
+export interface SealView extends Infer<typeof sealSchema> {}
 
+export const sealRenewalSchema = object(
+  {
+    job: nullable(ref<JobView>('Job')),
+    /** Paths that could not be resealed, with the reason. */
+    skipped: array(object({ path: text(), reason: text() })),
+    left: {
+      ...integer,
+      description: 'the number of ConfigSets and Namespaces that remain for the next renewal',
+    },
+  },
+  {
+    requests: {
+      ...array(text()),
+      description:
+        'open change requests with values under an older key, which a renewal skips. Returned only if no job was started',
+    },
+  },
+)
 /** The result of starting a renewal. A repeated call continues with the remainder. */
-export interface SealRenewalView {
-  readonly job: JobView | null
-  /** Paths that could not be resealed, with the reason. */
-  readonly skipped: readonly { readonly path: string; readonly reason: string }[]
-  /** The number of ConfigSets and Namespaces left for the next renewal. */
-  readonly left: number
-  /**
-   * Set if no job was needed. Lists open change requests with values under an older key, which a renewal does not
-   * change.
-   */
-  readonly requests?: readonly string[]
-}
+export interface SealRenewalView extends Infer<typeof sealRenewalSchema> {}
 
 /** Returns the stored form of an API key. A key is 32 random bytes, so it needs no slow hash. */
 export function apiKeyDigest(apiKey: string): Digest {

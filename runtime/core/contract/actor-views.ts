@@ -1,41 +1,59 @@
 import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Json } from '../../journal/json-of.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  type Infer,
+  integer,
+  narrow,
+  number,
+  object,
+  text,
+} from '../manifest/json-schema.ts'
+import { journalIndex } from './job-views.ts'
 
-export interface ActorView {
-  readonly address: Address
-  readonly kind: string
-  /** For display: `rolling.paused`, `lifecycle.operating + liveness.alive`. */
-  readonly state: string
-  /** The statechart and version that it was spawned with: `job@1`. */
-  readonly machine: string
+const fields = {
+  address: narrow<Address>(text('KIND/NAME')),
+  kind: text(),
+  /** Parallel states are joined: `lifecycle.operating + liveness.alive`. */
+  state: text('the state in dotted form, such as `rolling.paused`'),
+  /** For example `job@1`. */
+  machine: text('the statechart and version that the actor was created with'),
   /** True if the actor has finished but is still readable. */
-  readonly ended: boolean
-  /** The number of armed journaled timers. */
-  readonly timers: number
+  ended: boolean,
   /** The sequence number of the record that last changed it. */
-  readonly changedSeq: number
+  changedSeq: integer,
 }
 
-export interface TimerView {
-  readonly id: string
+export const actorSchema = object({
+  ...fields,
+  /** The number of armed journaled timers. */
+  timers: integer,
+})
+export interface ActorView extends Infer<typeof actorSchema> {}
+
+const timer = object({
+  id: text(),
   /** The due time, in milliseconds of journal time. */
-  readonly dueMs: number
-  readonly event: string
-}
+  dueMs: number,
+  event: text(),
+})
+export interface TimerView extends Infer<typeof timer> {}
+
+export const actorAtSchema = object({
+  ...fields,
+  /** The statechart's state value: a name, or nested names. */
+  value: narrow<Json>(anyValue),
+  context: narrow<Json>(anyValue),
+  timers: array(timer),
+  /** `TIMELINE-SEQ` of the state it was read from. */
+  index: journalIndex,
+  /** The statechart as data, for drawing. */
+  chart: anyValue,
+})
+/** An actor at one journal position, with its statechart. */
+export interface ActorAtView extends Infer<typeof actorAtSchema> {}
 
 /** An actor with its full context. Digests of secrets are redacted. */
-export interface ActorDetailView extends Omit<ActorView, 'timers'> {
-  /** The statechart's state value: a name, or nested names. */
-  readonly value: Json
-  readonly context: Json
-  readonly timers: readonly TimerView[]
-}
-
-/** An actor at one journal position, with its statechart. */
-export interface ActorAtView extends ActorDetailView {
-  /** `TIMELINE-SEQ` of the state it was read from. */
-  readonly index: string
-  /** The statechart as data, for drawing. */
-  readonly chart: CborValue
-}
+export type ActorDetailView = Omit<ActorAtView, 'index' | 'chart'>

@@ -1,106 +1,135 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Liveness, Page, PageRequest } from './views.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  type Infer,
+  integer,
+  liveness,
+  mapOf,
+  number,
+  object,
+  oneOf,
+  ref,
+  renamed,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import type { Page, PageRequest } from './views.ts'
 
-/** Views of health, analytics and alerts. Times are ISO 8601 UTC, and ratios range from 0 to 1. */
+/** Views of health, analytics and alerts. Ratios range from 0 to 1. */
 
-export type HealthState = 'healthy' | 'degraded' | 'unknown'
+const amount = { ...number, minimum: 0 }
 
-export interface RangeView {
-  readonly mean: number
-  readonly max: number
-  readonly min?: number
+const ratio = { ...amount, maximum: 1 }
+
+const range = object({ mean: amount, max: amount }, { min: amount })
+export interface RangeView extends Infer<typeof range> {}
+
+const required = {
+  name: text(),
+  state: {
+    ...oneOf('healthy', 'degraded', 'unknown'),
+    description: 'a node is `healthy` only if recent measurements confirm it',
+  },
+  reasons: array(text('a reason why the node is not healthy')),
+  liveness,
+  version: text('the agent version'),
+  platform: object({ kind: oneOf('cloud', 'on-premises', 'unknown'), provider: text(), container: text() }),
 }
 
-/** A node's current health. Unknown values are omitted. */
-export interface VitalsView {
-  readonly name: string
-  readonly state: HealthState
-  /** Why the node is not healthy. */
-  readonly reasons: readonly string[]
-  readonly liveness: Liveness
-  readonly version: string
-  readonly platform: { readonly kind: string; readonly provider: string; readonly container: string }
-  readonly heardAt?: string
-  readonly heardByGossipAt?: string
-  readonly heardByLinkAt?: string
-  /** The median to its peers, as measured by the node. */
-  readonly roundTripMs?: number
+const measured = {
+  ...renamed('heardAt', 'lastSeenAt', time),
+  ...renamed('heardByGossipAt', 'lastSeenByGossipAt', time),
+  ...renamed('heardByLinkAt', 'lastSeenByLinkAt', time),
+  roundTripMs: { ...amount, description: 'the median round-trip time to peers, measured by the node' },
   /** The latest measurement from central. */
-  readonly centralRoundTripMs?: number
-  readonly loss?: number
-  readonly loopLagP99Ms?: number
-  readonly loopLagMaxMs?: number
-  readonly load1?: number
-  readonly cpuShare?: number
-  readonly rssBytes?: number
-  readonly memoryFreeBytes?: number
-  readonly memoryTotalBytes?: number
-  readonly uptimeMs?: number
-  readonly processes?: number
+  centralRoundTripMs: amount,
+  loss: ratio,
+  loopLagP99Ms: amount,
+  loopLagMaxMs: amount,
+  load1: amount,
+  cpuShare: amount,
+  rssBytes: amount,
+  memoryFreeBytes: amount,
+  memoryTotalBytes: amount,
+  uptimeMs: amount,
+  processes: integer,
 }
 
-export interface HealthBucketView {
-  readonly at: string
-  readonly heard: number
-  readonly suspicions: number
-  readonly probes: number
-  readonly probesLost: number
-  readonly roundTripMs?: RangeView
-  readonly centralRoundTripMs?: RangeView
-  readonly loss?: RangeView
-  readonly loopLagMs?: RangeView
-  readonly load1?: RangeView
-  readonly cpuShare?: number
-  readonly rssBytes?: number
-  readonly memoryFreeBytes?: number
-}
+export const vitalsSchema = object(required, measured)
+/** A node's current health. Unknown values are omitted. */
+export interface VitalsView extends Infer<typeof vitalsSchema> {}
 
-export interface NodeHealthView extends VitalsView {
-  readonly history: {
-    readonly resolution: '10s' | '1m' | '1h'
-    readonly from: string
-    readonly to: string
-    readonly buckets: readonly HealthBucketView[]
-  }
-  readonly alerts: readonly AlertView[]
-}
+export type HealthState = VitalsView['state']
 
-export interface VersionShareView {
-  readonly version: string
-  readonly nodes: number
-  readonly live: number
-}
+const bucket = object(
+  { at: time, heard: integer, suspicions: integer, probes: integer, probesLost: integer },
+  {
+    roundTripMs: range,
+    centralRoundTripMs: range,
+    loss: range,
+    loopLagMs: range,
+    load1: range,
+    cpuShare: amount,
+    rssBytes: amount,
+    memoryFreeBytes: amount,
+  },
+)
+export interface HealthBucketView extends Infer<typeof bucket> {}
 
-export interface PlatformShareView {
-  readonly kind: string
-  readonly provider: string
-  readonly virtualization: string
-  readonly container: string
-  readonly nodes: number
-  readonly live: number
-}
+const history = object({
+  resolution: oneOf('10s', '1m', '1h'),
+  from: time,
+  to: time,
+  buckets: array(bucket),
+})
 
-export interface AlertView {
-  readonly id: string
-  readonly kind: string
-  readonly subject: string
-  readonly severity: 'warning' | 'critical'
-  readonly state: 'raised' | 'cleared'
-  readonly summary: string
-  readonly evidence: Readonly<Record<string, CborValue>>
-  readonly raisedAt: string
-  readonly clearedAt?: string
-  readonly reason?: string
-  readonly deliveries: { readonly waiting: number; readonly delivered: number; readonly undelivered: number }
-}
+export const nodeHealthSchema = object(
+  { ...required, history, alerts: array(ref<AlertView>('Alert')) },
+  measured,
+)
+export interface NodeHealthView extends Infer<typeof nodeHealthSchema> {}
 
+const shares = { nodes: integer, live: integer }
+
+export const versionShareSchema = object({ version: text(), ...shares })
+export interface VersionShareView extends Infer<typeof versionShareSchema> {}
+
+export const platformShareSchema = object({
+  kind: text(),
+  provider: text(),
+  virtualization: text(),
+  container: text(),
+  ...shares,
+})
+export interface PlatformShareView extends Infer<typeof platformShareSchema> {}
+
+export const alertSchema = object(
+  {
+    id: text('KIND/SUBJECT'),
+    kind: text(),
+    subject: text('an actor address'),
+    severity: oneOf('warning', 'critical'),
+    state: oneOf('raised', 'cleared'),
+    summary: text(),
+    evidence: mapOf(anyValue),
+    raisedAt: time,
+    deliveries: object({ waiting: integer, delivered: integer, undelivered: integer }),
+  },
+  { clearedAt: time, reason: text() },
+)
+export interface AlertView extends Infer<typeof alertSchema> {}
+
+/** The caller passes the receiver types, because a higher layer defines them. */
+export const alertTestSchema = (receiverTypes: readonly string[]) =>
+  object({
+    receiver: text("the receiver's name, or the ID and host of a webhook"),
+    type: oneOf(...receiverTypes, 'webhook'),
+    taken: boolean,
+    answer: text("the receiver's response, or the reason for the failure"),
+  })
 /** The result of a test alert for one receiver or webhook. */
-export interface AlertTestView {
-  readonly receiver: string
-  readonly type: string
-  readonly taken: boolean
-  readonly answer: string
-}
+export interface AlertTestView extends Infer<ReturnType<typeof alertTestSchema>> {}
 
 export type FleetOrder = 'name' | 'round-trip' | 'loss' | 'lag' | 'load' | 'memory' | 'heard'
 

@@ -1,139 +1,151 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { ArgoStatus, Delivery } from '../../../actors/vocabulary/delivery.ts'
-import type {
-  ChangeCounts,
-  Diagnostic,
-  EngineName,
-  PlanNote,
-  ResourceChange,
-} from '../../../actors/vocabulary/engine-plan.ts'
-import type { UpgradeStatusView } from './upgrade-views.ts'
+import { CHANGE_ACTIONS, ENGINES, NOTE_KINDS } from '../../../actors/vocabulary/engine-plan.ts'
+import {
+  anyOf,
+  anyValue,
+  array,
+  boolean,
+  countsBy,
+  digest,
+  flag,
+  type Infer,
+  integer,
+  mapOf,
+  nullable,
+  object,
+  oneOf,
+  ref,
+  renamed,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES, type DeploymentState } from './deployment-states.ts'
+import { upgradeStatusSchema } from './upgrade-views.ts'
 
+const texts = array(text())
+const counts = countsBy(CHANGE_ACTIONS)
+const changes = array(object({ address: text(), action: oneOf(...CHANGE_ACTIONS) }, { why: text() }))
+const diagnostic = object(
+  { summary: text() },
+  { detail: text(), address: text(), file: text(), line: integer, isConflict: flag() },
+)
+const notes = array(
+  object({ kind: oneOf(...NOTE_KINDS), text: text() }, { address: text(), needsApproval: flag() }),
+)
+
+export const offerSchema = object(
+  {
+    name: text(),
+    about: text(),
+    for: texts,
+    /** The JSON Schema 2020-12 of the inputs. */
+    form: mapOf(anyValue),
+    engines: array(oneOf(...ENGINES)),
+    version: integer,
+    updatedAt: time,
+  },
+  {
+    owner: text(),
+    fallback: {
+      ...integer,
+      description: 'the version that new deployments use because the latest version was rolled back',
+    },
+  },
+)
 /** An offer as shown to callers who may deploy it. */
-export interface OfferView {
-  readonly name: string
-  readonly about: string
-  readonly owner?: string
-  readonly for: readonly string[]
-  /** The JSON Schema 2020-12 of the inputs. */
-  readonly form: Readonly<Record<string, CborValue>>
-  readonly engines: readonly EngineName[]
-  readonly version: number
-  /** The version that new deployments get because the upgrade to the newest was rolled back. */
-  readonly fallback?: number
-  readonly updatedAt: string
-}
+export interface OfferView extends Infer<typeof offerSchema> {}
 
-export const DEPLOYMENT_STATES = [
-  'ready',
-  'changing',
-  'paused',
-  'failed',
-  'unknown',
-  'drifted',
-  'deleting',
-  'committed',
-  'conflict',
-] as const
-export type DeploymentState = (typeof DEPLOYMENT_STATES)[number]
+const delivery = object(
+  { source: text(), url: text(), branch: text(), folder: text() },
+  {
+    commit: text('omitted before the first push'),
+    argocd: object(
+      { application: text('NAMESPACE/NAME'), sync: text(), health: text(), seenAt: time },
+      { revision: text('the commit that `sync` refers to'), message: text('why the sync is not complete') },
+    ),
+    unwatched: text('set when Argo CD is not used, to explain that the cluster state is not monitored'),
+  },
+)
+export interface DeliveryView extends Infer<typeof delivery> {}
 
-/** `committed` is the final state of a deployment whose manifests go to Git without Argo CD monitoring. */
-export function isInDesiredState(state: DeploymentState): boolean {
-  return state === 'ready' || state === 'committed'
-}
+const overridden = object({
+  group: text(),
+  by: text('a later ConfigSet in the group that overrides these keys'),
+  keys: texts,
+})
+/** Outputs that a group's processes do not receive. */
+export interface OverriddenOutputs extends Infer<typeof overridden> {}
 
-/** The audit action for a new commit of a deployment. */
-export const COMMIT_ACTION = 'deployment.commit'
-
-/** The color of each state in every UI. */
-export const DEPLOYMENT_TONES = {
-  ready: 'good',
-  changing: 'busy',
-  paused: 'warn',
-  failed: 'bad',
-  unknown: 'bad',
-  drifted: 'warn',
-  deleting: 'busy',
-  committed: 'good',
-  conflict: 'bad',
-} as const satisfies Record<DeploymentState, string>
-
-export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
-export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
-
-export interface DeploymentView {
-  readonly path: string
-  /**
-   * Set if the deployment is only shared with the reader. The view then has the path, offer, engine, state and
-   * outputs, and all other fields are empty. `sealed` lists sensitive outputs by name only.
-   */
-  readonly shared?: { readonly sealed: readonly string[] }
-  readonly labels: Readonly<Record<string, string>>
-  readonly uses: string
-  /** The declared and the newest version of the offer. */
-  readonly version: number
-  readonly latest: number
-  /** The version at which the engine last reported ready. Omitted until then. */
-  readonly running?: number
-  /** Why it is not on the newest version, or cannot leave a rolled-back one. */
-  readonly behind?: UpgradeStatusView
-  readonly upgrade?: 'first' | 'never'
-  /** Set if its document specifies `version`. */
-  readonly pinned?: true
-  readonly with: Readonly<Record<string, CborValue>>
-  readonly for: readonly string[]
-  readonly share: readonly string[]
-  readonly prefix?: string
-  readonly state: DeploymentState
-  /** A sentence that describes what must happen next, and why. Omitted if it is ready. */
-  readonly waitsFor?: string
-  /** A sentence that explains that the declared change was aborted and the previous one still runs. */
-  readonly held?: string
-  /** The actions that its state allows, regardless of the caller's permissions. */
-  readonly actions: readonly DeploymentAction[]
-  readonly engine: EngineName
-  /** The node that runs its engine. */
-  readonly on: string | null
-  /** The entries of the ConfigSet at its path. Sensitive ones are sealed. */
-  readonly outputs: Readonly<Record<string, CborValue>>
-  /** Outputs that a group's processes do not receive, because the later ConfigSet `by` overrides them. */
-  readonly overridden?: readonly OverriddenOutputs[]
-  /** The counts of the newest plan. All 0 before the first plan and after an empty one. */
-  readonly plan: ChangeCounts
-  /** A promotion that names this digest is rejected if the plan has changed. */
-  readonly planDigest?: Digest
-  /** The first notes of the newest plan. */
-  readonly notes?: readonly PlanNote[]
-  /** The engine's own errors. */
-  readonly diagnostics?: readonly Diagnostic[]
-  /** Changes whose outcome is unknown. */
-  readonly unknown?: readonly ResourceChange[]
-  /** Set from the first plan onward if its offer has `deliver`. */
-  readonly delivery?: DeliveryView
-  readonly needs: readonly string[]
-  readonly usedBy: readonly string[]
-  /** The newest job for this deployment. */
-  readonly job: string
-  /** The job that rolls out its newest outputs. */
-  readonly rollout?: string
-  /** When the engine last confirmed the desired state. */
-  readonly seenAt?: string
-  /** When a drift check last finished, with or without drift. */
-  readonly lookedAt?: string
-  /** When the next drift check is due. Omitted if the offer sets `never`, or while the deployment is not idle. */
-  readonly nextLookAt?: string
-  /** A sentence that describes since when and why drift checks fail. The state is from the last successful check. */
-  readonly unlooked?: string
-  readonly by: string
-  readonly updatedAt: string
-}
-
-export interface DeliveryView extends Omit<Delivery, 'argocd'> {
-  readonly argocd?: Omit<ArgoStatus, 'seenAtMs'> & { readonly seenAt: string }
-  /** Without Argo CD, a sentence that explains that the cluster state is not monitored. */
-  readonly unwatched?: string
-}
+export const deploymentSchema = object(
+  {
+    path: text(),
+    labels: mapOf(text()),
+    uses: text(),
+    version: { ...integer, description: 'the desired version of the offer' },
+    latest: { ...integer, description: 'the latest version of the offer' },
+    with: mapOf(anyValue),
+    for: texts,
+    share: texts,
+    state: oneOf(...DEPLOYMENT_STATES),
+    /** The actions that its state allows, regardless of the caller's permissions. */
+    actions: array(oneOf(...DEPLOYMENT_ACTIONS)),
+    engine: oneOf(...ENGINES),
+    on: nullable(text('the runner node that runs the engine')),
+    /** The entries of the ConfigSet at its path. Sensitive ones are sealed. */
+    outputs: mapOf(anyValue),
+    /** The counts of the newest plan. All 0 before the first plan and after an empty one. */
+    plan: counts,
+    needs: texts,
+    usedBy: texts,
+    /** The newest job for this deployment. */
+    job: text(),
+    by: text(),
+    updatedAt: time,
+  },
+  {
+    running: { ...integer, description: 'the offer version with which the deployment was last ready' },
+    /** Also set if the deployment cannot leave a rolled-back version. */
+    behind: { ...upgradeStatusSchema, description: 'why the deployment is not on the latest version' },
+    upgrade: oneOf('first', 'never'),
+    pinned: flag('true if the manifest sets `version`'),
+    shared: {
+      ...object({ sealed: { ...texts, description: 'the names of the sensitive outputs' } }),
+      description:
+        'set if the deployment is only shared with the caller. All fields except path, offer, engine, state and outputs are then empty',
+    },
+    prefix: text(),
+    /** Omitted if the deployment is ready. */
+    waitsFor: text('what the deployment is waiting for, and why'),
+    held: text('set if the latest change was aborted and the previous configuration is still running'),
+    overridden: array(overridden),
+    /** A promotion that names this digest is rejected if the plan has changed. */
+    planDigest: digest,
+    /** The first notes of the newest plan. */
+    notes,
+    /** The engine's own errors. */
+    diagnostics: array(diagnostic),
+    /** Changes whose outcome is unknown. */
+    unknown: changes,
+    /** Set from the first plan onward if its offer has `deliver`. */
+    delivery,
+    rollout: text('the job that rolls out the latest outputs'),
+    seenAt: {
+      ...time,
+      description: 'when the engine last reported that the resources match the desired state',
+    },
+    ...renamed('lookedAt', 'driftCheckedAt', {
+      ...time,
+      description: 'when the last drift check finished',
+    }),
+    /** None is scheduled if the offer sets `never`, or while the deployment is not idle. */
+    ...renamed('nextLookAt', 'nextDriftCheckAt', {
+      ...time,
+      description: 'when the next drift check is due. Omitted if none is scheduled',
+    }),
+    /** `state` is then from the last successful check. */
+    ...renamed('unlooked', 'driftCheckError', text('since when drift checks have failed, and why')),
+  },
+)
+export interface DeploymentView extends Infer<typeof deploymentSchema> {}
 
 /** Filters a list of deployments. All given conditions must hold. */
 export interface DeploymentFilter {
@@ -157,20 +169,17 @@ export interface DeploymentFilter {
   readonly sort?: 'path' | 'trouble'
 }
 
-/** A page of deployments. The counts cover all pages and ignore the `state` filter. */
-export interface DeploymentsView {
-  readonly items: readonly DeploymentView[]
-  readonly next: string | null
-  readonly counts: Readonly<Record<DeploymentState, number>>
-  /** The number of held deployments among the `ready` or `committed` ones. */
-  readonly held: number
-}
-
-export interface OverriddenOutputs {
-  readonly group: string
-  readonly by: string
-  readonly keys: readonly string[]
-}
+export const deploymentsSchema = object({
+  items: array(ref<DeploymentView>('Deployment')),
+  next: nullable(text('the cursor for the next page')),
+  counts: {
+    ...countsBy(DEPLOYMENT_STATES),
+    description: 'counts across all pages, with every filter except `state` applied',
+  },
+  held: { ...integer, description: 'how many of the ready or committed deployments are held' },
+})
+/** A page of deployments. */
+export interface DeploymentsView extends Infer<typeof deploymentsSchema> {}
 
 export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
   return `${by} overrides this deployment's ${keys.join(', ')} in group ${group}: remove the keys from ${by}, or set a prefix on the deployment`
@@ -185,20 +194,24 @@ export function forgettingText(path: string): string {
   return `forgetting ${path} does not destroy its resources: they may still exist and incur costs until you remove them manually`
 }
 
-export interface EnginePlanView {
-  readonly path: string
-  readonly digest?: Digest
-  readonly counts: ChangeCounts
-  /** Destructive changes first, at most 1,000. */
-  readonly changes: readonly ResourceChange[]
-  readonly text: string
-  readonly notes?: readonly PlanNote[]
-  /** In a diff, one sentence per rule violation. */
-  readonly denied?: readonly string[]
-}
+export const enginePlanSchema = object(
+  {
+    path: text(),
+    counts,
+    /** Destructive changes first, at most 1,000. */
+    changes,
+    text: text('the plan as the engine prints it'),
+  },
+  { digest, notes, denied: array(text('a rule violation in this plan (only in a diff)')) },
+)
+export interface EnginePlanView extends Infer<typeof enginePlanSchema> {}
 
+export const enginePreviewSchema = anyOf(
+  enginePlanSchema,
+  object({ path: text(), unplanned: text('why no plan is available') }),
+)
 /** In a diff, the plan that an engine would apply, or why none is available. */
-export type EnginePreview = EnginePlanView | { readonly path: string; readonly unplanned: string }
+export type EnginePreview = Infer<typeof enginePreviewSchema>
 
 /** Imports and moves change the state, although they change no resource. */
 export function mayChange(preview: EnginePreview): boolean {
@@ -206,24 +219,21 @@ export function mayChange(preview: EnginePreview): boolean {
   return preview.notes?.some(({ kind }) => kind !== 'warning' && kind !== 'hook') === true
 }
 
+export const deploymentOutcomeSchema = object(
+  { path: text(), outcome: oneOf('pending', 'succeeded', 'failed', 'cancelled') },
+  {
+    reason: text(),
+    /** An earlier job if the outputs are unchanged. */
+    rollout: text("the job that rolls out the deployment's outputs"),
+  },
+)
 /** A job's outcome for one deployment. */
-export interface DeploymentOutcome {
-  readonly path: string
-  readonly outcome: 'pending' | 'succeeded' | 'failed' | 'cancelled'
-  readonly reason?: string
-  /** The job that rolls out its outputs. An earlier job if the outputs are unchanged. */
-  readonly rollout?: string
-}
+export interface DeploymentOutcome extends Infer<typeof deploymentOutcomeSchema> {}
 
+export const jobLogSchema = object({
+  job: text(),
+  isEnded: boolean,
+  parts: array(object({ id: text(), path: text(), step: oneOf('plan', 'apply'), on: text(), lines: texts })),
+})
 /** The output of a job's engines, with secrets redacted. Parts and their lines are append-only. */
-export interface JobLogView {
-  readonly job: string
-  readonly isEnded: boolean
-  readonly parts: readonly {
-    readonly id: string
-    readonly path: string
-    readonly step: 'plan' | 'apply'
-    readonly on: string
-    readonly lines: readonly string[]
-  }[]
-}
+export interface JobLogView extends Infer<typeof jobLogSchema> {}

@@ -1,94 +1,92 @@
-import type { DeploymentState, DeploymentView } from './deployment-views.ts'
-import type { GroupView, Liveness } from './views.ts'
+import {
+  array,
+  flag,
+  type Infer,
+  integer,
+  liveness,
+  mapOf,
+  narrow,
+  object,
+  oneOf,
+  ref,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import type { DeploymentState } from './deployment-states.ts'
+import type { DeploymentView } from './deployment-views.ts'
+import { type GroupView, heldSchema } from './group-views.ts'
+import { NEED_TONES, type NeedKind } from './need-kinds.ts'
+import type { Liveness } from './node-views.ts'
 
-/** Views for on-call users: what needs attention, what is changing, and search. Times are ISO 8601 UTC. */
+/** Views for on-call users: what needs attention, what is changing, and search. */
 
-/** The severity of each kind of attention item, in display order. */
-export const NEED_TONES = {
-  'critical-alert': 'bad',
-  'group-degraded': 'bad',
-  'rollout-refused': 'bad',
-  'deployment-unknown': 'bad',
-  'deployment-failed': 'bad',
-  'deployment-conflict': 'bad',
-  frozen: 'waits',
-  'rollout-waits': 'waits',
-  'deployment-waits': 'waits',
-  'upgrade-waits': 'waits',
-  'request-to-review': 'waits',
-  'request-to-publish': 'waits',
-  'went-back': 'bad',
-  'group-drifted': 'warn',
-  'deployment-drifted': 'warn',
-  'source-behind': 'warn',
-  alert: 'warn',
-  'group-held': 'warn',
-  'deployment-held': 'warn',
-} as const
-export type NeedKind = keyof typeof NEED_TONES
+const unseen = array(text('a sentence that describes data that is missing from the response'))
 
+const oneCase = object(
+  {
+    name: text('a name, path or ID, or the subject of an alert'),
+    /** The same reason that central shows elsewhere. For a change request, its title. */
+    reason: text(),
+  },
+  {
+    /** For a rollout that nodes reject and that also waits for a user, its progress and what it waits for. */
+    waits: text('what the rollout is waiting for, if nodes rejected it'),
+    nodes: array(text('a node that the reason mentions')),
+    /** The `konor rollout` commands that its state allows, with the most likely one last. */
+    verbs: array(oneOf('promote', 'resume', 'retry', 'abort', 'keep')),
+    /** The affected revision, and the committed one. */
+    revision: integer,
+    committed: integer,
+    held: array(heldSchema),
+    job: text(),
+    by: text(),
+    /** The job's change message. */
+    message: text(),
+    at: time,
+  },
+)
 /** One group, deployment, offer, change request, source or alert that needs attention. */
-export interface CaseView {
-  /** Its name, path or ID. For an alert, the address of its subject. */
-  readonly name: string
-  /** The same reason that central shows elsewhere. For a change request, its title. */
-  readonly reason: string
-  /** For a rollout that nodes reject and that also waits for a user, its progress and what it waits for. */
-  readonly waits?: string
-  /** The rejecting or diverged nodes that `reason` names. */
-  readonly nodes?: readonly string[]
-  /** The `konor rollout` commands that its state allows, with the most likely one last. */
-  readonly verbs?: readonly ('promote' | 'resume' | 'retry' | 'abort' | 'keep')[]
-  /** The affected revision, and the committed one. */
-  readonly revision?: number
-  readonly committed?: number
-  readonly held?: GroupView['held']
-  readonly job?: string
-  readonly by?: string
-  /** The job's change message. */
-  readonly message?: string
-  readonly at?: string
-}
+export interface CaseView extends Infer<typeof oneCase> {}
 
+const need = object(
+  {
+    kind: oneOf(...(Object.keys(NEED_TONES) as NeedKind[])),
+    /** The total number of cases. `cases` has the first few. */
+    count: integer,
+    cases: array(oneCase),
+  },
+  { isRemainder: flag('true if the item combines all remaining cases of its kind, regardless of cause') },
+)
 /** One cause, such as a change that waits in 300 groups, or the remainder of a kind with many causes. */
-export interface NeedView {
-  readonly kind: NeedKind
-  /** The total number of cases. `cases` has the first few. */
-  readonly count: number
-  readonly cases: readonly CaseView[]
-  /** Set if the cases have different causes. */
-  readonly isRemainder?: true
-}
+export interface NeedView extends Infer<typeof need> {}
 
-export interface NeedsView {
-  readonly items: readonly NeedView[]
-  /** Sentences that describe what this response does not cover. */
-  readonly unseen: readonly string[]
-}
+export const needsSchema = object({ items: array(need), unseen })
+export interface NeedsView extends Infer<typeof needsSchema> {}
 
-/** Changes in progress, and counts of everything else. */
-export interface OverviewView {
-  readonly groups: {
-    readonly all: number
+export const overviewSchema = object({
+  groups: object({
+    all: integer,
     /** Groups that are steady and need no attention. */
-    readonly steady: number
-    readonly moving: number
+    steady: integer,
+    moving: integer,
     /** The first few groups with a rollout in progress. */
-    readonly items: readonly GroupView[]
-  }
-  readonly deployments: {
-    readonly counts: Readonly<Record<DeploymentState, number>>
+    items: array(ref<GroupView>('Group')),
+  }),
+  deployments: object({
+    counts: narrow<Readonly<Record<DeploymentState, number>>>(mapOf(integer)),
     /** The number of held deployments among the `ready` ones. */
-    readonly held: number
+    held: integer,
     /** The first few that are changing or being deleted. */
-    readonly items: readonly DeploymentView[]
-  }
-  readonly nodes: {
-    readonly counts: Readonly<Record<Liveness, number>>
+    items: array(ref<DeploymentView>('Deployment')),
+  }),
+  nodes: object({
+    counts: narrow<Readonly<Record<Liveness, number>>>(mapOf(integer)),
     /** The first few suspect or offline nodes, most recent first. */
-    readonly away: readonly { readonly name: string; readonly liveness: Liveness; readonly since: string }[]
-  }
-}
+    away: array(object({ name: text(), liveness, since: time })),
+  }),
+})
+/** Changes in progress, and counts of everything else. */
+export interface OverviewView extends Infer<typeof overviewSchema> {}
 
 /** The node fields needed for counts and search. Full views of 10,000 nodes would stall central. */
 export interface NodeBrief {
@@ -112,25 +110,29 @@ export const FOUND_KINDS = [
 ] as const
 export type FoundKind = (typeof FOUND_KINDS)[number]
 
-export interface FoundView {
-  readonly kind: FoundKind
-  /** Its name, path or ID. For a user, the actor in the audit log. */
-  readonly name: string
-  /** For a key, its ConfigSet. */
-  readonly path?: string
-  readonly state?: string
-  /** A short distinguishing text. For a key, the part of its value around the match, unless it is a secret. */
-  readonly detail?: string
-}
+const found = object(
+  {
+    kind: oneOf(...FOUND_KINDS),
+    /** Its name, path or ID. For a user, the actor in the audit log. */
+    name: text(),
+  },
+  {
+    path: text('the ConfigSet that contains the key'),
+    state: text(),
+    /** A short distinguishing text. For a key, the part of its value around the match, unless it is a secret. */
+    detail: text(),
+  },
+)
+export interface FoundView extends Infer<typeof found> {}
 
-export interface SearchView {
+export const searchSchema = object({
   /** The best matches of each kind. */
-  readonly items: readonly FoundView[]
+  items: array(found),
   /** Match counts for the kinds that have any. */
-  readonly counts: Readonly<Partial<Record<FoundKind, number>>>
-  /** Sentences that describe what was not searched. */
-  readonly unseen: readonly string[]
-}
+  counts: narrow<Readonly<Partial<Record<FoundKind, number>>>>(mapOf(integer)),
+  unseen,
+})
+export interface SearchView extends Infer<typeof searchSchema> {}
 
 /** The best matching keys. */
 export interface FoundKeys {

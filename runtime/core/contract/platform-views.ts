@@ -1,69 +1,91 @@
-import type { DeploymentState } from './deployment-views.ts'
+import { array, boolean, flag, type Infer, integer, object, oneOf, text } from '../manifest/json-schema.ts'
+import { DEPLOYMENT_STATES } from './deployment-states.ts'
 
-/** The dependency graph of deployments, which determines their creation order. */
-export interface DependenciesView {
-  /** In creation order. Deletion uses the reverse. Without a path, deployments with no edges are omitted. */
-  readonly nodes: readonly DependencyNode[]
-  readonly edges: readonly DependencyEdge[]
-  /** The number of deployments without edges, which are not in `nodes`. */
-  readonly unconnected: number
-  /** For a query with a path, what a change to its outputs would affect. */
-  readonly touches?: Touched
-}
+const texts = array(text())
 
-export interface DependencyNode {
-  readonly path: string
-  readonly uses: string
-  readonly state: DeploymentState
-  /** See `DeploymentView.held`. */
-  readonly held?: string
-  /** It references a deployment that the reader may not see, so an edge is missing. */
-  readonly needsOthers?: true
-  /** 0 without dependencies, otherwise one more than its highest dependency. */
-  readonly step: number
-  /** Groups whose processes get its outputs. */
-  readonly for: readonly string[]
-}
+const node = object(
+  {
+    path: text(),
+    uses: text(),
+    state: oneOf(...DEPLOYMENT_STATES),
+    /** 0 without dependencies. */
+    step: {
+      ...integer,
+      description: 'the position in dependency order: one more than its highest dependency',
+    },
+    /** Groups whose processes get its outputs. */
+    for: texts,
+  },
+  {
+    held: text('why a ready deployment differs from its manifest'),
+    needsOthers: flag('true if it depends on a deployment that the caller cannot view'),
+  },
+)
+export interface DependencyNode extends Infer<typeof node> {}
 
+const edge = object({ from: text('the dependent deployment'), to: text(), outputs: texts })
 /** `from` needs these outputs of `to`. */
-export interface DependencyEdge {
-  readonly from: string
-  readonly to: string
-  readonly outputs: readonly string[]
-}
+export interface DependencyEdge extends Infer<typeof edge> {}
 
-export interface Touched {
+const touched = object({
   /** The deployments that would be replanned, directly or transitively, in order. */
-  readonly deployments: readonly string[]
-  readonly groups: readonly string[]
+  deployments: texts,
+  groups: texts,
   /** True if there are more that the reader may not see. */
-  readonly hasOthers: boolean
-}
+  hasOthers: boolean,
+})
+export interface Touched extends Infer<typeof touched> {}
+
+export const dependenciesSchema = object(
+  {
+    /** In creation order. Deletion uses the reverse. Without a path, deployments with no edges are omitted. */
+    nodes: array(node),
+    edges: array(edge),
+    unconnected: {
+      ...integer,
+      description: 'the number of deployments that are omitted because they have no edges',
+    },
+  },
+  {
+    /** For a query with a path, what a change to its outputs would affect. */
+    touches: touched,
+  },
+)
+/** The dependency graph of deployments, which determines their creation order. */
+export interface DependenciesView extends Infer<typeof dependenciesSchema> {}
 
 export const ORDER_CHECKS = ['order', 'form', 'reference', 'cycle', 'rights', 'quota', 'rule'] as const
 
+const violation = object(
+  { check: oneOf(...ORDER_CHECKS), message: text() },
+  {
+    /** Omitted if the violation concerns several deployments. */
+    path: text('the path of the deployment, or of the Namespace for a quota problem'),
+    pointer: text("the JSON pointer into the deployment's manifest"),
+  },
+)
 /**
  * One reason to reject deployment operations. `order` covers everything without its own check, such as an unknown
  * offer.
  */
-export interface Violation {
-  readonly check: (typeof ORDER_CHECKS)[number]
-  /** The deployment's path, or the Namespace for a quota. Omitted if it concerns several deployments. */
-  readonly path?: string
-  readonly message: string
-  /** The location in the deployment's document. */
-  readonly pointer?: string
-}
+export interface Violation extends Infer<typeof violation> {}
 
-export interface ValidationView {
-  readonly valid: boolean
-  readonly violations: readonly Violation[]
-  /** The paths in creation order. Empty if they are invalid. */
-  readonly order: readonly string[]
-}
+export const validationSchema = object({
+  valid: boolean,
+  violations: array(violation),
+  order: { ...texts, description: 'the paths in creation order, empty if the deployments are invalid' },
+})
+export interface ValidationView extends Infer<typeof validationSchema> {}
 
-export interface QuotaView {
-  readonly path: string
-  /** `of` is `deployments` or an offer name. `used` counts all deployments below the path until they are deleted. */
-  readonly limits: readonly { readonly of: string; readonly max: number; readonly used: number }[]
-}
+export const quotaSchema = object({
+  path: text(),
+  limits: array(
+    object({
+      of: text('`deployments` for the total, or the name of an offer'),
+      max: integer,
+      /** Counts all deployments below the path until they are deleted. */
+      used: integer,
+    }),
+  ),
+})
+export interface QuotaView extends Infer<typeof quotaSchema> {}

@@ -1,23 +1,9 @@
-import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { type ErrorCode, errors } from '../../../actors/vocabulary/errors/index.ts'
 import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
+import type { Problem } from './problem-views.ts'
 
 export const PROBLEM_MEDIA_TYPE = 'application/problem+json'
-
-/** An RFC 9457 problem document with our extension members. */
-export interface Problem {
-  readonly type: string
-  readonly title: string
-  readonly status: number
-  readonly detail: string
-  readonly instance: string
-  readonly code: string
-  readonly retryable: boolean
-  readonly traceId: string
-  readonly errors: readonly ErrorDetail[]
-  /** Details of this occurrence, such as the changed version or the exceeded limit. */
-  readonly details?: Readonly<Record<string, unknown>>
-}
 
 /** Returns the stable, relative URL of an error code's page. */
 function errorPagePath(code: string): string {

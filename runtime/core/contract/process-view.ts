@@ -1,19 +1,34 @@
-import type { ProcessState } from '../../../actors/vocabulary/report.ts'
-import type { Revision } from '../../../actors/vocabulary/revision.ts'
+import {
+  boolean,
+  type Infer,
+  integer,
+  nullable,
+  object,
+  oneOf,
+  renamed,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
 
-/** One instance of a process that reads a group, as reported by its node. */
-export interface ProcessView {
-  readonly process: string
-  /** Empty for an expected process that never connected. */
-  readonly instance: string
+export const processFields = {
+  process: text(),
+  instance: text('empty for an expected process that is not running'),
   /** The revision that it reported running. */
-  readonly revision: Revision | null
-  readonly state: ProcessState
-  readonly since: string
-  /** Why it rejected the revision, or its last output before it exited. */
-  readonly said?: string
-  /** True while it has not yet run the candidate for a whole bake. */
-  readonly baking?: boolean
-  /** How often it restarted on the candidate. */
-  readonly restarts?: number
+  revision: nullable(integer),
+  state: oneOf('running', 'gone', 'refused', 'stale'),
+  since: time,
 }
+
+export const optionalProcessFields = {
+  ...renamed(
+    'said',
+    'message',
+    text('why the process rejected the revision, or its last output before it exited'),
+  ),
+  baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
+  restarts: { ...integer, description: 'how many times the process restarted on the candidate' },
+}
+
+export const processSchema = object(processFields, optionalProcessFields)
+/** One instance of a process that reads a group, as reported by its node. */
+export interface ProcessView extends Infer<typeof processSchema> {}

@@ -1,7 +1,6 @@
 import type { RequestContext } from '../../../actors/request/statechart.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Reader, RoleAt } from '../governance/vocabulary.ts'
 import type { ApiKeyView } from './access-views.ts'
 import type { ActorAtView, ActorView } from './actor-views.ts'
@@ -12,7 +11,6 @@ import type {
   DeploymentsView,
   DeploymentView,
   EnginePlanView,
-  EnginePreview,
   JobLogView,
   OfferView,
 } from './deployment-views.ts'
@@ -22,9 +20,10 @@ import type { DependenciesView, QuotaView } from './platform-views.ts'
 import type { RequestView, StepBlockers, WhoView } from './request-views.ts'
 import type {
   AuditView,
+  ConfigSetRow,
+  DiffView,
   DocumentView,
   EffectiveView,
-  EntryDiff,
   EventView,
   GroupNodeView,
   GroupView,
@@ -36,11 +35,14 @@ import type {
   Page,
   PageRequest,
   PathView,
+  PlanView,
   PolicyView,
+  ResetView,
   RevisionView,
   TokenView,
 } from './views.ts'
 import type { UpgradeView } from './upgrade-views.ts'
+import type { HealthView } from './fleet-views.ts'
 
 /** Filters a list by name, before counting and pagination. */
 export type Keep = (name: string) => boolean
@@ -59,11 +61,7 @@ export interface StateReads extends ModuleReads {
   jobSummary(id: string, keep?: (address: string) => boolean): Promise<string | undefined>
   key(path: string, key: string, version?: number): Promise<KeyView>
   path(path: string, version?: number): Promise<PathView>
-  paths(
-    prefix: string,
-    page: PageRequest,
-    keep?: (path: string) => boolean,
-  ): Page<{ readonly path: string; readonly version: number; readonly keys: number }>
+  paths(prefix: string, page: PageRequest, keep?: (path: string) => boolean): Page<ConfigSetRow>
   /** Finds the keys whose path, name or value contains all of the lower-case `words`. */
   findKeys(words: readonly string[], limit: number, keep?: (path: string) => boolean): Promise<FoundKeys>
   history(path: string, page: PageRequest): Page<HistoryView>
@@ -222,47 +220,4 @@ export interface ActorFilter {
   /** In the format of `ActorView.state`. */
   readonly state?: string
   readonly keep?: (address: Address) => boolean
-}
-
-export interface ResetView {
-  readonly reset: true
-  readonly id: string
-  readonly groups: readonly GroupView[]
-  readonly nodes: readonly NodeView[]
-}
-
-export interface HealthView {
-  readonly ready: boolean
-  /** Set in recovery mode, when central accepts no nodes and no writes. */
-  readonly role?: 'looking'
-  readonly checks: readonly { readonly name: string; readonly ok: boolean; readonly detail: string }[]
-  readonly cluster: string
-  readonly timeline: number
-  readonly epoch: number
-  readonly version: string
-}
-
-export interface PlanView {
-  readonly digest: Digest
-  readonly plan: CborValue
-}
-
-export interface DiffView {
-  readonly changed: boolean
-  readonly groups: readonly { readonly group: string; readonly changes: readonly EntryDiff[] }[]
-  readonly sets: readonly { readonly path: string; readonly changes: readonly EntryDiff[] }[]
-  /** New or changed policies, groups and plain documents. */
-  readonly documents?: readonly { readonly address: string; readonly changes: readonly EntryDiff[] }[]
-  /** Nodes that join or leave a group because its selector changes. */
-  readonly nodes?: readonly {
-    readonly group: string
-    readonly joining: readonly string[]
-    readonly leaving: readonly string[]
-  }[]
-  /** The engines' own plans for the Deployments among the manifests. */
-  readonly deployments?: readonly EnginePreview[]
-  /** Groups that are omitted because they layer paths that the caller may not see. */
-  readonly hidden?: readonly string[]
-  /** Warnings about valid but probably mistaken settings. */
-  readonly warnings?: readonly string[]
 }

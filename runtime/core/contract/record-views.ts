@@ -1,35 +1,55 @@
+import { array, type Infer, integer, object, text, time } from '../manifest/json-schema.ts'
+
+const event = object({ type: text(), address: text() })
+
+const record = object(
+  {
+    seq: integer,
+    at: time,
+    /** The types and addresses of its first events. `more` counts the rest. */
+    events: array(event),
+  },
+  {
+    more: { ...integer, description: 'the number of additional events in the record' },
+    /** Set with `action` if a caller caused the record. */
+    by: text('the caller, such as `key/ana`'),
+    action: text('the action, as recorded in the audit log'),
+  },
+)
 /** One journal record. The state can be viewed as of any record. */
-export interface RecordView {
-  readonly seq: number
-  readonly at: string
-  /** The types and addresses of its first events. `more` counts the rest. */
-  readonly events: readonly { readonly type: string; readonly address: string }[]
-  readonly more?: number
-  /** The caller and action, if a caller caused the record. */
-  readonly by?: string
-  readonly action?: string
-}
+export interface RecordView extends Infer<typeof record> {}
 
-export interface RecordsView {
-  readonly items: readonly RecordView[]
+export const recordsSchema = object({
+  items: array(record),
   /** The oldest viewable record, and the newest record. */
-  readonly first: number
-  readonly last: number
-}
+  first: integer,
+  last: integer,
+})
+export interface RecordsView extends Infer<typeof recordsSchema> {}
 
+export const momentSchema = object(
+  { seq: integer, at: time },
+  { until: { ...time, description: 'the time of the next record' } },
+)
 /** The newest record as of some time. Its state was current from `at` until `until`. */
-export interface MomentView {
-  readonly seq: number
-  readonly at: string
-  /** The time of the next record, if there is one. */
-  readonly until?: string
-}
+export interface MomentView extends Infer<typeof momentSchema> {}
 
+export const recordDetailSchema = object(
+  {
+    seq: integer,
+    at: time,
+    events: array(event),
+    inputs: array(object({ route: text(), by: text() })),
+    /** `from` is `router` for messages that an input sent directly. */
+    messages: array(object({ from: text(), to: text(), event: text() })),
+  },
+  {
+    more: integer,
+    by: text(),
+    action: text(),
+    /** The number of omitted messages. */
+    moreMessages: integer,
+  },
+)
 /** One record with the messages that its actors sent, in order. */
-export interface RecordDetailView extends RecordView {
-  readonly inputs: readonly { readonly route: string; readonly by: string }[]
-  /** `from` is `router` for messages that an input sent directly. */
-  readonly messages: readonly { readonly from: string; readonly to: string; readonly event: string }[]
-  /** The number of omitted messages. */
-  readonly moreMessages?: number
-}
+export interface RecordDetailView extends Infer<typeof recordDetailSchema> {}

@@ -1,61 +1,100 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import {
+  anyValue,
+  array,
+  boolean,
+  digest,
+  type Infer,
+  integer,
+  mapOf,
+  narrow,
+  nullable,
+  object,
+  oneOf,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import { writeWarnings } from './job-views.ts'
 
-/** A change request. */
-export interface RequestView {
-  readonly id: string
-  readonly title: string
-  readonly state: 'draft' | 'pending-review' | 'approved' | 'published' | 'rejected' | 'withdrawn' | 'stale'
-  readonly author: string
-  /** All users who wrote part of it. None of them may approve it. */
-  readonly authors: readonly string[]
-  readonly changes: readonly {
-    readonly path: string
-    readonly set: Readonly<Record<string, CborValue>>
-    readonly remove: readonly string[]
-    /** The base version, if groups run different ones. */
-    readonly from?: number
-    /** Keys to seal, and sealed keys to store in plaintext. */
-    readonly seal?: readonly string[]
-    readonly unseal?: readonly string[]
-  }[]
-  /** Warnings about probable mistakes. Returned only to the author. */
-  readonly warnings?: readonly string[]
-  /** Its manifests, if any. */
-  readonly documents?: string
-  /** Null if it cannot be compiled. `problems` has the reasons. */
-  readonly plan: { readonly digest: Digest | null }
-  readonly approvals: readonly { readonly by: string; readonly at: string; readonly digest: Digest }[]
-  readonly needed: number
-  /** Namespaces that must approve it, because their documents or groups are affected. */
-  readonly affects?: readonly string[]
-  /** The versions that it is based on. */
-  readonly base: Readonly<Record<string, number>>
-  readonly problems: readonly { readonly message: string; readonly pointer?: string }[]
-  readonly reason?: string
-  readonly job?: string
-  readonly createdAt: string
-  readonly changedAt: string
-  /** The steps that the current caller may not perform. */
-  readonly unless?: StepBlockers
+/** The base version of a key edit. */
+export const startVersion = {
+  ...integer,
+  description: 'the base version for the change, if groups run different versions',
 }
+
+/** Sealing options of a key edit. */
+export const sealing = {
+  seal: {
+    ...array(text()),
+    description: 'new or existing keys to seal. They remain sealed in later changes',
+  },
+  unseal: { ...array(text()), description: 'sealed keys in `set` to store as plaintext' },
+}
+
+export const requestSchema = object(
+  {
+    id: text(),
+    title: text(),
+    state: oneOf('draft', 'pending-review', 'approved', 'published', 'rejected', 'withdrawn', 'stale'),
+    author: text('`key/ID`'),
+    /** All users who wrote part of it. None of them may approve it. */
+    authors: array(text()),
+    changes: array(
+      object(
+        { path: text(), set: mapOf(anyValue), remove: array(text()) },
+        { from: startVersion, ...sealing },
+      ),
+    ),
+    /** Null if it cannot be compiled. `problems` has the reasons. */
+    plan: object({ digest: nullable(digest) }),
+    approvals: array(object({ by: text(), at: time, digest })),
+    needed: integer,
+    /** The versions that it is based on. */
+    base: mapOf(integer),
+    problems: array(object({ message: text() }, { pointer: text() })),
+    createdAt: time,
+    changedAt: time,
+  },
+  {
+    affects: array(
+      text(
+        "a Namespace that must approve the request, because it affects the Namespace's resources or groups",
+      ),
+    ),
+    documents: text('the manifests. List responses omit manifests over 1 MiB'),
+    reason: text(),
+    job: text(),
+    /** Returned only to the author. */
+    warnings: writeWarnings,
+    unless: {
+      ...narrow<StepBlockers>(mapOf(text())),
+      description: 'the actions that the caller may not perform, each with the reason',
+    },
+  },
+)
+/** A change request. */
+export interface RequestView extends Infer<typeof requestSchema> {}
 
 /** The steps of a change request that a caller may not perform, each with the reason. */
 export type StepBlockers = Readonly<
   Partial<Record<'submit' | 'approve' | 'reject' | 'withdraw' | 'publish', string>>
 >
 
+export const whoSchema = object(
+  {
+    name: text(),
+    kind: text(),
+    teams: array(text()),
+    roles: array(object({ path: text(), role: text() })),
+    elsewhere: text("the caller's role at paths outside any Namespace, or none"),
+  },
+  {
+    unless: text('why the caller may not change the resource in `about`'),
+    strictAccess: {
+      ...boolean,
+      description: 'true if only operators may access paths outside any Namespace',
+    },
+    warning: text("a warning about the caller's permissions"),
+  },
+)
 /** The caller's identity and permissions. */
-export interface WhoView {
-  readonly name: string
-  readonly kind: string
-  readonly teams: readonly string[]
-  readonly roles: readonly { readonly path: string; readonly role: string }[]
-  /** The caller's access to paths in no Namespace. */
-  readonly elsewhere: string
-  readonly strictAccess?: boolean
-  /** Why the caller may not change the requested resource. */
-  readonly unless?: string
-  /** A warning about the caller's permissions. */
-  readonly warning?: string
-}
+export interface WhoView extends Infer<typeof whoSchema> {}

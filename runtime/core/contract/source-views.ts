@@ -1,88 +1,126 @@
+import { DURATION_PATTERN } from '../../../actors/vocabulary/duration.ts'
+import {
+  array,
+  boolean,
+  closed,
+  type Infer,
+  integer,
+  mapOf,
+  narrow,
+  object,
+  oneOf,
+  ref,
+  renamed,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
 import type { Caller } from './caller.ts'
+import { owningNamespace } from './document-views.ts'
 import type { Page, PageRequest } from './views.ts'
 
-export interface SourceSpec {
-  /** A Git repository, or a folder on central's machine. */
-  readonly url: string
-  readonly branch?: string
-  /** The folder to read. Defaults to the root. */
-  readonly path?: string
-  readonly tokenFile?: string
-  /** The token's account name, for Git hosts that require one. */
-  readonly user?: string
-  readonly webhookSecretFile?: string
-  readonly interval?: string
-  /** Offers may deliver to it, below `path`. Central does not read it. */
-  readonly target?: boolean
+export const BRANCH_DEFAULT = 'main'
+export const INTERVAL_DEFAULT = '1m'
+
+const line = (description: string) => ({ ...text(description), minLength: 1, maxLength: 1_024 })
+const file = (of: string) => ({
+  ...line(`the absolute path of a file on central that contains ${of}`),
+  pattern: '^/',
+})
+
+const url = line('a Git repository URL, or the absolute path of a directory on central')
+
+export const optionalSourceFields = {
+  branch: { ...line(`a branch name (default: ${BRANCH_DEFAULT})`), pattern: '^[^\\s*?:~^\\[\\\\]+$' },
+  path: line('the directory within the source to read from and deliver to (default: the root)'),
+  tokenFile: file('the HTTPS access token'),
+  user: line('the user name for the token, if the Git host requires one'),
+  webhookSecretFile: file('the webhook secret'),
+  interval: { ...text(`a polling interval (default: ${INTERVAL_DEFAULT})`), pattern: DURATION_PATTERN },
+  target: {
+    ...boolean,
+    description:
+      'true if the source is only a target for GitOps delivery. Central does not read manifests from it',
+  },
 }
 
+export const sourceSpecSchema = closed({ url }, optionalSourceFields)
+export interface SourceSpec extends Infer<typeof sourceSpecSchema> {}
+
+const state = oneOf('unknown', 'synced', 'partial', 'unreadable', 'target')
 /**
  * - `unknown`: this central has not polled yet.
  * - `partial`: `problems` or `kept` is not empty.
  * - `unreadable`: the last poll failed, see `failure`.
  * - `target`: runners write to it, and central never polls it.
  */
-export type SourceState = 'unknown' | 'synced' | 'partial' | 'unreadable' | 'target'
+export type SourceState = Infer<typeof state>
 
-/** A source's declaration and last sync result, from `GET sources` and `GET sources/{name}`. */
-export interface SourceView extends SourceSpec {
-  readonly kind: 'Source'
-  readonly name: string
-  /** The Namespace that owns it. */
-  readonly namespace?: string
-  readonly labels: Readonly<Record<string, string>>
-  readonly version: number
-  readonly updatedAt: string
-  readonly by: string
-  readonly status: SourceStatus
-}
+const document = object(
+  {
+    /** `offer/postgres`, `schema/schemas/shop`. */
+    address: text(),
+    /** Relative to the source's `path`. */
+    file: text(),
+  },
+  {
+    /** The commit that last changed it. */
+    commit: text(),
+  },
+)
+export interface SourceDocument extends Infer<typeof document> {}
 
-export interface SourceStatus {
-  readonly state: SourceState
-  /** The last commit that was read. A plain folder has none. */
-  readonly commit?: string
-  /** When a poll last found a change. Omitted if the source was never read. */
-  readonly changedAt?: string
-  /** When this central last polled, successfully or not. */
-  readonly lookedAt?: string
-  /** Why the last poll failed. All other fields are from the poll before. */
-  readonly failure?: string
-  readonly documents: readonly SourceDocument[]
-  readonly problems: readonly SourceProblem[]
-  readonly kept: readonly KeptDocument[]
-}
-
-export interface SourceDocument {
-  /** `offer/postgres`, `schema/schemas/shop`. */
-  readonly address: string
-  /** Relative to the source's `path`. */
-  readonly file: string
-  /** The commit that last changed it. */
-  readonly commit?: string
-}
-
+const problem = object({ file: text(), line: integer, message: text() })
 /** Why a file was rejected. Its earlier declarations remain. */
-export interface SourceProblem {
-  readonly file: string
-  readonly line: number
-  readonly message: string
-}
+export interface SourceProblem extends Infer<typeof problem> {}
 
+const kept = object({
+  address: text('a resource that was removed from the source but not deleted'),
+  reason: text(),
+})
 /** A document that was removed from the source but not deleted. */
-export interface KeptDocument {
-  readonly address: string
-  readonly reason: string
+export interface KeptDocument extends Infer<typeof kept> {}
+
+const status = object(
+  {
+    state,
+    documents: array(document),
+    problems: array(problem),
+    kept: array(kept),
+  },
+  {
+    commit: text('the last commit that central read, omitted for a plain directory'),
+    /** Omitted if the source was never read. */
+    changedAt: { ...time, description: 'when a poll last found a change' },
+    /** Includes failed polls. */
+    ...renamed('lookedAt', 'polledAt', { ...time, description: 'when this central last polled the source' }),
+    /** All other fields are then from the poll before. */
+    failure: text('why the last poll failed'),
+  },
+)
+export interface SourceStatus extends Infer<typeof status> {}
+
+const own = {
+  kind: narrow<'Source'>(text()),
+  name: text(),
+  labels: mapOf(text()),
+  version: integer,
+  updatedAt: time,
+  by: text(),
 }
 
+export const sourceSchema = object(
+  { ...own, url, status },
+  { ...optionalSourceFields, namespace: owningNamespace },
+)
+/** A source's declaration and last sync result, from `GET sources` and `GET sources/{name}`. */
+export interface SourceView extends Infer<typeof sourceSchema> {}
+
+/** `adopted` means that the document was previously declared manually or by another source. */
+const change = object({ address: text(), change: oneOf('added', 'changed', 'adopted', 'removed') })
+
+export const syncSchema = object({ changes: array(change), source: ref<SourceView>('Source') })
 /** The result of `POST sources/{name}/sync`. */
-export interface SyncView {
-  /** `adopted` means that it was previously declared manually or by another source. */
-  readonly changes: readonly {
-    readonly address: string
-    readonly change: 'added' | 'changed' | 'adopted' | 'removed'
-  }[]
-  readonly source: SourceView
-}
+export interface SyncView extends Infer<typeof syncSchema> {}
 
 /** A raw webhook request from a Git host. */
 export interface PushHook {

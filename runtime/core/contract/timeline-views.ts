@@ -1,87 +1,113 @@
-import type { NodeRolloutStatus } from './node-status.ts'
+import {
+  array,
+  flag,
+  type Infer,
+  integer,
+  mapOf,
+  narrow,
+  object,
+  oneOf,
+  renamed,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import { NODE_ROLLOUT_STATUSES, type NodeRolloutStatus } from './node-status.ts'
 
 /** The rollout timeline of one revision, and the status of its nodes. Times come from journal records. */
 
-/** A node's status from a point in time. Transitions between two of its reports are unknown. */
-export interface NodeTimelineStep {
-  readonly at: string
-  readonly is: NodeRolloutStatus
-  readonly reason?: string
-}
-
-export interface NodeTimeline {
-  readonly node: string
-  readonly steps: readonly NodeTimelineStep[]
+const status = {
+  ...oneOf(...NODE_ROLLOUT_STATUSES),
+  description:
+    '`has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it',
 }
 
 export type NodeStatusCounts = Readonly<Partial<Record<NodeRolloutStatus, number>>>
+const statusCounts = narrow<NodeStatusCounts>(mapOf(integer))
 
-export interface TimelineWave {
-  /** `10%`, `3 nodes`, `zone=eu-1`, `all` or `the rest`. */
-  readonly target: string
-  /** Omitted while the wave is only planned. */
-  readonly offeredAt?: string
-  /** The number of nodes that no earlier wave reached. */
-  readonly nodes: number
-  /** Node counts by status over time. A long series is sampled, but always includes the last point. */
-  readonly counts: readonly { readonly at: string; readonly nodes: NodeStatusCounts }[]
-  /** Every node of a small wave. For a large wave, the first nodes that had a problem. */
-  readonly ways: readonly NodeTimeline[]
-  /** The number of nodes that had a problem at any time. */
-  readonly troubled: number
-}
+const step = object({ at: time, is: status }, { reason: text() })
+/** A node's status from a point in time. Transitions between two of its reports are unknown. */
+export interface NodeTimelineStep extends Infer<typeof step> {}
 
-interface Recorded {
-  readonly at: string
-  /** The record's sequence number, for `?at=`. */
-  readonly seq: number
-}
+const nodeSteps = object({ node: text(), steps: array(step) })
+export interface NodeTimeline extends Infer<typeof nodeSteps> {}
 
+const wave = object(
+  {
+    /** `10%`, `3 nodes`, `zone=eu-1`, `all` or `the rest`. */
+    target: text(),
+    nodes: { ...integer, description: 'the number of nodes that this wave adds' },
+    /** Node counts by status over time. A long series is sampled, but always includes the last point. */
+    counts: array(object({ at: time, nodes: statusCounts })),
+    ways: {
+      ...array(nodeSteps),
+      description:
+        'the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first',
+    },
+    /** The number of nodes that had a problem at any time. */
+    troubled: integer,
+  },
+  { offeredAt: { ...time, description: 'omitted until the wave starts' } },
+)
+export interface TimelineWave extends Infer<typeof wave> {}
+
+/** `seq` is the record's sequence number, for `?at=`. */
+const recorded = { at: time, seq: integer }
+
+const phase = object(
+  { ...recorded, state: text() },
+  {
+    /** `person`: the rollout waits for a user. `bake`: it waits for the bake time. */
+    waitsFor: oneOf('person', 'bake'),
+    /** The scheduled end of the bake. */
+    until: time,
+  },
+)
 /** A policy state, which lasts until the next phase starts. */
-export interface TimelinePhase extends Recorded {
-  readonly state: string
-  /** `person`: the rollout waits for a user. `bake`: it waits for the bake time. */
-  readonly waitsFor?: 'person' | 'bake'
-  /** The scheduled end of the bake. */
-  readonly until?: string
-}
+export interface TimelinePhase extends Infer<typeof phase> {}
 
-export interface TimelineCheck extends Recorded {
-  readonly verdict: string
-  readonly findings: readonly string[]
-}
+const check = object({ ...recorded, verdict: text(), findings: array(text()) })
+export interface TimelineCheck extends Infer<typeof check> {}
 
-export interface TimelineDecision extends Recorded {
-  /** `start`, `offer`, `commit`, `roll-back`, or a user's action such as `promote`, `pause`, `abort` or `freeze`. */
-  readonly action: string
-  /** A principal or `policy/NAME`. Omitted if the journal names none. */
-  readonly by?: string
-  /** The reason, the user's message, or the target of a wave. */
-  readonly detail?: string
-}
+const decision = object(
+  {
+    ...recorded,
+    /** `start`, `offer`, `commit`, `roll-back`, or a user's action such as `promote`, `pause`, `abort` or `freeze`. */
+    action: text(),
+  },
+  {
+    /** Omitted if the journal names none. */
+    by: text('a caller, or `policy/NAME`'),
+    /** The reason, the user's message, or the target of a wave. */
+    detail: text(),
+  },
+)
+export interface TimelineDecision extends Infer<typeof decision> {}
 
-export interface RolloutTimelineView {
-  readonly group: string
-  readonly revision: number
-  /** Why the timeline is missing or incomplete. */
-  readonly unknown?: string
-  /** The journal has not been read to the end yet. Another request returns more. */
-  readonly isPartial?: true
-  /** The time up to which the timeline is known. */
-  readonly upTo?: string
-  /** When the policy finished or the revision was rolled back. */
-  readonly endedAt?: string
-  /** The revision was rolled back, so its nodes moved on to the next revision. */
-  readonly isUndone?: true
-  readonly waves: readonly TimelineWave[]
-  readonly phases: readonly TimelinePhase[]
-  readonly checks: readonly TimelineCheck[]
-  readonly decisions: readonly TimelineDecision[]
-  /** The number of omitted older phases, checks and decisions. */
-  readonly leftOut?: number
-  /** The timeline of the requested node, if the rollout reached it. */
-  readonly way?: NodeTimeline
-}
+export const rolloutTimelineSchema = object(
+  {
+    group: text(),
+    revision: integer,
+    waves: array(wave),
+    phases: array(phase),
+    checks: array(check),
+    decisions: array(decision),
+  },
+  {
+    unknown: text('why the timeline is missing or incomplete'),
+    isPartial: flag('true if central is still reading the journal. Repeat the request for the rest'),
+    /** The time up to which the timeline is known. */
+    upTo: time,
+    /** When the policy finished or the revision was rolled back. */
+    endedAt: time,
+    /** The revision was rolled back, so its nodes moved on to the next revision. */
+    isUndone: flag(),
+    /** The number of omitted older phases, checks and decisions. */
+    leftOut: integer,
+    /** The timeline of the requested node, if the rollout reached it. */
+    way: nodeSteps,
+  },
+)
+export interface RolloutTimelineView extends Infer<typeof rolloutTimelineSchema> {}
 
 export interface TimelineQuery {
   readonly node?: string | undefined
@@ -95,21 +121,35 @@ export interface NodeMapQuery {
   readonly by?: string | undefined
 }
 
-export interface NodeMapPart {
-  readonly title: string
-  /** Most urgent first. */
-  readonly standings: readonly { readonly is: NodeRolloutStatus; readonly nodes: readonly string[] }[]
-}
+const { standings, statuses } = renamed(
+  'standings',
+  'statuses',
+  array(object({ is: status, nodes: array(text()) })),
+)
+const part = object(
+  {
+    title: text(),
+    /** Most urgent first. */
+    standings,
+  },
+  { statuses },
+)
+export interface NodeMapPart extends Infer<typeof part> {}
 
-export interface NodeMapView {
-  readonly by: string
-  /** The valid values of `by`. */
-  readonly choices: readonly string[]
-  /** For one group, the revision that the statuses refer to. */
-  readonly revision?: number
-  /** All nodes, each counted once. */
-  readonly counts: NodeStatusCounts
-  readonly parts: readonly NodeMapPart[]
-  /** The number of least urgent node names that were omitted for space. */
-  readonly leftOut?: number
-}
+export const nodeMapSchema = object(
+  {
+    by: text(),
+    /** The valid values of `by`. */
+    choices: array(text()),
+    /** All nodes, each counted once. */
+    counts: statusCounts,
+    parts: array(part),
+  },
+  {
+    /** For one group, the revision that the statuses refer to. */
+    revision: integer,
+    /** The number of least urgent node names that were omitted for space. */
+    leftOut: integer,
+  },
+)
+export interface NodeMapView extends Infer<typeof nodeMapSchema> {}

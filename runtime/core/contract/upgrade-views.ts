@@ -1,105 +1,70 @@
-/**
- * - `none`: no upgrade to the newest version has started.
- * - `pending`: one is about to start.
- * - `incomplete`: it finished, but some deployments were skipped or failed.
- * - `stranded`: it rolled back, but some deployments could not.
- * - `committed`: like `succeeded`, but some deployments were only committed to Git and not observed running.
- */
-export const UPGRADE_STATES = [
-  'none',
-  'pending',
-  'rolling',
-  'paused',
-  'finishing',
-  'succeeded',
-  'committed',
-  'incomplete',
-  'returning',
-  'undone',
-  'stranded',
-] as const
-export type UpgradeState = (typeof UPGRADE_STATES)[number]
+import {
+  array,
+  boolean,
+  countsBy,
+  type Infer,
+  integer,
+  object,
+  oneOf,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import { UPGRADE_ACTIONS, UPGRADE_STATES, UPGRADE_STATUSES } from './upgrade-states.ts'
 
-/** The non-terminal states. */
-export const OPEN_UPGRADE_STATES: readonly UpgradeState[] = [
-  'pending',
-  'rolling',
-  'paused',
-  'finishing',
-  'returning',
-]
+const statusFields = { is: oneOf(...UPGRADE_STATUSES), reason: text() }
 
-/** A deployment's status in an upgrade, most urgent first. `current` means that it needed no upgrade. */
-export const UPGRADE_STATUSES = [
-  'stranded',
-  'at-gate',
-  'going-back',
-  'went-back',
-  'left-out',
-  'upgrading',
-  'waiting',
-  'upgraded',
-  'pinned',
-  'never',
-  'current',
-] as const
-export type UpgradeStatus = (typeof UPGRADE_STATUSES)[number]
-
-export const UPGRADE_ACTIONS = ['start', 'pause', 'resume', 'promote', 'abort', 'retry', 'undo'] as const
-export type UpgradeAction = (typeof UPGRADE_ACTIONS)[number]
-
-/** Returns an action's route, relative to the offer's catalog route. */
-export function upgradeActionPath(action: UpgradeAction): string {
-  return action === 'undo' ? 'rollback' : `rollout/${action}`
-}
-
-export interface UpgradeOptions {
-  /** For `start` and `retry`. Defaults to the offer's policy, or that of the previous upgrade. */
-  readonly policy?: string
-  /** The upgrade and wave that the caller reviewed. The action is rejected if they have changed. */
-  readonly number?: number
-  readonly wave?: number
-}
-
+export const upgradeStatusSchema = object(statusFields)
 /** A deployment's upgrade status and its reason. */
-export interface UpgradeStatusView {
-  readonly is: UpgradeStatus
-  readonly reason: string
-}
+export interface UpgradeStatusView extends Infer<typeof upgradeStatusSchema> {}
 
-export interface UpgradeWaveView {
-  /** As written in the policy, such as `10%`. */
-  readonly reach: string
-  /** The number of deployments planned when the upgrade started. Visible only to the offer's owner. */
-  readonly planned?: number
-  readonly ordered: number
-  readonly upgraded: number
-  readonly failed: number
-}
+const wave = object(
+  {
+    /** As written in the policy, such as `10%`. */
+    reach: text(),
+    ordered: integer,
+    upgraded: integer,
+    failed: integer,
+  },
+  {
+    /** Counted when the upgrade started. */
+    planned: {
+      ...integer,
+      description: "the planned number of deployments in this wave, visible only to the offer's owner",
+    },
+  },
+)
+export interface UpgradeWaveView extends Infer<typeof wave> {}
 
-export interface UpgradeView {
-  readonly offer: string
-  readonly state: UpgradeState
-  /** The target version, and the offer's newest version. */
-  readonly version: number
-  readonly latest: number
-  /** The sequence number of this upgrade within the offer. */
-  readonly number: number
-  readonly policy?: string
-  /** The most recently started wave, counted from 1. 0 before the first. */
-  readonly wave: number
-  readonly waves: readonly UpgradeWaveView[]
-  /** A sentence that describes what it waits for, or how it finished. */
-  readonly reason: string
-  readonly needsPerson: boolean
-  /** When its bake ends. */
-  readonly until?: string
-  /** Covers all deployments for the offer's owner, and only the visible ones for other callers. */
-  readonly counts: Readonly<Record<UpgradeStatus, number>>
-  /** The first few outdated deployments that the reader may see, in the order of `UPGRADE_STATUSES`. */
-  readonly deployments: readonly (UpgradeStatusView & { readonly path: string; readonly wave?: number })[]
-  /** The actions that its state allows, regardless of the caller's permissions. */
-  readonly actions: readonly UpgradeAction[]
-  readonly by?: string
-  readonly startedAt?: string
-}
+export const upgradeSchema = object(
+  {
+    offer: text(),
+    state: oneOf(...UPGRADE_STATES),
+    version: { ...integer, description: 'the target version of the upgrade' },
+    latest: { ...integer, description: 'the latest version of the offer' },
+    number: { ...integer, description: 'the sequence number of this upgrade within the offer' },
+    /** 0 before the first wave. */
+    wave: { ...integer, description: 'the most recently started wave, counted from 1' },
+    waves: array(wave),
+    reason: text('what the upgrade is waiting for, or why it ended'),
+    needsPerson: boolean,
+    counts: {
+      ...countsBy(UPGRADE_STATUSES),
+      description:
+        "deployment counts: the offer's owner sees all deployments, and other callers see those that they can view",
+    },
+    /** In the order of `UPGRADE_STATUSES`. */
+    deployments: {
+      ...array(object({ path: text(), ...statusFields }, { wave: integer })),
+      description: 'a sample of the outdated deployments that the caller can view',
+    },
+    /** The actions that its state allows, regardless of the caller's permissions. */
+    actions: array(oneOf(...UPGRADE_ACTIONS)),
+  },
+  {
+    policy: text(),
+    until: { ...time, description: 'when the current bake ends' },
+    by: text(),
+    startedAt: time,
+  },
+)
+export interface UpgradeView extends Infer<typeof upgradeSchema> {}

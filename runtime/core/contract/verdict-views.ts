@@ -1,65 +1,80 @@
-/** The result of a policy check. */
+import { array, boolean, type Infer, integer, object, oneOf, text } from '../manifest/json-schema.ts'
 
-export type ProofVerdict = 'proved' | 'refuted' | 'bounded'
-
-/** The state after one line of a trace. */
-export interface Scene {
-  /** The paths of the policy's active states, including their ancestors. */
-  readonly states: readonly string[]
-  /** The first simulated nodes, at most 12. */
-  readonly nodes: readonly { readonly node: string; readonly is: SceneNodeStatus }[]
-}
-
-export type SceneNodeStatus = 'waiting' | 'offered' | 'staged' | 'applied' | 'rejected' | 'offline'
-
-/** The result of running one of a policy's scenarios. */
-export interface PlayedScenario {
-  readonly name: string
-  readonly passed: boolean
-  /** The sentence that failed, and the actual result. */
-  readonly problem?: string
-  /** The sentences that passed, each with a scene. */
-  readonly story: readonly string[]
-  readonly scenes: readonly Scene[]
-}
-
-export interface PromiseVerdict {
-  readonly name: string
-  /** A one-sentence description of the guarantee. */
-  readonly means?: string
-  readonly verdict: ProofVerdict
-  /** The shortest trace that violates the guarantee, line by line. */
-  readonly counterExample?: readonly string[]
-  /** One per line of the trace that changes something. The final lines, which describe the violation, have none. */
-  readonly scenes?: readonly Scene[]
-}
-
-/** A likely mistake that violates no guarantee. */
-export interface PolicyWarning {
-  readonly message: string
-  readonly story?: readonly string[]
-  readonly scenes?: readonly Scene[]
-}
-
+const verdict = oneOf('proved', 'refuted', 'bounded')
 /** `bounded` means that no violation was found, but part of the policy was not explored. */
-export interface Verification {
-  readonly verdict: ProofVerdict
-  readonly promises: readonly PromiseVerdict[]
-  readonly moments: number
-  /** For a `bounded` verdict, what was not explored. */
-  readonly bounded?: string
-  readonly warnings?: readonly PolicyWarning[]
+export type ProofVerdict = Infer<typeof verdict>
+
+const scene = object({
+  /** Includes their ancestors. */
+  states: array(text('the path of an active state of the policy')),
+  /** The first simulated nodes, at most 12. */
+  nodes: array(
+    object({ node: text(), is: oneOf('waiting', 'offered', 'staged', 'applied', 'rejected', 'offline') }),
+  ),
+})
+/** The state after one line of a trace. */
+export interface Scene extends Infer<typeof scene> {}
+
+export type SceneNodeStatus = Scene['nodes'][number]['is']
+
+const scenes = {
+  ...array(scene),
+  description: 'the state after each step of the trace that changes something',
 }
 
-export interface PolicyVerdict extends Verification {
-  readonly policy: string
-  /** Returned by REST if the policy has scenarios. They do not affect the verdict. */
-  readonly scenarios?: readonly PlayedScenario[]
-}
+const played = object(
+  {
+    name: text(),
+    passed: boolean,
+    /** The sentences that passed, each with a scene. */
+    story: array(text()),
+    scenes,
+  },
+  {
+    /** The sentence that failed, and the actual result. */
+    problem: text(),
+  },
+)
+/** The result of running one of a policy's scenarios. */
+export interface PlayedScenario extends Infer<typeof played> {}
 
+const promise = object(
+  { name: text(), verdict },
+  {
+    means: text('a description of the guarantee'),
+    /** The shortest trace that violates the guarantee, line by line. */
+    counterExample: array(text()),
+    /** The final lines of the trace, which describe the violation, have no scene. */
+    scenes,
+  },
+)
+export interface PromiseVerdict extends Infer<typeof promise> {}
+
+const promises = array(promise)
+
+const warning = object({ message: text('a likely mistake in the policy') }, { story: array(text()), scenes })
+/** A likely mistake that violates no guarantee. */
+export interface PolicyWarning extends Infer<typeof warning> {}
+
+export const boundedReason = text('what the policy check did not cover')
+
+const policyVerdict = object(
+  { policy: text(), verdict, promises, moments: integer },
+  {
+    bounded: boundedReason,
+    warnings: array(warning),
+    /** Returned by REST if the policy has scenarios. They do not affect the verdict. */
+    scenarios: array(played),
+  },
+)
+export interface PolicyVerdict extends Infer<typeof policyVerdict> {}
+
+export type Verification = Omit<PolicyVerdict, 'policy' | 'scenarios'>
+
+export const policiesVerdictSchema = object({
+  verdict,
+  promises,
+  policies: array(policyVerdict),
+})
 /** The response of REST and `konor policy check`: the worst verdict and every guarantee. */
-export interface PoliciesVerdict {
-  readonly verdict: ProofVerdict
-  readonly promises: readonly PromiseVerdict[]
-  readonly policies: readonly PolicyVerdict[]
-}
+export interface PoliciesVerdict extends Infer<typeof policiesVerdictSchema> {}

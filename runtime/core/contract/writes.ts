@@ -5,13 +5,13 @@ import type { VerifiedUser } from '../identity/identity-provider.ts'
 import type { Entries, ManifestSource } from '../manifest/manifest-document.ts'
 import type { NewApiKey, SealKeyView, SealRenewalView, SealView } from './access-views.ts'
 import type { AuthenticatedCaller, Caller } from './caller.ts'
-import type { DeploymentAction } from './deployment-views.ts'
+import type { DeploymentAction } from './deployment-states.ts'
+import type { UpgradeAction, UpgradeOptions } from './upgrade-states.ts'
+import type { AnnouncedView } from './fleet-views.ts'
 import type { ValidationView } from './platform-views.ts'
-import type { DiffView, PlanView } from './reads.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
-import type { JobView, NodeView } from './views.ts'
-import type { UpgradeAction, UpgradeOptions } from './upgrade-views.ts'
+import type { DiffView, DryRunView, JobView, NewToken, NodeView } from './views.ts'
 import type { OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
 
 export interface DeclarationWrites {
@@ -137,14 +137,7 @@ export interface AccessWrites {
       readonly binds?: NodeLabels
     },
     caller: Caller,
-  ): Promise<{
-    readonly id: string
-    readonly token: string
-    /** The central address in the token. */
-    readonly address?: string
-    readonly uses: number
-    readonly expiresAt: string
-  }>
+  ): Promise<NewToken>
   revokeToken(id: string, caller: Caller): Promise<void>
   /** Only this response contains the key. A retry with the same idempotency key returns the same key. */
   createApiKey(
@@ -232,11 +225,6 @@ export interface EntryChange {
   readonly ifMatch?: { readonly version: number; readonly key?: string }
 }
 
-export interface DryRunView {
-  readonly plan: PlanView
-  readonly diff: DiffView
-}
-
 /** The content of a change request: entry changes and manifests. */
 export interface RequestContent {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
@@ -247,11 +235,3 @@ export interface RequestContent {
 export type RequestStep = 'submit' | 'approve' | 'reject' | 'withdraw'
 
 export type RolloutAction = 'pause' | 'resume' | 'promote' | 'abort' | 'retry'
-
-export interface AnnouncedView {
-  readonly addresses: readonly string[]
-  /** The number of connected nodes, which are notified within seconds. */
-  readonly linked: number
-  /** The names of the other nodes. They are notified when they connect, if central has not moved yet. */
-  readonly unlinked: readonly string[]
-}

@@ -1,4 +1,4 @@
-import { DEPLOYMENT_STATES, DEPLOYMENT_TONES } from '../contract/deployment-views.ts'
+import { DEPLOYMENT_STATES, DEPLOYMENT_TONES } from '../contract/deployment-states.ts'
 import type { DependenciesView } from '../contract/platform-views.ts'
 import { type DrawnBorder, drawingOf, type DrawnTransition, type Placed } from './statechart-drawing.ts'
 import type { GraphNode } from './statechart-graph.ts'

@@ -1,6 +1,7 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateReads } from '../contract/reads.ts'
 import type { DocumentView, FromSource } from '../contract/views.ts'
+import { fromSourceSchema, owningNamespace } from '../contract/document-views.ts'
 import { minEncodedBytes } from '../manifest/canonical-entries.ts'
 import type { Checks } from '../manifest/document-kind.ts'
 import { integer, mapOf, object, type Schema, text, time } from '../manifest/json-schema.ts'
@@ -39,9 +40,6 @@ export interface PlainKind<Spec> {
   readonly actions?: readonly KindAction[]
 }
 
-/** The field `namespace` in the view of a document that has an owner. */
-export const owningNamespace = text('the Namespace that owns the resource')
-
 export const namespaceColumn: Column<object> = {
   title: 'NAMESPACE',
   sparse: true,
@@ -50,12 +48,6 @@ export const namespaceColumn: Column<object> = {
 
 /** The fields that central adds to every document's view, next to those of `spec`. */
 const OWN = { kind: text(), labels: mapOf(text()), version: integer, updatedAt: time, by: text() }
-
-/** The field `source` of a document that a source owns. */
-export const fromSource = object(
-  { name: text(), file: text() },
-  { commit: text('the commit that last changed the resource') },
-)
 
 export const sourceColumn: Column<object> = {
   title: 'SOURCE',
@@ -107,7 +99,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
         { [namedBy]: text(), ...Object.fromEntries(always), ...OWN },
         {
           ...Object.fromEntries(optional),
-          source: fromSource,
+          source: fromSourceSchema,
           ...(isOwnable && { namespace: owningNamespace }),
           ...(status && { status: status.schema }),
         },

@@ -1,22 +1,51 @@
-export type Schema = Readonly<Record<string, unknown>>
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 
-export function ref(name: string): Schema {
+/** A JSON Schema whose valid values have the TypeScript type `Type`. */
+export interface Schema<Type = unknown> {
+  readonly [keyword: string]: unknown
+  /** A phantom member, as in TypeBox. It never exists at run time, and its type survives a spread. */
+  '~type'?(value: Type): Type
+}
+
+/** The type of the values that a schema describes. */
+export type Infer<Of> = Of extends { '~type'?(value: never): infer Type } ? Type : never
+
+type Members = Readonly<Record<string, Schema>>
+
+/** Omits the new names of renamed fields, whose type is `never`. */
+type ObjectOf<Always, Optional> = Merged<
+  { readonly [Name in keyof Always]: Infer<Always[Name]> } & {
+    readonly [Name in keyof Optional as [Infer<Optional[Name]>] extends [never] ? never : Name]?: Infer<
+      Optional[Name]
+    >
+  }
+>
+type Merged<Type> = { [Name in keyof Type]: Type[Name] } & {}
+
+/** Gives a schema a narrower type, such as a branded string. The compiler rejects a type that does not fit. */
+export function narrow<Type>(schema: Schema & { readonly '~type'?: (value: Type) => unknown }): Schema<Type> {
+  return schema as Schema<Type>
+}
+
+/** Refers to a named component. `Type` is that component's view. */
+export function ref<Type = unknown>(name: string): Schema<Type> {
   return { $ref: `${name}#` }
 }
 
 /** An object schema with `required` and `optional` members. Other members are allowed. */
-export function object(
-  required: Readonly<Record<string, Schema>>,
-  optional: Readonly<Record<string, Schema>> = {},
-): Schema {
+export function object<Always extends Members, Optional extends Members = {}>(
+  required: Always,
+  optional?: Optional,
+): Schema<ObjectOf<Always, Optional>> {
   return { type: 'object', required: Object.keys(required), properties: { ...required, ...optional } }
 }
 
 /** An object schema for requests. It rejects unknown members, so that a misspelled one is never ignored. */
-export function closed(
-  required: Readonly<Record<string, Schema>>,
-  optional: Readonly<Record<string, Schema>> = {},
-): Schema {
+export function closed<Always extends Members, Optional extends Members = {}>(
+  required: Always,
+  optional?: Optional,
+): Schema<ObjectOf<Always, Optional>> {
   return { ...object(required, optional), additionalProperties: false }
 }
 
@@ -28,46 +57,71 @@ export function aliasOf(schema: Schema): string | undefined {
   return (schema as { readonly [RENAMED_TO]?: string })[RENAMED_TO]
 }
 
-/** Returns the members for a renamed field. The API returns the value under both names. */
-export function renamed<Old extends string, New extends string>(
+/**
+ * Returns the members for a renamed field. The API returns the value under both names. The inferred type has only the
+ * old name, because the API adds the new one during serialization.
+ */
+export function renamed<Old extends string, New extends string, Type>(
   oldName: Old,
   newName: New,
-  schema: Schema,
-): Readonly<Record<Old | New, Schema>> {
+  schema: Schema<Type>,
+): Record<Old, Schema<Type>> & Record<New, Schema<never>> {
   const deprecated = {
     ...schema,
     description: `Use \`${newName}\`.`,
     deprecated: true,
     [RENAMED_TO]: newName,
   }
-  return { [newName]: schema, [oldName]: deprecated } as Record<Old | New, Schema>
+  return { [newName]: schema, [oldName]: deprecated } as Record<Old | New, Schema<never>>
 }
 
-export function array(items: Schema): Schema {
+export function array<Item>(items: Schema<Item>): Schema<readonly Item[]> {
   return { type: 'array', items }
 }
 
-export function mapOf(values: Schema): Schema {
+export function mapOf<Value>(values: Schema<Value>): Schema<Readonly<Record<string, Value>>> {
   return { type: 'object', additionalProperties: values }
 }
 
-export function text(description?: string): Schema {
+/** An object schema with one required count per key. */
+export function countsBy<Key extends string>(keys: readonly Key[]): Schema<Readonly<Record<Key, number>>> {
+  return object(Object.fromEntries(keys.map(key => [key, integer]))) as Schema<never>
+}
+
+/** A boolean that is omitted instead of false. */
+export function flag(description?: string): Schema<true> {
+  return description === undefined ? { type: 'boolean' } : { type: 'boolean', description }
+}
+
+/** Any JSON value, for a member whose type the API does not document. */
+export function opaque<Type>(): Schema<Type> {
+  return { description: 'any JSON value' }
+}
+
+export function text(description?: string): Schema<string> {
   return description === undefined ? { type: 'string' } : { type: 'string', description }
 }
 
-export function oneOf(...values: readonly string[]): Schema {
+export function oneOf<Value extends string>(...values: readonly Value[]): Schema<Value> {
   return { type: 'string', enum: values }
 }
 
-export function nullable(schema: Schema): Schema {
+export function anyOf<Choices extends readonly Schema[]>(
+  ...choices: Choices
+): Schema<Infer<Choices[number]>> {
+  return { anyOf: choices }
+}
+
+export function nullable<Type>(schema: Schema<Type>): Schema<Type | null> {
   return typeof schema['type'] === 'string'
-    ? { ...schema, type: [schema['type'], 'null'] }
+    ? { ...(schema as Schema<never>), type: [schema['type'], 'null'] }
     : { anyOf: [schema, { type: 'null' }] }
 }
 
-export const integer: Schema = { type: 'integer', minimum: 0 }
-export const boolean: Schema = { type: 'boolean' }
-export const time: Schema = { type: 'string', format: 'date-time', description: 'ISO 8601, UTC' }
-export const digest: Schema = { type: 'string', pattern: '^[0-9a-f]{64}$', description: 'SHA-256' }
-export const anyValue: Schema = { description: 'any JSON value' }
+export const integer: Schema<number> = { type: 'integer', minimum: 0 }
+export const number: Schema<number> = { type: 'number' }
+export const boolean: Schema<boolean> = { type: 'boolean' }
+export const time: Schema<string> = { type: 'string', format: 'date-time', description: 'ISO 8601, UTC' }
+export const digest: Schema<Digest> = { type: 'string', pattern: '^[0-9a-f]{64}$', description: 'SHA-256' }
+export const anyValue = opaque<CborValue>()
 export const liveness = oneOf('alive', 'suspect', 'offline', 'left')

@@ -10,7 +10,7 @@ import {
   type RehearsalTopology,
   SLOW_P99_MS_DEFAULT,
 } from './rehearsal-spec.ts'
-import type { RehearsalRequest, RehearsalState, RehearsalView } from './rehearsal-view.ts'
+import type { RehearsalRequest } from './rehearsal-view.ts'
 import type { Rehearser } from './rehearsal-outcome.ts'
 import { reportOf, assumptionNotes } from './report-of.ts'
 import {
@@ -20,6 +20,7 @@ import {
   refuseWithoutProcesses,
 } from './injected-faults.ts'
 import { Tally } from './tally.ts'
+import type { RehearsalState, RehearsalView } from '../contract/rehearsal-views.ts'
 
 /** Maximum number of concurrent rehearsals on a central, each in its own thread. Each caller may run one. */
 export const REHEARSALS_RUNNING_MAX = 3

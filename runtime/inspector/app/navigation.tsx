@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { INSPECTOR_SECTIONS, type InspectorSection } from '../../core/contract/inspector-sections.ts'
-import { NEED_TONES } from '../../core/contract/overview-views.ts'
+import { NEED_TONES } from '../../core/contract/need-kinds.ts'
 import { useNeeds } from '../data/needs.ts'
 import { session, signOut } from '../data/session.ts'
 import { useStore } from '../data/store.ts'

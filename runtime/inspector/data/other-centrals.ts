@@ -6,16 +6,12 @@ import { connection, markSeen, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
 import { isStillSignedIn } from './session.ts'
 import { hasUnsent } from './unsent.ts'
+import type { TicketView } from '../../core/contract/session-views.ts'
 
 /** A ticket is valid for six times this interval. */
 const REFRESH_MS = 30_000
 /** A dead machine does not refuse connections, so requests need a timeout. */
 const RESPONSE_MS_MAX = 5_000
-
-interface TicketResponse {
-  readonly ticket: string
-  readonly centrals: readonly CentralView[]
-}
 
 /** The other centrals that this central reported. They are the page's failover targets. */
 export const otherCentrals = createStore<readonly CentralView[]>([])
@@ -29,7 +25,7 @@ let ticket: string | undefined
 function rememberCentrals(onSilence: () => void): () => void {
   const refresh = async (): Promise<void> => {
     try {
-      const given = await send<TicketResponse>('POST', '/session/tickets', {
+      const given = await send<TicketView>('POST', '/session/tickets', {
         signal: AbortSignal.timeout(RESPONSE_MS_MAX),
         isAutomatic: true,
       })

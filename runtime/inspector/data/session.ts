@@ -1,5 +1,6 @@
 import { currentRoute, navigate, currentHref } from '../app/route.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
+import type { SessionView } from '../../core/contract/session-views.ts'
 import { getJson, setSessionManager, Problem, send, useCsrf } from './api.ts'
 import { BASE } from './base.ts'
 import { connection, reopenStream } from './live.ts'
@@ -8,17 +9,6 @@ import { hasUnsent } from './unsent.ts'
 import { useResource } from './resource.ts'
 
 const RETRY_MS = 1_000
-
-/** The signed-in user, as central reports it. */
-export interface SessionView {
-  readonly name: string
-  readonly role: 'admin' | 'viewer'
-  readonly csrf: string
-  /** The environment's label, so that users do not mistake production for a test. */
-  readonly environment?: { readonly label: string; readonly colour?: string }
-  /** A warning about this user's permissions. */
-  readonly warning?: string
-}
 
 /** The central that this page failed over from. */
 export const failedOverFrom = createStore<string | undefined>(undefined)

@@ -1,7 +1,7 @@
 import type { ComponentChild } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, EnginePlanView } from '../../core/contract/deployment-views.ts'
-import type { DiffView } from '../../core/contract/reads.ts'
+import type { DiffView } from '../../core/contract/views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
 import { getJson, Problem, problemOf, send, type Write } from '../data/api.ts'
 import { useResource } from '../data/resource.ts'

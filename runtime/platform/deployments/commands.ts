@@ -4,7 +4,7 @@ import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/ad
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type ActorEvent, send, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
-import { COMMIT_ACTION } from '../../core/contract/deployment-views.ts'
+import { COMMIT_ACTION } from '../../core/contract/deployment-states.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
 import { personOf } from '../../core/governance/person.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../core/kernel/actor-record.ts'

@@ -1,7 +1,7 @@
 import type { Metrics } from '../../server/api/metrics/create-metrics.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { conditionOf } from './reads/deployment-reads.ts'
-import { DEPLOYMENT_STATES } from '../../core/contract/deployment-views.ts'
+import { DEPLOYMENT_STATES } from '../../core/contract/deployment-states.ts'
 import { driftCheckFailure } from './drift-schedule.ts'
 import { contextOf } from '../../core/kernel/actor-record.ts'
 

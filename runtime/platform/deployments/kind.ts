@@ -1,12 +1,20 @@
 import type { DeploymentSpec } from '../../../actors/stack/context.ts'
-import type { DeploymentView } from '../../core/contract/deployment-views.ts'
+import {
+  deploymentSchema,
+  deploymentsSchema,
+  type DeploymentView,
+  enginePlanSchema,
+  jobLogSchema,
+  offerSchema,
+} from '../../core/contract/deployment-views.ts'
 import { displayName } from '../../core/contract/display-name.ts'
+import { dependenciesSchema, quotaSchema, validationSchema } from '../../core/contract/platform-views.ts'
+import { upgradeSchema } from '../../core/contract/upgrade-views.ts'
 import { array, closed, oneOf, text } from '../../core/manifest/json-schema.ts'
 import { nameSchema } from '../../core/manifest/schemas.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { defineKind } from '../../core/kinds/kind.ts'
 import { plainKind } from '../../core/kinds/plain-kind.ts'
-import { deploymentComponents } from '../../core/contract/deployment-schemas.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
 
 /** `describe` shows the full text. */
@@ -98,7 +106,17 @@ function versionCell({ version, running = version, latest, behind }: DeploymentV
 /** One instance of an offer. The document is plain, and its `stack` actor manages the lifecycle. */
 export const deployment = defineKind<DeploymentView>({
   ...declared,
-  components: deploymentComponents,
+  components: {
+    CatalogEntry: offerSchema,
+    Upgrade: upgradeSchema,
+    Deployment: deploymentSchema,
+    Deployments: deploymentsSchema,
+    Dependencies: dependenciesSchema,
+    Quota: quotaSchema,
+    Validation: validationSchema,
+    EnginePlan: enginePlanSchema,
+    JobLog: jobLogSchema,
+  },
   columns,
   parts: [],
 })

@@ -1,9 +1,13 @@
 import { hasKind, restOf } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { PushHook, SourceControl, SourceSpec } from '../../core/contract/source-views.ts'
+import {
+  BRANCH_DEFAULT,
+  type PushHook,
+  type SourceControl,
+  type SourceSpec,
+} from '../../core/contract/source-views.ts'
 import { deliveryOf } from '../../lib/git/push-hook.ts'
 import { personOf } from '../../core/governance/person.ts'
-import { BRANCH_DEFAULT } from './kind.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { type SourceDisk, createSourceDisk } from './disk/source-disk.ts'
 import { unreadable } from './disk/source-folder.ts'

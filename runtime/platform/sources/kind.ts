@@ -1,52 +1,26 @@
-import { DURATION_PATTERN, parseDuration } from '../../../actors/vocabulary/duration.ts'
-import type { KeptDocument, SourceProblem, SourceSpec, SourceView } from '../../core/contract/source-views.ts'
+import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import {
-  array,
-  boolean,
-  closed,
-  integer,
-  mapOf,
-  object,
-  oneOf,
-  ref,
-  text,
-  time,
-  renamed,
-} from '../../core/manifest/json-schema.ts'
+  INTERVAL_DEFAULT,
+  type KeptDocument,
+  optionalSourceFields,
+  type SourceProblem,
+  sourceSchema,
+  type SourceSpec,
+  sourceSpecSchema,
+  type SourceView,
+  syncSchema,
+} from '../../core/contract/source-views.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { defineKind } from '../../core/kinds/kind.ts'
 import { dataOf, tableOf } from '../../core/kinds/part.ts'
-import { namespaceColumn, owningNamespace, plainKind, shortCommit } from '../../core/kinds/plain-kind.ts'
+import { namespaceColumn, plainKind, shortCommit } from '../../core/kinds/plain-kind.ts'
 
-export const BRANCH_DEFAULT = 'main'
-export const INTERVAL_DEFAULT = '1m'
 const INTERVAL_MS = { min: 1_000, max: 86_400_000 }
 const READ_SETTINGS = ['tokenFile', 'user', 'webhookSecretFile', 'interval']
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 /** `git@host:folder/name.git`. */
 const SSH_SHORT = /^(\w[\w.-]*@)?\w[\w.-]*:(?!:|\/\/)[^@\s]+$/
-
-const line = (description: string) => ({ ...text(description), minLength: 1, maxLength: 1_024 })
-const file = (of: string) => ({
-  ...line(`the absolute path of a file on central that contains ${of}`),
-  pattern: '^/',
-})
-
-const url = line('a Git repository URL, or the absolute path of a directory on central')
-const optional = {
-  branch: { ...line(`a branch name (default: ${BRANCH_DEFAULT})`), pattern: '^[^\\s*?:~^\\[\\\\]+$' },
-  path: line('the directory within the source to read from and deliver to (default: the root)'),
-  tokenFile: file('the HTTPS access token'),
-  user: line('the user name for the token, if the Git host requires one'),
-  webhookSecretFile: file('the webhook secret'),
-  interval: { ...text(`a polling interval (default: ${INTERVAL_DEFAULT})`), pattern: DURATION_PATTERN },
-  target: {
-    ...boolean,
-    description:
-      'true if the source is only a target for GitOps delivery. Central does not read manifests from it',
-  },
-}
 
 /** No message repeats the URL, because it may contain a password. */
 function urlFault({ url: given, tokenFile }: SourceSpec): string | undefined {
@@ -87,40 +61,10 @@ const { routes: _, ...declared } = plainKind<SourceSpec>({
   plural: 'sources',
   namedBy: 'name',
   isOwnable: true,
-  spec: closed({ url }, optional),
+  spec: sourceSpecSchema,
   check,
   columns: [],
 })
-
-const status = object(
-  {
-    state: oneOf('unknown', 'synced', 'partial', 'unreadable', 'target'),
-    documents: array(object({ address: text(), file: text() }, { commit: text() })),
-    problems: array(object({ file: text(), line: integer, message: text() })),
-    kept: array(
-      object({
-        address: text('a resource that was removed from the source but not deleted'),
-        reason: text(),
-      }),
-    ),
-  },
-  {
-    commit: text('the last commit that central read, omitted for a plain directory'),
-    changedAt: { ...time, description: 'when a poll last found a change' },
-    ...renamed('lookedAt', 'polledAt', { ...time, description: 'when this central last polled the source' }),
-    failure: text('why the last poll failed'),
-  },
-)
-
-const own = {
-  kind: text(),
-  name: text(),
-  labels: mapOf(text()),
-  version: integer,
-  updatedAt: time,
-  by: text(),
-}
-const change = object({ address: text(), change: oneOf('added', 'changed', 'adopted', 'removed') })
 
 const columns: readonly Column<SourceView>[] = [
   { title: 'NAME', cell: view => view.name },
@@ -157,14 +101,13 @@ const keptColumns: readonly Column<KeptDocument>[] = [
 /** A Git repository or folder that the leader syncs manifests from. */
 export const source = defineKind<SourceView>({
   ...declared,
-  components: {
-    Source: object({ ...own, url, status }, { ...optional, namespace: owningNamespace }),
-    Sync: object({ changes: array(change), source: ref('Source') }),
-  },
+  components: { Source: sourceSchema, Sync: syncSchema },
   columns,
   parts: [
     dataOf('Spec', (view: SourceView) =>
-      Object.fromEntries(Object.entries(view).filter(([name]) => name === 'url' || name in optional)),
+      Object.fromEntries(
+        Object.entries(view).filter(([name]) => name === 'url' || name in optionalSourceFields),
+      ),
     ),
     tableOf('Invalid files', (view: SourceView) => view.status.problems, problemColumns),
     tableOf('Removed from the source, but not pruned', (view: SourceView) => view.status.kept, keptColumns),

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ResetView } from '../../core/contract/reads.ts'
+import type { ResetView } from '../../core/contract/views.ts'
 import type { EventView } from '../../core/contract/views.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import {

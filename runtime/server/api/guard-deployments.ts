@@ -1,6 +1,7 @@
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import { type DeploymentView, isInDesiredState } from '../../core/contract/deployment-views.ts'
+import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../../core/contract/reads.ts'
+import { isInDesiredState } from '../../core/contract/deployment-states.ts'
 import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'

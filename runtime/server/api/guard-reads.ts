@@ -3,9 +3,16 @@ import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
-import type { DiffView, Keep, PlanView, StateReads } from '../../core/contract/reads.ts'
+import type { Keep, StateReads } from '../../core/contract/reads.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
-import type { DocumentView, Page, PathView, RunningView } from '../../core/contract/views.ts'
+import type {
+  DiffView,
+  DocumentView,
+  Page,
+  PathView,
+  PlanView,
+  RunningView,
+} from '../../core/contract/views.ts'
 import { notifyIn } from '../../core/governance/notify.ts'
 import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'

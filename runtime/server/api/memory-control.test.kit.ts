@@ -6,7 +6,6 @@ import { SEES_ALL } from '../../core/governance/reader.ts'
 import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
-import type { ResetView } from '../../core/contract/reads.ts'
 import type { EntryChange } from '../../core/contract/writes.ts'
 import type {
   EventView,
@@ -17,6 +16,7 @@ import type {
   Page,
   PageRequest,
   PathView,
+  ResetView,
 } from '../../core/contract/views.ts'
 
 const AT = '2026-01-01T00:00:00.000Z'

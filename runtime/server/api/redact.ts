@@ -10,7 +10,7 @@ import {
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { RolloutTimelineView, NodeTimeline } from '../../core/contract/timeline-views.ts'
 import type { ProcessView } from '../../core/contract/process-view.ts'
-import type { ResetView } from '../../core/contract/reads.ts'
+import type { ResetView } from '../../core/contract/views.ts'
 import type {
   EventView,
   GroupNodeView,

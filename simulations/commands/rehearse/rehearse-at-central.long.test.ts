@@ -6,7 +6,7 @@ import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { testInFull } from '../../kit/test-in-full.test.kit.ts'
 import { startCluster } from '../../../runtime/cli/cluster.test.kit.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
-import type { RehearsalView } from '../../../runtime/core/rehearsals/rehearsal-view.ts'
+import type { RehearsalView } from '../../../runtime/core/contract/rehearsal-views.ts'
 import { readEventStream } from '../../../runtime/client/event-stream.ts'
 
 const manifest = (rateLimit: number): string => `apiVersion: konorkestra/v1

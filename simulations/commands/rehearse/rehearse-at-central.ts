@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
-import type { RehearsalView } from '../../../runtime/core/rehearsals/rehearsal-view.ts'
+import type { RehearsalView } from '../../../runtime/core/contract/rehearsal-views.ts'
 import { type Client, jsonBody } from '../../../runtime/cli/client/client.ts'
 import { readEventStream } from '../../../runtime/client/event-stream.ts'
 import { readManifests } from '../../../runtime/cli/manifest-files.ts'

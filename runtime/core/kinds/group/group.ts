@@ -1,6 +1,7 @@
 import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/context.ts'
 import { duration } from '../../../../policies/kit/option-schemas.ts'
 import type { GroupView } from '../../contract/views.ts'
+import { groupNodeSchema, groupSchema, revisionSchema, rolloutSchema } from '../../contract/group-views.ts'
 import type { DocumentText } from '../../manifest/document-kind.ts'
 import { closed } from '../../manifest/json-schema.ts'
 import { pointerOf } from '../../manifest/json-pointer.ts'
@@ -16,7 +17,6 @@ import { defineKind } from '../kind.ts'
 import { tableBelow, tableOf } from '../part.ts'
 import { namespaceColumn } from '../plain-kind.ts'
 import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
-import { groupComponents } from './components.ts'
 
 type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'>
 
@@ -63,7 +63,12 @@ export const group = defineKind<GroupView>({
     origin,
   }),
   check: (document: GroupDocument) => [...repeatedSets(document.sets), ...nodesOfWithoutNodes(document)],
-  components: groupComponents,
+  components: {
+    Group: groupSchema,
+    GroupNode: groupNodeSchema,
+    Revision: revisionSchema,
+    Rollout: rolloutSchema,
+  },
   routes: {
     list: (control, page) => control.groups(page),
     one: (control, name) => control.group(name),

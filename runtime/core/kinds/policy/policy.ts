@@ -4,54 +4,18 @@ import type { PolicyMachine } from '../../../../policies/kit/policy-statechart.t
 import { plainMachine } from '../../../../policies/kit/plain-machine.ts'
 import type { PolicyDefinition, Scenario } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { PolicyView } from '../../contract/views.ts'
+import { policiesVerdictSchema } from '../../contract/verdict-views.ts'
+import { policySchema } from '../../contract/policy-views.ts'
 import type { Checks, DocumentText } from '../../manifest/document-kind.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
-import {
-  anyValue,
-  array,
-  boolean,
-  closed,
-  digest,
-  integer,
-  mapOf,
-  object,
-  oneOf,
-  text,
-} from '../../manifest/json-schema.ts'
+import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
 import { hintFor } from '../../manifest/nearest-name.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { defineKind, type Kind } from '../kind.ts'
 import { dataOf } from '../part.ts'
-import { fromSource, namespaceColumn, owningNamespace, sourceColumn } from '../plain-kind.ts'
-
-const verdict = oneOf('proved', 'refuted', 'bounded')
-const scenes = {
-  ...array(
-    object({
-      states: array(text('the path of an active state of the policy')),
-      nodes: array(
-        object({ node: text(), is: oneOf('waiting', 'offered', 'staged', 'applied', 'rejected', 'offline') }),
-      ),
-    }),
-  ),
-  description: 'the state after each step of the trace that changes something',
-}
-const played = array(
-  object({ name: text(), passed: boolean, story: array(text()), scenes }, { problem: text() }),
-)
-const promises = array(
-  object(
-    { name: text(), verdict },
-    { means: text('a description of the guarantee'), counterExample: array(text()), scenes },
-  ),
-)
-
-const bounded = text('what the policy check did not cover')
-const warnings = array(
-  object({ message: text('a likely mistake in the policy') }, { story: array(text()), scenes }),
-)
+import { namespaceColumn, sourceColumn } from '../plain-kind.ts'
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
 
@@ -73,37 +37,6 @@ const scenario = closed({
   },
   steps: array(closed({}, { when: sentences, then: sentences })),
 })
-
-const components = {
-  Policy: object(
-    {
-      name: text(),
-      uses: text(),
-      with: mapOf(anyValue),
-      digest,
-      machine: anyValue,
-      builtIn: boolean,
-    },
-    {
-      unverified: text('the reason for using the policy although it failed its check'),
-      bounded,
-      source: fromSource,
-      namespace: owningNamespace,
-      summary: text('a description of a built-in policy'),
-      options: { ...mapOf(anyValue), description: 'the JSON Schema of `with`, for a built-in policy' },
-    },
-  ),
-  PolicyVerdict: object({
-    verdict,
-    promises,
-    policies: array(
-      object(
-        { policy: text(), verdict, promises, moments: integer },
-        { bounded, warnings, scenarios: played },
-      ),
-    ),
-  }),
-}
 
 const specSchema = closed(
   {},
@@ -143,7 +76,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
     check: (document: PolicyDocument, checks, { spec }: DocumentText<PolicySpec>) =>
       // Check the statechart as written, so that problems map to source lines.
       checkPolicy({ ...document, ...(spec.machine && { machine: spec.machine }) }, known, checks),
-    components,
+    components: { Policy: policySchema, PolicyVerdict: policiesVerdictSchema },
     routes: {
       list: (control, page) => control.policies(page),
       one: (control, name) => control.policy(name),

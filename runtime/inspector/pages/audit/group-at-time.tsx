@@ -1,5 +1,5 @@
 import type { MomentView } from '../../../core/contract/record-views.ts'
-import type { EffectiveView, GroupNodeView, GroupView } from '../../../core/contract/views.ts'
+import type { DiffView, EffectiveView, GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { momentOf } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
@@ -11,7 +11,6 @@ import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { byName, fullText, keyHref, plural } from '../../parts/format-text.ts'
-import type { DiffView } from '../../../core/contract/reads.ts'
 
 const AT_OWN_TIME = { isAtItsOwnTime: true } as const
 

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { navigate } from '../../app/route.ts'

@@ -1,8 +1,5 @@
-import {
-  type DeploymentView,
-  isInDesiredState,
-  type OfferView,
-} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
+import { isInDesiredState } from '../../../core/contract/deployment-states.ts'
 import type { Fault } from '../../data/api.ts'
 import { isInexact, isPlainKey, isParsedByCli, isShort, quoted } from '../config/change-commands.ts'
 import { type Field, extraValuesOf, isMap, readField, referredIn, textOf } from './form-fields.ts'

@@ -1,14 +1,14 @@
-import {
-  OPEN_UPGRADE_STATES,
-  type UpgradeAction,
-  upgradeActionPath,
-  type UpgradeView,
-} from '../../../core/contract/upgrade-views.ts'
+import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { displayName } from '../../../core/contract/display-name.ts'
+import {
+  OPEN_UPGRADE_STATES,
+  type UpgradeAction,
+  upgradeActionPath,
+} from '../../../core/contract/upgrade-states.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { RehearsalView } from '../../../core/rehearsals/rehearsal-view.ts'
+import type { RehearsalView } from '../../../core/contract/rehearsal-views.ts'
 import { Problem, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { displayName } from '../../../core/contract/display-name.ts'

@@ -1,8 +1,5 @@
-import type {
-  DeploymentAction,
-  DeploymentView,
-  EnginePlanView,
-} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentView, EnginePlanView } from '../../../core/contract/deployment-views.ts'
+import type { DeploymentAction } from '../../../core/contract/deployment-states.ts'
 import { navigate } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'

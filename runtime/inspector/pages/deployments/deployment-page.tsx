@@ -1,13 +1,9 @@
 import { Fragment } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
-import {
-  DEPLOYMENT_TONES,
-  type DeploymentView,
-  type EnginePlanView,
-  type OfferView,
-} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentView, EnginePlanView, OfferView } from '../../../core/contract/deployment-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
+import { DEPLOYMENT_TONES } from '../../../core/contract/deployment-states.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,8 +1,5 @@
-import {
-  DEPLOYMENT_TONES,
-  type DeploymentsView,
-  type DeploymentView,
-} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentsView, DeploymentView } from '../../../core/contract/deployment-views.ts'
+import { DEPLOYMENT_TONES } from '../../../core/contract/deployment-states.ts'
 import { Status } from '../../parts/status.tsx'
 import { capital } from '../../parts/format-text.ts'
 

@@ -1,10 +1,6 @@
 import { useRef } from 'preact/hooks'
-import {
-  DEPLOYMENT_STATES,
-  type DeploymentsView,
-  type DeploymentView,
-  type OfferView,
-} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentsView, DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
+import { DEPLOYMENT_STATES } from '../../../core/contract/deployment-states.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'

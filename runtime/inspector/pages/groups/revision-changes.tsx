@@ -1,4 +1,4 @@
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import type { RevisionView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'

@@ -1,4 +1,4 @@
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
 import { useBlockerAt } from '../../data/session.ts'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { DeploymentOutcome, DeploymentView } from '../../../core/contract/deployment-views.ts'
-import type { PlanView } from '../../../core/contract/reads.ts'
+import type { PlanView } from '../../../core/contract/views.ts'
 import type { GroupOutcome, GroupView, JobView, StepView } from '../../../core/contract/views.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import type { Plan } from '../../../core/planner/plan.ts'

@@ -1,5 +1,6 @@
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
-import type { CaseView, NeedKind } from '../../../core/contract/overview-views.ts'
+import type { CaseView } from '../../../core/contract/overview-views.ts'
+import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { deploymentHref, offerHref } from '../../parts/format-text.ts'
 
 /** The overview's texts and link for one kind of item. */

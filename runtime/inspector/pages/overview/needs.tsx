@@ -1,10 +1,5 @@
-import {
-  type CaseView,
-  NEED_TONES,
-  type NeedKind,
-  type NeedsView,
-  type NeedView,
-} from '../../../core/contract/overview-views.ts'
+import type { CaseView, NeedsView, NeedView } from '../../../core/contract/overview-views.ts'
+import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
 import { Reason, Shape } from '../../parts/status.tsx'
 import { Changed, ControlButton } from '../../parts/control-button.tsx'
 import { Time } from '../../parts/time.tsx'

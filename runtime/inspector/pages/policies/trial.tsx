@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { GroupView } from '../../../core/contract/views.ts'
-import type { RehearsalView } from '../../../core/rehearsals/rehearsal-view.ts'
+import type { RehearsalView } from '../../../core/contract/rehearsal-views.ts'
 import { type Problem, problemOf, send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'

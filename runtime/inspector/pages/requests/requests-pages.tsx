@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import { redactText } from '../../../core/manifest/detect-secrets.ts'
 import { useAll } from '../../app/list.ts'

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { GroupView, NodeView, TokenView } from '../../../core/contract/views.ts'
+import type { GroupView, NewToken, NodeView, TokenView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
@@ -14,10 +14,7 @@ import { Time } from '../../parts/time.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { labelBindingOf, isLoopback, joinCommand, type Machine, joinProblem } from './join-command.ts'
 
-interface CreatedToken {
-  readonly id: string
-  readonly token: string
-  readonly address?: string
+interface CreatedToken extends NewToken {
   /** Omitted if groups select the node by its labels. */
   readonly group?: string
   readonly machine: Machine

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'

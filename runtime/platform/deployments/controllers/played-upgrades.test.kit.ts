@@ -1,5 +1,5 @@
 import type { TeardownContext } from '../../../../simulations/kit/teardown-context.test.kit.ts'
-import type { UpgradeAction, UpgradeOptions } from '../../../core/contract/upgrade-views.ts'
+import type { UpgradeAction, UpgradeOptions } from '../../../core/contract/upgrade-states.ts'
 import { ROOT, type TestCore } from '../../../core/leader/core.test.kit.ts'
 import { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
 import { createDeploymentReads } from '../reads/deployment-reads.ts'

@@ -1,12 +1,11 @@
 import { contextOf, type ActorRecord } from '../../../core/kernel/actor-record.ts'
+import type { DeploymentFilter, DeploymentsView } from '../../../core/contract/deployment-views.ts'
+import type { PageRequest } from '../../../core/contract/views.ts'
 import {
   DEPLOYMENT_STATES,
   isInDesiredState,
-  type DeploymentFilter,
-  type DeploymentsView,
   type DeploymentState,
-} from '../../../core/contract/deployment-views.ts'
-import type { PageRequest } from '../../../core/contract/views.ts'
+} from '../../../core/contract/deployment-states.ts'
 import { driftCheckFailure } from '../drift-schedule.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'

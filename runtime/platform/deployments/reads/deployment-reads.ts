@@ -9,17 +9,19 @@ import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isDestructive } from '../../../../actors/vocabulary/engine-plan.ts'
 import {
   advisesFlag,
-  type DeploymentAction,
   type DeploymentOutcome,
-  type DeploymentState,
   type DeploymentView,
   type EnginePlanView,
   forgettingText,
-  isInDesiredState,
   type OfferView,
 } from '../../../core/contract/deployment-views.ts'
 import type { DeploymentReads } from '../../../core/contract/reads.ts'
 import type { StepView } from '../../../core/contract/views.ts'
+import {
+  type DeploymentAction,
+  type DeploymentState,
+  isInDesiredState,
+} from '../../../core/contract/deployment-states.ts'
 import {
   type DependencyWait,
   dependencyWaitOf,

@@ -4,12 +4,12 @@ import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Reach } from '../../../../actors/vocabulary/cohort.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { UpgradeReads } from '../../../core/contract/reads.ts'
+import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import {
   UPGRADE_STATUSES,
   type UpgradeStatus,
   type UpgradeState,
-  type UpgradeView,
-} from '../../../core/contract/upgrade-views.ts'
+} from '../../../core/contract/upgrade-states.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'

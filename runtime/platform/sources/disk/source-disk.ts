@@ -2,11 +2,10 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, realpath, rm, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
-import type { SourceSpec } from '../../../core/contract/source-views.ts'
+import { BRANCH_DEFAULT, type SourceSpec } from '../../../core/contract/source-views.ts'
 import { CommitFiles, type Entry } from '../../../lib/git/commit-files.ts'
 import { writtenFor } from '../../../lib/git/delivered-file.ts'
 import { GitMirror } from '../../../lib/git/git-mirror.ts'
-import { BRANCH_DEFAULT } from '../kind.ts'
 import { type FoundFile, listFolder, manifestsIn, refuseLarge, unreadable } from './source-folder.ts'
 
 const SECRET_BYTES_MAX = 16 * 1024

@@ -1,9 +1,10 @@
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { USER_ROLLBACK_REASON } from '../../../monitoring/health/watch-rollouts.ts'
-import type { CaseView, NeedKind } from '../../../core/contract/overview-views.ts'
+import type { CaseView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { waveText } from '../../../core/contract/wave-text.ts'
+import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { spreadOf } from '../../../core/kinds/group/spread.ts'
 

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { NEED_TONES, type NeedKind } from '../../../core/contract/overview-views.ts'
+import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
 import { CASES_MAX, fold, ITEMS_OF_KIND_MAX } from './needs.ts'
 
 const KINDS = (Object.keys(NEED_TONES) as NeedKind[]).slice(0, 3)

@@ -1,16 +1,13 @@
 import type { AlertView } from '../../../core/contract/analytics-views.ts'
-import type { DeploymentState, DeploymentView } from '../../../core/contract/deployment-views.ts'
-import {
-  NEED_TONES,
-  type NeedKind,
-  type NeedsView,
-  type NeedView,
-} from '../../../core/contract/overview-views.ts'
+import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
+import type { NeedsView, NeedView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import type { SourceView } from '../../../core/contract/source-views.ts'
 import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
+import type { DeploymentState } from '../../../core/contract/deployment-states.ts'
+import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
 import { ALL, type Case, groupCase, withDetails } from './group-cases.ts'
 
 /** Maximum items per kind. The last item collects all further causes. */

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { FleetOrder, HealthRange } from '../../../core/contract/analytics-views.ts'
+import { alertTestSchema, type FleetOrder, type HealthRange } from '../../../core/contract/analytics-views.ts'
 import { RECEIVER_TYPES } from '../../../monitoring/notifications/alerts/receivers.ts'
 import type { ApiContext } from '../api-context.ts'
 import { requireListed, listed } from '../guard-reads.ts'
@@ -8,7 +8,7 @@ import { readerOf } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import { array, boolean, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import { array, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
 
 const tag = 'analytics'
 
@@ -171,12 +171,6 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
 }
 
 function testRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const answer = object({
-    receiver: text("the receiver's name, or the ID and host of a webhook"),
-    type: oneOf(...RECEIVER_TYPES, 'webhook'),
-    taken: boolean,
-    answer: text("the receiver's response, or the reason for the failure"),
-  })
   app.post(
     '/api/v1/alerts/test',
     {
@@ -185,7 +179,7 @@ function testRoute(app: FastifyInstance, { control }: ApiContext): void {
         access: 'command',
         tag,
         summary: 'Send a test notification to each alert receiver and return the results',
-        answers: { 200: object({ items: array(answer) }) },
+        answers: { 200: object({ items: array(alertTestSchema(RECEIVER_TYPES)) }) },
       }),
     },
     async request => ({ items: await control.testAlerts(callerOf(request)) }),

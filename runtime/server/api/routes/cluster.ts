@@ -5,10 +5,10 @@ import { requireClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
-import { array, boolean, closed, integer, object, ref, text } from '../../../core/manifest/json-schema.ts'
+import { array, boolean, closed, object, ref, text } from '../../../core/manifest/json-schema.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../network/links/message-bounds.ts'
-import type { CentralView } from '../../../core/contract/fleet-views.ts'
+import { announcedSchema, type CentralView, handOverSchema } from '../../../core/contract/fleet-views.ts'
 
 const tag = 'cluster'
 const answers = { 200: object({ frozen: boolean }) }
@@ -82,16 +82,7 @@ function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
     tag: 'cluster',
     summary: "Announce central's future addresses to agents. An empty list withdraws the announcement",
     body: closed({ addresses: { ...array(address), maxItems: ANNOUNCED_MAX, uniqueItems: true } }),
-    answers: {
-      200: object({
-        addresses: array(text()),
-        linked: {
-          ...integer,
-          description: 'the number of connected nodes, which receive the announcement within seconds',
-        },
-        unlinked: array(text('a disconnected node, which receives the announcement when it reconnects')),
-      }),
-    },
+    answers: { 200: announcedSchema },
   })
   app.post<{ Body: { readonly addresses: readonly string[] } }>(
     '/api/v1/centrals/announce',
@@ -106,7 +97,7 @@ function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
     tag: 'cluster',
     summary: 'Hand leadership over to another central, and wait until it is the leader',
     body: closed({}, { to: text('the name of the new leader (default: any other central)') }),
-    answers: { 200: object({ from: text('the previous leader'), leader: text(), epoch: integer }) },
+    answers: { 200: handOverSchema },
   })
   app.post<{ Body: { readonly to?: string } }>('/api/v1/centrals/hand-over', { schema }, async request => {
     if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)

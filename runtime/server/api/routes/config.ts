@@ -10,7 +10,7 @@ import { assertConfigPath } from '../parse-request.ts'
 import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
-import { pageOf, sealing, startVersion } from '../schemas/components.ts'
+import { pageOf } from '../schemas/components.ts'
 import { forceQuery, jobResponses, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import { MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import {
@@ -24,6 +24,7 @@ import {
   text,
 } from '../../../core/manifest/json-schema.ts'
 import type { Page, PathView } from '../../../core/contract/views.ts'
+import { sealing, startVersion } from '../../../core/contract/request-views.ts'
 
 interface OfPath {
   readonly Params: { readonly path: string }

@@ -1,15 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import {
-  array,
-  boolean,
-  closed,
-  integer,
-  nullable,
-  object,
-  type Schema,
-  text,
-  time,
-} from '../../../core/manifest/json-schema.ts'
+import { array, boolean, closed, nullable, type Schema, text } from '../../../core/manifest/json-schema.ts'
 import { nameSchema, nodeLabelsSchema, pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
@@ -21,6 +11,8 @@ import { nameParam, pageQuery, routeSchema } from '../schemas/route-schema.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../../actors/vocabulary/duration.ts'
 import { timeout } from '../../../../policies/kit/option-schemas.ts'
+import { keyOwner, newApiKeySchema } from '../../../core/contract/access-views.ts'
+import { newTokenSchema } from '../../../core/contract/token-views.ts'
 
 interface KeyBody {
   readonly name: string
@@ -31,12 +23,6 @@ interface KeyBody {
 }
 
 const tag = 'keys'
-const person = text('the user who owns the key. All keys and tokens of a user count as the same identity')
-
-const made = object(
-  { id: text(), key: text(), readOnly: boolean, teams: array(text()) },
-  { person, expiresAt: time },
-)
 
 /** Routes for the API keys of users and services. */
 export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -47,9 +33,9 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     summary: 'Create an API key. The secret is returned only once',
     body: closed(
       { name: text() },
-      { readOnly: boolean, teams: array(text()), person, expires: expiresSchema },
+      { readOnly: boolean, teams: array(text()), person: keyOwner, expires: expiresSchema },
     ),
-    answers: { 201: made },
+    answers: { 201: newApiKeySchema },
   })
   app.post<{ Body: KeyBody }>('/api/v1/keys', { schema }, async (request, reply) => {
     const { expires, ...wanted } = request.body
@@ -62,7 +48,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Rotate the root key. Call this with the current root key. The response contains the new one',
-    answers: { 201: made },
+    answers: { 201: newApiKeySchema },
   })
   app.post('/api/v1/keys/rotation', { schema: rotation }, async (request, reply) =>
     reply.status(201).send(await control.rotateRootKey(callerOf(request))),
@@ -150,12 +136,7 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
     },
     expires: expiresSchema,
   } as const
-  const answers = {
-    201: object(
-      { id: text(), token: text(), uses: integer, expiresAt: time },
-      { address: text('the address of central that is embedded in the token') },
-    ),
-  }
+  const answers = { 201: newTokenSchema }
   const create = async (body: TokenBody, request: FastifyRequest, reply: FastifyReply) => {
     const { group, labels, namespace, uses, expires, ephemeral } = body
     if (labels === undefined && namespace !== undefined) throw invalid('/namespace', 'requires labels')

@@ -1,11 +1,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../../actors/vocabulary/names.ts'
-import {
-  DEPLOYMENT_STATES,
-  type DeploymentFilter,
-  type JobLogView,
-} from '../../../core/contract/deployment-views.ts'
+import type { DeploymentFilter, JobLogView } from '../../../core/contract/deployment-views.ts'
+import { DEPLOYMENT_STATES } from '../../../core/contract/deployment-states.ts'
 import { boolean, closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'

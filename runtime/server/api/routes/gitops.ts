@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
-import { COMMIT_ACTION } from '../../../core/contract/deployment-views.ts'
+import { COMMIT_ACTION } from '../../../core/contract/deployment-states.ts'
 import { PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
 import { array, closed, nullable, object, ref, text, time } from '../../../core/manifest/json-schema.ts'
 import { nameSchema } from '../../../core/manifest/schemas.ts'

@@ -5,9 +5,7 @@ import {
   boolean,
   closed,
   digest,
-  integer,
   mapOf,
-  object,
   oneOf,
   ref,
   text,
@@ -20,6 +18,8 @@ import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
 import { jobResponses, query, routeSchema } from '../schemas/route-schema.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
+import { dryRunSchema } from '../../../core/contract/diff-views.ts'
+import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
 import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
 
 interface ApplyQuery {
@@ -48,7 +48,6 @@ const body = closed({
   ),
 })
 const tag = 'manifests'
-export const dryRunSchema = object({ dryRun: boolean, plan: ref('Plan'), diff: ref('Diff') })
 
 /** Routes for `apply`, `plan` and `diff`, which accept manifests as YAML or JSON. */
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -142,27 +141,11 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
 }
 
 function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
-  const names = (description: string) => array(text(description))
-  const group = object(
-    {
-      group: text(),
-      policy: text(),
-      running: { ...integer, description: "the revision that the group's nodes run" },
-    },
-    { changes: array(ref('EntryDiff')) },
-  )
-  const recovery = object({
-    told: { ...integer, description: 'the number of nodes that reported their revisions' },
-    unheard: names('a node that has not connected'),
-    tooOld: names('a node whose agent is too old to report its revisions'),
-    unknownNodes: names("the self-reported name of an agent whose key is not in this central's data"),
-    unknownGroups: names("a group that a node serves without being a member in this central's data"),
-  })
   const schema = routeSchema({
     access: 'filtered',
     tag,
     summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
-    answers: { 200: object({ changed: boolean, groups: array(group) }, { look: recovery }) },
+    answers: { 200: fleetDiffSchema },
   })
   app.get('/api/v1/fleet/diff', { config: { answeredBy: 'leader' }, schema }, async request => {
     // Node bundles do not record the source path of a value, so they cannot be filtered per reader.

@@ -18,8 +18,9 @@ import { jobResponses, nameParam, routeSchema } from '../schemas/route-schema.ts
 import type { OrderFlags } from '../../../../actors/vocabulary/engine-plan.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import type { OrderOptions } from '../../../core/contract/writes.ts'
+import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { decodeState, engineStateRoutes, stateField } from './engine-states.ts'
-import { dryRunResponse, dryRunSchema } from './manifests.ts'
+import { dryRunResponse } from './manifests.ts'
 
 /** Maximum deployments per validation. */
 export const VALIDATED_MAX = 1_000

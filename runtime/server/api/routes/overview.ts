@@ -1,21 +1,9 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { requestAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { FOUND_KINDS, NEED_TONES } from '../../../core/contract/overview-views.ts'
+import { needsSchema, overviewSchema, searchSchema } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
-import { heldPaths } from '../../../core/kinds/group/components.ts'
-import {
-  array,
-  boolean,
-  integer,
-  liveness,
-  mapOf,
-  object,
-  oneOf,
-  ref,
-  text,
-  time,
-} from '../../../core/manifest/json-schema.ts'
+import { integer, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
@@ -29,41 +17,6 @@ import { withBlockers } from './requests.ts'
 import { maySeeSource } from './sources.ts'
 
 const tag = 'overview'
-const unseen = array(text('a sentence that describes data that is missing from the response'))
-
-const oneCase = object(
-  { name: text('a name, path or ID, or the subject of an alert'), reason: text() },
-  {
-    waits: text('what the rollout is waiting for, if nodes rejected it'),
-    nodes: array(text('a node that the reason mentions')),
-    verbs: array(oneOf('promote', 'resume', 'retry', 'abort', 'keep')),
-    revision: integer,
-    committed: integer,
-    held: heldPaths,
-    job: text(),
-    by: text(),
-    message: text(),
-    at: time,
-  },
-)
-const need = object(
-  { kind: oneOf(...Object.keys(NEED_TONES)), count: integer, cases: array(oneCase) },
-  {
-    isRemainder: {
-      ...boolean,
-      description: 'true if the item combines all remaining cases of its kind, regardless of cause',
-    },
-  },
-)
-const overview = object({
-  groups: object({ all: integer, steady: integer, moving: integer, items: array(ref('Group')) }),
-  deployments: object({ counts: mapOf(integer), held: integer, items: array(ref('Deployment')) }),
-  nodes: object({ counts: mapOf(integer), away: array(object({ name: text(), liveness, since: time })) }),
-})
-const found = object(
-  { kind: oneOf(...FOUND_KINDS), name: text() },
-  { path: text('the ConfigSet that contains the key'), state: text(), detail: text() },
-)
 
 /**
  * Routes for problems that need attention, work in progress, and search. Each uses only reads that the caller may
@@ -75,7 +28,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     tag,
     summary: 'List the problems that need attention, most severe first, with one item per cause',
     query: query(atQuery),
-    answers: { 200: object({ items: array(need), unseen }) },
+    answers: { 200: needsSchema },
   })
   app.get('/api/v1/needs', { schema: needs }, async (request, reply) =>
     needsOf(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
@@ -86,7 +39,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     tag,
     summary: 'List the rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
-    answers: { 200: overview },
+    answers: { 200: overviewSchema },
   })
   app.get('/api/v1/overview', { schema: moving }, async (request, reply) =>
     overviewOf(await readsAt(context, request, reply)),
@@ -108,7 +61,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
       },
       ...atQuery,
     }),
-    answers: { 200: object({ items: array(found), counts: mapOf(integer), unseen }) },
+    answers: { 200: searchSchema },
   })
   app.get<{ Querystring: { readonly search?: string; readonly limit: number } }>(
     '/api/v1/search',

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { array, integer, object, text, time } from '../../../core/manifest/json-schema.ts'
+import { integer, text, time } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
@@ -8,6 +8,7 @@ import { requireFullAccess } from '../guard-reads.ts'
 import { historyAtQuery, readerOf } from '../consistency.ts'
 import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 import type { AuditFilter } from '../../../core/contract/reads.ts'
+import { momentSchema, recordDetailSchema, recordsSchema } from '../../../core/contract/record-views.ts'
 import { historyRequest, type PageQuery, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 
@@ -20,15 +21,6 @@ interface RecordsQuery {
 export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, closing } = context
   momentRoute(app, context)
-  const event = object({ type: text(), address: text() })
-  const record = object(
-    { seq: integer, at: time, events: array(event) },
-    {
-      more: { ...integer, description: 'the number of additional events in the record' },
-      by: text('the caller, such as `key/ana`'),
-      action: text('the action, as recorded in the audit log'),
-    },
-  )
   const schema = routeSchema({
     access: 'filtered',
     tag: 'events',
@@ -38,23 +30,13 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
       around: { ...integer, minimum: 1, description: 'a sequence number (default: the latest record)' },
       limit: { ...integer, minimum: 1, maximum: PAGE_ITEMS_MAX, default: PAGE_ITEMS_DEFAULT },
     }),
-    answers: { 200: object({ items: array(record), first: integer, last: integer }) },
+    answers: { 200: recordsSchema },
   })
   app.get<{ Querystring: RecordsQuery }>('/api/v1/records', { schema }, async request => {
     requireFullAccess(readerOf(context, request), 'the journal records')
     return control.records(request.query.around, request.query.limit)
   })
 
-  const detail = object(
-    {
-      seq: integer,
-      at: time,
-      events: array(event),
-      inputs: array(object({ route: text(), by: text() })),
-      messages: array(object({ from: text(), to: text(), event: text() })),
-    },
-    { more: integer, by: text(), action: text(), moreMessages: integer },
-  )
   app.get<{ Params: { readonly seq: number } }>(
     '/api/v1/records/:seq',
     {
@@ -63,7 +45,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
         tag: 'events',
         summary: 'Get a journal record with the messages between its actors',
         params: { seq: { ...integer, minimum: 1 } },
-        answers: { 200: detail },
+        answers: { 200: recordDetailSchema },
       }),
     },
     async (request, reply) => {
@@ -82,12 +64,7 @@ function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
     tag: 'events',
     summary: 'Find the latest record at a point in time. Pass it as `?at=` to read the state at that time',
     query: query({ time: { ...time, description: 'ISO 8601 with a time zone (default: now)' } }),
-    answers: {
-      200: object(
-        { seq: integer, at: time },
-        { until: { ...time, description: 'the time of the next record' } },
-      ),
-    },
+    answers: { 200: momentSchema },
   })
   app.get<{ Querystring: { readonly time?: string } }>('/api/v1/moment', { schema }, async request => {
     const { time: asked } = request.query

@@ -6,7 +6,7 @@ import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { EntryChange, RequestContent, RequestStep } from '../../../core/contract/writes.ts'
-import type { RequestView } from '../../../core/contract/request-views.ts'
+import { type RequestView, sealing, startVersion, whoSchema } from '../../../core/contract/request-views.ts'
 import {
   anyValue,
   array,
@@ -15,7 +15,6 @@ import {
   digest,
   mapOf,
   nullable,
-  object,
   ref,
   text,
 } from '../../../core/manifest/json-schema.ts'
@@ -28,7 +27,7 @@ import { callerOf, callerOfSecond } from '../authenticate.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
-import { pageOf, sealing, startVersion } from '../schemas/components.ts'
+import { pageOf } from '../schemas/components.ts'
 import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
 
 interface Body {
@@ -253,29 +252,12 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
 }
 
 export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const who = object(
-    {
-      name: text(),
-      kind: text(),
-      teams: array(text()),
-      roles: array(object({ path: text(), role: text() })),
-      elsewhere: text("the caller's role at paths outside any Namespace, or none"),
-    },
-    {
-      unless: text('why the caller may not change the resource in `about`'),
-      strictAccess: {
-        ...boolean,
-        description: 'true if only operators may access paths outside any Namespace',
-      },
-      warning: text("a warning about the caller's permissions"),
-    },
-  )
   const schema = routeSchema({
     access: 'filtered-command',
     tag: 'keys',
     summary: "Get the caller's identity and permissions",
     query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
-    answers: { 200: who },
+    answers: { 200: whoSchema },
   })
   app.get<{ Querystring: { readonly about?: string } }>('/api/v1/whoami', { schema }, async request => {
     const caller = callerOf(request)

@@ -5,38 +5,15 @@ import { requireClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
-import {
-  array,
-  boolean,
-  integer,
-  nullable,
-  object,
-  ref,
-  text,
-  time,
-} from '../../../core/manifest/json-schema.ts'
+import { text } from '../../../core/manifest/json-schema.ts'
+import { sealKeySchema, sealRenewalSchema, sealSchema } from '../../../core/contract/access-views.ts'
 
 const tag = 'seal'
-
-const key = object({
-  id: text(),
-  createdAt: time,
-  isNewest: { ...boolean, description: 'true if central seals new values with this key' },
-  values: { ...integer, description: 'the number of values in use that are sealed with this key' },
-})
 
 /** Routes for the keys of sealed values. */
 export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   allRoutesHave(app, { answeredBy: 'leader' })
-  const status = object({
-    keys: array(key),
-    lost: { ...integer, description: 'the number of values in use that no available key can decrypt' },
-    behind: {
-      ...integer,
-      description: 'the number of ConfigSets and Namespaces that a renewal would re-encrypt',
-    },
-  })
   app.get(
     '/api/v1/seal',
     {
@@ -44,7 +21,7 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
         access: 'filtered',
         tag,
         summary: 'List the keys for sealed values',
-        answers: { 200: status },
+        answers: { 200: sealSchema },
       }),
     },
     async request => {
@@ -61,7 +38,7 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
         access: 'command',
         tag,
         summary: 'Create a key, and use it to seal new values',
-        answers: { 201: key },
+        answers: { 201: sealKeySchema },
       }),
     },
     async (request, reply) => reply.status(201).send(await control.addSealKey(callerOf(request))),
@@ -89,22 +66,6 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
 }
 
 function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const requests = {
-    ...array(text()),
-    description:
-      'open change requests with values under an older key, which a renewal skips. Returned only if no job was started',
-  }
-  const renewal = object(
-    {
-      job: nullable(ref('Job')),
-      skipped: array(object({ path: text(), reason: text() })),
-      left: {
-        ...integer,
-        description: 'the number of ConfigSets and Namespaces that remain for the next renewal',
-      },
-    },
-    { requests },
-  )
   app.post(
     '/api/v1/seal/renewal',
     {
@@ -113,7 +74,7 @@ function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
         tag,
         summary:
           'Re-encrypt sealed values with the newest key, and seal the values that their schemas require',
-        answers: { 202: renewal },
+        answers: { 202: sealRenewalSchema },
       }),
     },
     async (request, reply) => reply.status(202).send(await control.renewSeals(callerOf(request))),

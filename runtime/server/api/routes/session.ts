@@ -1,18 +1,10 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type Address, restOf } from '../../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import {
-  array,
-  closed,
-  object,
-  oneOf,
-  ref,
-  type Schema,
-  text,
-  time,
-} from '../../../core/manifest/json-schema.ts'
+import { array, closed, object, text, time } from '../../../core/manifest/json-schema.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { AuthenticatedCaller, CredentialHolder } from '../../../core/contract/caller.ts'
+import { resumedSessionSchema, ticketSchema, sessionSchema } from '../../../core/contract/session-views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { inNoTeam, verifyOrDeny } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
@@ -35,8 +27,7 @@ interface SignInBody {
 }
 
 const tag = 'session'
-const environment = object({ label: text() }, { colour: text('a CSS color') })
-const answers = { 200: sessionSchema() }
+const answers = { 200: sessionSchema }
 
 const signInBody = {
   ...closed(
@@ -229,10 +220,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
     summary:
       'Create a failover ticket that continues this session on another central, and list those centrals',
     answers: {
-      201: object({
-        ticket: text('a single-use ticket, valid for 3 minutes on any central of the cluster'),
-        centrals: array(ref('Central')),
-      }),
+      201: ticketSchema,
     },
   })
   app.post(
@@ -253,9 +241,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
     summary: 'Redeem a failover ticket and set the same session cookie on this central',
     body: closed({ ticket: { ...text(), maxLength: TICKET_LENGTH_MAX } }),
     answers: {
-      200: sessionSchema({
-        from: text('the address that the browser used for the central that issued the ticket'),
-      }),
+      200: resumedSessionSchema,
     },
   })
   app.post<{ Body: { readonly ticket: string } }>(
@@ -286,18 +272,6 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
 /** The session warning in recovery mode. */
 const RECOVERY_MODE_WARNING =
   'Central is in read-only recovery mode. Nodes and rollouts show their last recorded state, which may be out of date.'
-
-function sessionSchema(more: Readonly<Record<string, Schema>> = {}): Schema {
-  return object(
-    {
-      name: text('the name of the API key or user'),
-      role: oneOf('admin', 'viewer'),
-      csrf: text('the value to send in `X-Konor-CSRF` with every write in this session'),
-      ...more,
-    },
-    { environment, warning: text("a warning about the caller's permissions or about this central") },
-  )
-}
 
 function sessionView(
   { control, sessions, options }: Pick<ApiContext, 'control' | 'sessions' | 'options'>,

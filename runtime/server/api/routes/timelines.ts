@@ -1,87 +1,15 @@
 import type { FastifyInstance } from 'fastify'
-import type { NodeMapQuery } from '../../../core/contract/timeline-views.ts'
-import { NODE_ROLLOUT_STATUSES } from '../../../core/contract/node-status.ts'
 import {
-  array,
-  boolean,
-  integer,
-  mapOf,
-  object,
-  oneOf,
-  text,
-  time,
-  renamed,
-} from '../../../core/manifest/json-schema.ts'
+  type NodeMapQuery,
+  nodeMapSchema,
+  rolloutTimelineSchema,
+} from '../../../core/contract/timeline-views.ts'
+import { integer, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, historyAtQuery, readerOf, readsAt, disconnectSignal } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
 import { redactTimeline } from '../redact.ts'
 import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
-
-const status = {
-  ...oneOf(...NODE_ROLLOUT_STATUSES),
-  description:
-    '`has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it',
-}
-const nodeSteps = object({ node: text(), steps: array(object({ at: time, is: status }, { reason: text() })) })
-const wave = object(
-  {
-    target: text(),
-    nodes: { ...integer, description: 'the number of nodes that this wave adds' },
-    counts: array(object({ at: time, nodes: mapOf(integer) })),
-    ways: {
-      ...array(nodeSteps),
-      description:
-        'the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first',
-    },
-    troubled: integer,
-  },
-  { offeredAt: { ...time, description: 'omitted until the wave starts' } },
-)
-const timeline = object(
-  {
-    group: text(),
-    revision: integer,
-    waves: array(wave),
-    phases: array(
-      object({ at: time, seq: integer, state: text() }, { waitsFor: oneOf('person', 'bake'), until: time }),
-    ),
-    checks: array(object({ at: time, seq: integer, verdict: text(), findings: array(text()) })),
-    decisions: array(
-      object(
-        { at: time, seq: integer, action: text() },
-        { by: text('a caller, or `policy/NAME`'), detail: text() },
-      ),
-    ),
-  },
-  {
-    unknown: text('why the timeline is missing or incomplete'),
-    isPartial: {
-      ...boolean,
-      description: 'true if central is still reading the journal. Repeat the request for the rest',
-    },
-    upTo: time,
-    endedAt: time,
-    isUndone: boolean,
-    leftOut: integer,
-    way: nodeSteps,
-  },
-)
-const { standings, statuses } = renamed(
-  'standings',
-  'statuses',
-  array(object({ is: status, nodes: array(text()) })),
-)
-
-const nodeMap = object(
-  {
-    by: text(),
-    choices: array(text()),
-    counts: mapOf(integer),
-    parts: array(object({ title: text(), standings }, { statuses })),
-  },
-  { revision: integer, leftOut: integer },
-)
 
 interface TimelineRequest {
   readonly Params: { readonly name: string; readonly revision: number }
@@ -96,7 +24,7 @@ export function timelineRoutes(app: FastifyInstance, context: ApiContext): void 
     summary: 'Get the rollout timeline of a revision: waves, nodes, checks and decisions',
     query: query({ node: text('a node whose timeline is returned in `way`'), ...historyAtQuery }),
     params: { ...nameParam, revision: integer },
-    answers: { 200: timeline },
+    answers: { 200: rolloutTimelineSchema },
   })
   for (const [last, schema] of Object.entries({
     timeline: timelineSchema,
@@ -131,7 +59,7 @@ export function timelineRoutes(app: FastifyInstance, context: ApiContext): void 
       by: { ...text('a label name, or one of `group`, `version`, `revision` and `nothing`'), maxLength: 256 },
       ...atQuery,
     }),
-    answers: { 200: nodeMap },
+    answers: { 200: nodeMapSchema },
   })
   app.get<{ Querystring: NodeMapQuery }>('/api/v1/node-map', { schema: mapSchema }, async (request, reply) =>
     (await readsAt(context, request, reply)).nodeMap(request.query),

@@ -5,7 +5,7 @@ import {
   type UpgradeAction,
   upgradeActionPath,
   type UpgradeOptions,
-} from '../../../core/contract/upgrade-views.ts'
+} from '../../../core/contract/upgrade-states.ts'
 import { closed, integer, nullable, ref } from '../../../core/manifest/json-schema.ts'
 import { nameSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'

@@ -1,6 +1,7 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../../../core/contract/control.ts'
-import type { HealthView, ResetView } from '../../../core/contract/reads.ts'
+import type { HealthView } from '../../../core/contract/fleet-views.ts'
+import type { ResetView } from '../../../core/contract/views.ts'
 import type { EventView } from '../../../core/contract/views.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { HealthCheck } from '../reads/health-view.ts'

@@ -107,7 +107,7 @@ function vitalsView(
     ...evaluateHealth({ liveness, statistics, ageMs, alerts: kinds }),
     liveness,
     version: statistics?.version ?? version,
-    platform: { kind, provider, container },
+    platform: { kind: kind as VitalsView['platform']['kind'], provider, container },
     ...(lastSeenMs === undefined ? {} : { heardAt: at(lastSeenMs) }),
     ...(gossipAtMs === undefined ? {} : { heardByGossipAt: at(gossipAtMs) }),
     ...(linkAtMs === undefined ? {} : { heardByLinkAt: at(linkAtMs) }),

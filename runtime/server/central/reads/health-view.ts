@@ -1,6 +1,6 @@
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
-import type { HealthView } from '../../../core/contract/reads.ts'
+import type { HealthView } from '../../../core/contract/fleet-views.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import { indexText } from './record-index.ts'

@@ -5,7 +5,7 @@ import {
   lockAddress,
   policyRunAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
-import type { JobBlocker } from '../../../core/contract/job-blocker.ts'
+import type { JobBlocker } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'

@@ -1,7 +1,7 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'

@@ -6,8 +6,7 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { DiffView } from '../../../core/contract/reads.ts'
-import type { DryRunView } from '../../../core/contract/writes.ts'
+import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import { NeededBlobs } from '../../../core/leader/blobs.ts'
 import { compileJob } from '../../../core/leader/compile-job.ts'
 import {

@@ -1,4 +1,4 @@
-import type { DiffView } from '../../../core/contract/reads.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import { declaredDocument, declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'

@@ -2,31 +2,36 @@ import {
   array,
   boolean,
   digest,
+  flag,
+  type Infer,
   integer,
   liveness,
   mapOf,
+  narrow,
   nullable,
   object,
   oneOf,
   ref,
-  type Schema,
+  renamed,
   text,
   time,
-  renamed,
-} from '../../manifest/json-schema.ts'
-import { owningNamespace } from '../plain-kind.ts'
+} from '../manifest/json-schema.ts'
+import { owningNamespace } from './document-views.ts'
+import type { GroupOutcome } from './job-views.ts'
+import { processSchema } from './process-view.ts'
 
-/** Paths for which a group runs a version other than the head. */
-export const heldPaths = array(
-  object(
-    { path: text(), pinned: nullable(integer), head: integer },
-    { job: text('the job that may still roll out the head version') },
-  ),
+export const heldSchema = object(
+  { path: text(), pinned: nullable(integer), head: integer },
+  {
+    /** Omitted if a user must change or retry the head. */
+    job: text('the job that may still roll out the head version'),
+  },
 )
+export interface HeldView extends Infer<typeof heldSchema> {}
 
 const pin = object({ version: integer, digest })
 
-const revision = object(
+export const revisionSchema = object(
   { revision: integer, digest, at: time, pins: mapOf(pin) },
   {
     outcome: text(),
@@ -37,8 +42,24 @@ const revision = object(
     reason: text('why the revision was rolled back'),
   },
 )
+export interface RevisionView extends Infer<typeof revisionSchema> {}
 
-const rollout = object(
+const wave = object({
+  index: integer,
+  of: integer,
+  /** Examples: `10%`, `3 nodes`, `zone=eu-1`. */
+  target: text('a node count, a percentage or a label selector'),
+  nodes: integer,
+  /** Nodes whose agent serves the revision. */
+  has: integer,
+  /** Nodes where at least one process acknowledged it. Equals `has` if agents decide. */
+  applied: integer,
+  failed: integer,
+})
+/** The nodes that a gradual rollout has reached so far. */
+export interface WaveView extends Infer<typeof wave> {}
+
+export const rolloutSchema = object(
   {
     revision: integer,
     state: text(),
@@ -59,23 +80,13 @@ const rollout = object(
     unproved: text(
       'why the policy is not verified: its check reached a limit, or it is marked as unverified',
     ),
-    needsPerson: {
-      ...boolean,
-      description: 'true if the rollout continues only after a resume, a promote or a thaw',
-    },
-    wave: object({
-      index: integer,
-      of: integer,
-      target: text('a node count, a percentage or a label selector'),
-      nodes: integer,
-      has: integer,
-      applied: integer,
-      failed: integer,
-    }),
+    needsPerson: flag('true if the rollout continues only after a resume, a promote or a thaw'),
+    wave,
     until: { ...time, description: 'when the rollout automatically continues or times out' },
     deadlineAt: { ...time, description: 'same as `until`' },
   },
 )
+export interface RolloutView extends Infer<typeof rolloutSchema> {}
 
 /** Token labels of a node, or a group's selector. */
 export const nodeLabels = object(
@@ -85,19 +96,28 @@ export const nodeLabels = object(
   },
 )
 
-export const via = { ...oneOf('token', 'labels'), description: 'how the node joined the group' }
+/** A node that joined by token stays in the group regardless of the selector. */
+export const joinedVia = { ...oneOf('token', 'labels'), description: 'how the node joined the group' }
 
-const group = object(
+const rolledBack = object(
+  { job: text(), outcome: narrow<GroupOutcome['outcome']>(text('rolled-back, aborted or failed')) },
+  { revision: integer, reason: text() },
+)
+/** A change that a group does not run, with its outcome and reason if known. */
+export interface RolledBackView extends Infer<typeof rolledBack> {}
+
+export const groupSchema = object(
   {
     name: text(),
     sets: array(text()),
     policy: text(),
     labels: mapOf(text()),
     state: oneOf('steady', 'rolling', 'paused', 'degraded'),
-    committed: nullable(ref('Revision')),
-    held: heldPaths,
+    committed: nullable(ref<RevisionView>('Revision')),
+    held: array(heldSchema),
     counts: object(
       {
+        /** All nodes of the group, including absent ones. */
         nodes: integer,
         live: integer,
         has: { ...integer, description: 'the number of nodes that the committed revision was delivered to' },
@@ -110,48 +130,32 @@ const group = object(
           description: 'the number of nodes with a known process that reads the group',
         },
       },
-      { absent: integer },
+      {
+        /** Absent nodes, which are excluded from the other counts until they reconnect. Omitted if 0. */
+        absent: integer,
+      },
     ),
   },
   {
     namespace: owningNamespace,
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
     processes: array(text('a process that every node must run')),
+    /** `spec.nodes` and `spec.nodesOf`. */
     selector: nodeLabels,
     reason: text(),
-    candidate: ref('Revision'),
-    previous: ref('Revision'),
-    rollout: ref('Rollout'),
+    candidate: ref<RevisionView>('Revision'),
+    previous: ref<RevisionView>('Revision'),
+    rollout: ref<RolloutView>('Rollout'),
     ...renamed('wentBack', 'rolledBack', {
-      ...object(
-        { job: text(), outcome: text('rolled-back, aborted or failed') },
-        { revision: integer, reason: text() },
-      ),
+      ...rolledBack,
       description: 'the latest change of the group, if it was rolled back or failed',
     }),
     frozen: text("a sentence that describes since when a freeze has blocked this group's rollouts"),
   },
 )
+export interface GroupView extends Infer<typeof groupSchema> {}
 
-/** One process instance, as reported by its node. */
-export const processFields = {
-  process: text(),
-  instance: text('empty for an expected process that is not running'),
-  revision: nullable(integer),
-  state: oneOf('running', 'gone', 'refused', 'stale'),
-  since: time,
-}
-export const optionalProcessFields = {
-  ...renamed(
-    'said',
-    'message',
-    text('why the process rejected the revision, or its last output before it exited'),
-  ),
-  baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
-  restarts: { ...integer, description: 'how many times the process restarted on the candidate' },
-}
-
-const groupNode = object(
+export const groupNodeSchema = object(
   {
     node: text(),
     liveness,
@@ -160,12 +164,13 @@ const groupNode = object(
     digest: nullable(digest),
     activation: integer,
     stale: boolean,
-    processes: array(object(processFields, optionalProcessFields)),
+    processes: array(processSchema),
+    /** Whether the processes that read the group run on the node. Older agents count them without naming them. */
     programs: oneOf('running', 'missing', 'none'),
     since: time,
   },
   {
-    via,
+    via: joinedVia,
     absent: {
       ...boolean,
       description: 'true if the node is absent. Rollouts do not wait for it until it returns',
@@ -184,11 +189,4 @@ const groupNode = object(
     fallback: object({ from: integer, reason: text() }),
   },
 )
-
-/** The REST response schemas for groups. */
-export const groupComponents: Readonly<Record<string, Schema>> = {
-  Group: group,
-  GroupNode: groupNode,
-  Revision: revision,
-  Rollout: rollout,
-}
+export interface GroupNodeView extends Infer<typeof groupNodeSchema> {}

@@ -1,18 +1,23 @@
-import { deploymentOutcome } from '../../../core/contract/deployment-schemas.ts'
 import {
   array,
-  boolean,
   digest,
+  flag,
+  type Infer,
   integer,
   nullable,
   object,
   oneOf,
   text,
   time,
-} from '../../../core/manifest/json-schema.ts'
+} from '../manifest/json-schema.ts'
+import { deploymentOutcomeSchema } from './deployment-views.ts'
 
-export const index = text('TIMELINE-SEQ')
-const codedError = object({ code: text(), message: text() })
+export const journalIndex = text('TIMELINE-SEQ')
+
+export const codedError = object({ code: text(), message: text() })
+
+/** Only in responses to writes. */
+export const writeWarnings = array(text('a warning about input that is valid but probably a mistake'))
 
 const step = object(
   {
@@ -24,6 +29,7 @@ const step = object(
   },
   { nextAt: time, error: codedError },
 )
+export interface StepView extends Infer<typeof step> {}
 
 const groupOutcome = object(
   {
@@ -39,11 +45,19 @@ const groupOutcome = object(
     reason: text(),
   },
 )
+export interface GroupOutcome extends Infer<typeof groupOutcome> {}
 
-/** Only in responses to writes. */
-export const warnings = array(text('a warning about input that is valid but probably a mistake'))
+const blocker = object(
+  { job: text('the job at the front of the queue'), group: text('the group whose lock that job holds') },
+  {
+    /** Omitted while that job is starting or rolling back. */
+    command: text('the command that ends the wait'),
+  },
+)
+/** The job at the front of the queue that a queued job waits in. */
+export interface JobBlocker extends Infer<typeof blocker> {}
 
-export const job = object(
+export const jobSchema = object(
   {
     id: text(),
     kind: text(),
@@ -52,19 +66,15 @@ export const job = object(
     groups: array(groupOutcome),
     createdAt: time,
     by: text('the caller: `key/ID` or `system`'),
-    index,
+    /** `TIMELINE-SEQ` of the record that accepted it. */
+    index: journalIndex,
   },
   {
     reason: text(),
-    deployments: array(deploymentOutcome),
-    needsPerson: {
-      ...boolean,
-      description: 'true if the job continues only after a resume, a promote or a thaw',
-    },
-    blockedBy: object(
-      { job: text('the job at the front of the queue'), group: text('the group whose lock that job holds') },
-      { command: text('the command that ends the wait') },
-    ),
+    /** Omitted if the job has no deployments. */
+    deployments: array(deploymentOutcomeSchema),
+    needsPerson: flag('true if the job continues only after a resume, a promote or a thaw'),
+    blockedBy: blocker,
     summary: text(
       'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
     ),
@@ -72,6 +82,9 @@ export const job = object(
     finishedAt: time,
     message: text('the change message'),
     traceId: text('W3C trace id'),
-    warnings,
+    warnings: writeWarnings,
   },
 )
+export interface JobView extends Infer<typeof jobSchema> {}
+
+export type JobState = JobView['state']

@@ -1,0 +1,36 @@
+export const DEPLOYMENT_STATES = [
+  'ready',
+  'changing',
+  'paused',
+  'failed',
+  'unknown',
+  'drifted',
+  'deleting',
+  'committed',
+  'conflict',
+] as const
+export type DeploymentState = (typeof DEPLOYMENT_STATES)[number]
+
+/** `committed` is the final state of a deployment whose manifests go to Git without Argo CD monitoring. */
+export function isInDesiredState(state: DeploymentState): boolean {
+  return state === 'ready' || state === 'committed'
+}
+
+/** The audit action for a new commit of a deployment. */
+export const COMMIT_ACTION = 'deployment.commit'
+
+/** The color of each state in every UI. */
+export const DEPLOYMENT_TONES = {
+  ready: 'good',
+  changing: 'busy',
+  paused: 'warn',
+  failed: 'bad',
+  unknown: 'bad',
+  drifted: 'warn',
+  deleting: 'busy',
+  committed: 'good',
+  conflict: 'bad',
+} as const satisfies Record<DeploymentState, string>
+
+export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
+export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]

@@ -1,0 +1,72 @@
+import {
+  anyValue,
+  array,
+  boolean,
+  digest,
+  type Infer,
+  integer,
+  mapOf,
+  nullable,
+  object,
+  oneOf,
+  ref,
+  text,
+} from '../manifest/json-schema.ts'
+import { enginePreviewSchema } from './deployment-views.ts'
+import { writeWarnings } from './job-views.ts'
+
+export const effectiveSchema = object({
+  group: text(),
+  revision: nullable(integer),
+  digest: nullable(digest),
+  entries: mapOf(anyValue),
+  from: mapOf(text('the ConfigSet that provides the effective value')),
+})
+export interface EffectiveView extends Infer<typeof effectiveSchema> {}
+
+export const entryDiffSchema = object(
+  { key: text(), op: oneOf('added', 'changed', 'removed') },
+  {
+    before: anyValue,
+    after: anyValue,
+    from: text('the ConfigSet that provides the effective value after the change'),
+    resealed: {
+      ...boolean,
+      description: "in a ConfigSet's history, true if a sealed value was only re-encrypted",
+    },
+  },
+)
+export interface EntryDiff extends Infer<typeof entryDiffSchema> {}
+
+export const entriesDiff = array(ref<EntryDiff>('EntryDiff'))
+
+export const diffSchema = object(
+  {
+    changed: boolean,
+    groups: array(object({ group: text(), changes: entriesDiff })),
+    sets: array(object({ path: text(), changes: entriesDiff })),
+  },
+  {
+    /** New or changed policies, groups and plain documents. */
+    documents: array(object({ address: text(), changes: entriesDiff })),
+    /** The engines' own plans for the Deployments among the manifests. */
+    deployments: array(enginePreviewSchema),
+    nodes: {
+      ...array(object({ group: text(), joining: array(text()), leaving: array(text()) })),
+      description: 'the nodes that join or leave a group because its selector changes',
+    },
+    hidden: array(text('a group that is omitted because the caller cannot view some of its ConfigSets')),
+    warnings: writeWarnings,
+  },
+)
+export interface DiffView extends Infer<typeof diffSchema> {}
+
+export const planSchema = object({ digest, plan: anyValue })
+export interface PlanView extends Infer<typeof planSchema> {}
+
+export const dryRunSchema = object({
+  dryRun: boolean,
+  plan: ref<PlanView>('Plan'),
+  diff: ref<DiffView>('Diff'),
+})
+export interface DryRunView extends Omit<Infer<typeof dryRunSchema>, 'dryRun'> {}

@@ -1,0 +1,62 @@
+import {
+  array,
+  boolean,
+  digest,
+  flag,
+  type Infer,
+  integer,
+  liveness,
+  mapOf,
+  nullable,
+  object,
+  oneOf,
+  text,
+  time,
+} from '../manifest/json-schema.ts'
+import { joinedVia, nodeLabels } from './group-views.ts'
+import { optionalProcessFields, processFields } from './process-view.ts'
+
+export type Liveness = Infer<typeof liveness>
+
+export const nodeSchema = object(
+  {
+    name: text(),
+    id: text(),
+    lifecycle: oneOf('joining', 'syncing', 'operating', 'reacting', 'draining', 'left'),
+    liveness,
+    since: time,
+    labels: mapOf(text()),
+    platform: mapOf(text()),
+    groups: array(
+      object(
+        {
+          group: text(),
+          staged: nullable(integer),
+          active: nullable(integer),
+          digest: nullable(digest),
+          stale: boolean,
+        },
+        { via: joinedVia },
+      ),
+    ),
+    processes: array(object({ group: text(), ...processFields }, optionalProcessFields)),
+  },
+  {
+    ephemeral: flag('true if central removes the node after it stops'),
+    /** The agent reports the other labels itself. */
+    bound: {
+      ...nodeLabels,
+      description: 'the token labels among `labels`. Group selectors match only these',
+    },
+    refusedName: text("the agent's `--name`, if it differs from the name that the node joined with"),
+    /** From the agent's last hello. Omitted before the first. */
+    version: text('the agent version'),
+    /** Compares with the responding central. Omitted in a historical state. */
+    versionSkew: {
+      ...oneOf('behind', 'ahead', 'differs'),
+      description:
+        "how the agent version compares to central's, omitted if equal. Two builds of one release are `differs`",
+    },
+  },
+)
+export interface NodeView extends Infer<typeof nodeSchema> {}

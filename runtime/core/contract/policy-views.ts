@@ -1,0 +1,24 @@
+import { anyValue, boolean, digest, type Infer, mapOf, object, text } from '../manifest/json-schema.ts'
+import { fromSourceSchema, owningNamespace } from './document-views.ts'
+import { boundedReason } from './verdict-views.ts'
+
+export const policySchema = object(
+  {
+    name: text(),
+    uses: text(),
+    with: mapOf(anyValue),
+    digest,
+    /** The statechart as data, for drawing. */
+    machine: anyValue,
+    builtIn: boolean,
+  },
+  {
+    unverified: text('the reason for using the policy although it failed its check'),
+    bounded: boundedReason,
+    source: fromSourceSchema,
+    namespace: owningNamespace,
+    summary: text('a description of a built-in policy'),
+    options: { ...mapOf(anyValue), description: 'the JSON Schema of `with`, for a built-in policy' },
+  },
+)
+export interface PolicyView extends Infer<typeof policySchema> {}
