@@ -4,8 +4,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
-import { needSystemProgram } from '../build/simulations/kit/system-program.js'
-import { startNats } from '../build/simulations/kit/nats-servers.js'
+import { needSystemProgram } from '../build/simulations/kit/system-program.test.kit.js'
+import { startNats } from '../build/simulations/kit/nats-servers.test.kit.js'
 
 const FOLDER = 'build/simulations/end-to-end'
 const LEFT_OUT = new Set([

@@ -1,7 +1,7 @@
 /**
  * An actor's address, `KIND/REST`. Examples: `job/01J…`, `group/payments-prod`, `sub/payments-prod/n7`,
  * `configset/teams/payments/stripe`. Addresses are the only IDs on the wire, in logs and in the journal. The type
- * parameter carries the kind, if known, which determines the context type. See `runtime/kernel/contexts.ts`.
+ * parameter carries the kind, if known, which determines the context type. See `runtime/core/kernel/contexts.ts`.
  */
 export type Address<Kind extends string = string> = string & { readonly __address: Kind }
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The first process in the namespaces of a test node (node-namespaces.ts). It isolates the node and then waits.
+# The first process in the namespaces of a test node (node-namespaces.test.kit.ts). It isolates the node and then waits.
 # Its exit ends every process of the node, and removes the node's mounts and network.
 set -euo pipefail
 address=$1 services=$2

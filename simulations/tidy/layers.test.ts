@@ -170,7 +170,7 @@ test('finds transitive loads and ignores type imports', t => {
   ])
 })
 
-test('the CLI, the inspector and the API reach central only through runtime/control', t => {
+test('the CLI, the inspector and the API reach central only through runtime/core/contract', t => {
   expectNone(
     t,
     'Get it through `Control`, or move the type to runtime/core/contract:',

@@ -15,7 +15,11 @@ function sectionOf(kind: string): string {
 for (const { kind, spec } of KINDS) {
   test(`the manifest reference has a valid example of ${kind}`, t => {
     const [, text = ''] = /^```yaml\n(.*?)^```/ms.exec(sectionOf(kind)) ?? []
-    t.regex(text, new RegExp(`^kind: ${kind}$`, 'm'))
+    t.regex(
+      text,
+      new RegExp(`^kind: ${kind}$`, 'm'),
+      `Add a section on ${kind} to docs/reference/manifests.md.`,
+    )
     t.is(parseManifests([{ file: 'manifests.md', text }], KINDS).length, 1)
   })
 

@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { startCentral } from '../../server/central/start-central.ts'
 import { createKonor } from '../../../simulations/commands/konor.ts'
-import { array, closed, text, integer } from '../manifest/json-schema.ts'
+import { array, closed, time, text, integer } from '../manifest/json-schema.ts'
 import { nameSchema } from '../manifest/schemas.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
@@ -23,7 +23,7 @@ const crew = plainKind<{ readonly members: readonly string[] }>({
   kind: 'Crew',
   plural: 'crews',
   namedBy: 'name',
-  spec: closed({ members: array(nameSchema) }, { motto: text() }),
+  spec: closed({ members: array(nameSchema) }, { motto: text(), since: time }),
   columns: [{ title: 'MEMBERS', cell: ({ members }) => members.join(',') }],
 })
 
@@ -63,7 +63,7 @@ spec: { crew: night }
 apiVersion: konorkestra/v1
 kind: Crew
 metadata: { name: night, labels: { shift: late } }
-spec: { members: [ana, bo] }
+spec: { members: [ana, bo], since: '2026-01-02T03:04:05Z' }
 `
 
 async function central(t: ExecutionContext, dataDir: string) {
@@ -141,7 +141,7 @@ test.serial(
       writeFileSync(printed, await konor('get', ...args, '-o', 'yaml'))
       t.is(await konor('diff', '-f', printed), 'no changes\n', 'what is printed can be declared')
     }
-    t.regex(await konor('describe', 'crew', 'night'), /\nSpec\nmembers:\n {2}- ana\n/)
+    t.regex(await konor('describe', 'crew', 'night'), /\nSpec\nsince: 2026.*\nmembers:\n {2}- ana\n/)
     t.regex(await konor('get', 'actors', '-o', 'name'), /^actor\/crew\/night$/m)
     t.regex(await konor('completion', 'bash'), /'get'\) offered='configsets .*crews berths/)
     const { items } = (await api('GET', 'audit?resource=berth/harbour/north')).body

@@ -22,7 +22,10 @@ const FUTURE_KINDS = ['Source', 'Deployment']
 
 // Meta-schema validation costs more than all of these schemas together. They are built in, so a test validates them
 // instead.
-const ajv = new Ajv2020({ allErrors: true, verbose: true, strict: true, validateSchema: false })
+const ajv = new Ajv2020({ allErrors: true, verbose: true, strict: true, validateSchema: false }).addFormat(
+  'date-time',
+  text => /^\d{4}-\d\d-\d\dT.+(Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text)),
+)
 /** The schemas of kinds and policy options are few and static, so each is compiled once. */
 const validators = new WeakMap<object, ValidateFunction>()
 

@@ -21,7 +21,7 @@ import { renderPlan } from './render-plan.test.kit.ts'
  *     compile | retry GROUP                                       print the plan
  *     commit | fail                                               commit or roll back the last plan
  *
- * To accept new output, run `KONOR_ACCEPT=1 npx ava build/runtime/planner/golden.test.js` and review the diff.
+ * To accept new output, run `KONOR_ACCEPT=1 npx ava build/runtime/core/planner/golden.test.js` and review the diff.
  */
 const FOLDER = join('runtime', 'core', 'planner', 'golden')
 const ORIGIN = { file: 'golden', line: 1 }

@@ -4,7 +4,7 @@ import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
 import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
-import { REGISTRY } from '../../../runtime/modules.ts'
+import { KINDS_URL, REGISTRY } from '../../../runtime/modules.ts'
 
 // weighed-central DIR HTTP LINK
 //
@@ -23,6 +23,7 @@ createInterface({ input: process.stdin }).on('line', line => {
 const [, , dataDir = '', http = '', link = ''] = process.argv
 await startCentral({
   registry: REGISTRY,
+  kindsUrl: KINDS_URL,
   dataDir,
   http,
   link,

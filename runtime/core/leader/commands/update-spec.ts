@@ -12,6 +12,8 @@ import { notFound } from './refusals.ts'
 /**
  * Returns the handler of an action that writes a new version of a plain document. The handler is audited as
  * `KIND.ACTION` and honors idempotency keys. `update` must be pure, and its result must satisfy the kind's schema.
+ * The command's `authorize` is the only role check, and no declaration hook runs. Do not use this for a kind that has
+ * files or that a Source can manage.
  */
 export function updateSpec<Spec extends object>(
   kind: string,
