@@ -4,8 +4,8 @@ import type { Link } from './link.ts'
 import { createKeyPair } from './secret-stream.ts'
 import { createTcpTransport } from './tcp-link.ts'
 
-// Measures the server's cost per link. `node --expose-gc build/runtime/network/links/tcp-link.bench.js [LINKS]` prints one
-// JSON line. Clients run in another process, so that only the server's memory is measured.
+// Measures the server's cost per link. `node --expose-gc build/runtime/network/links/tcp-link.bench.js [LINKS]` prints
+// one JSON line. Clients run in another process, so that only the server's memory is measured.
 
 const ROUND_TRIPS = 60_000
 const MESSAGE_BYTES = 200
