@@ -6,7 +6,8 @@ import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-can
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
 import { bytesIn, type Connection, numberIn, type SqlRow } from './connection.ts'
-import { applyDelta, type Delta, deltaOf } from './delta.ts'
+import { deltaOf } from './delta.ts'
+import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
 
 /** Maximum number of blobs derived from one full blob. This limits the reach of damage to that blob. */
 export const CHAIN_BLOBS_MAX = 1_024

@@ -1,8 +1,4 @@
-/**
- * A binary delta as a flat list of triples: the number of bytes to copy, the number to skip, and the bytes to insert.
- * Everything after the last step is copied.
- */
-export type Delta = readonly (number | Uint8Array)[]
+import type { Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
 
 /** Inputs that need more steps count as dissimilar. */
 const STEPS_MAX = 1_024
@@ -35,29 +31,6 @@ export function deltaOf(before: Uint8Array, after: Uint8Array): Delta | undefine
     freshBytes += next.to
     if (steps.length > 3 * STEPS_MAX || freshBytes > after.length / 2) return undefined
   }
-}
-
-/** Applies a delta from `deltaOf`. Throws a `RangeError` if the steps do not fit the base. */
-export function applyDelta(before: Uint8Array, delta: Delta): Uint8Array {
-  const pieces: Uint8Array[] = []
-  let from = 0
-  for (let step = 0; step < delta.length; step += 3) {
-    const [same, left, fresh] = delta.slice(step, step + 3)
-    if (typeof same !== 'number' || typeof left !== 'number' || !(fresh instanceof Uint8Array))
-      throw new RangeError('each step of a delta must have two lengths and bytes')
-    if (same < 0 || left < 0 || from + same + left > before.length)
-      throw new RangeError('a delta extends beyond its base')
-    pieces.push(before.subarray(from, from + same), fresh)
-    from += same + left
-  }
-  pieces.push(before.subarray(from))
-  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const piece of pieces) {
-    whole.set(piece, at)
-    at += piece.length
-  }
-  return whole
 }
 
 /** Returns the length of the common prefix. Compares blocks natively, and only the differing block byte by byte. */
