@@ -1,6 +1,7 @@
 import type { Bench } from './bench.ts'
 import { changeBench } from './benches/change.ts'
 import { crowdBench } from './benches/crowd.ts'
+import { dataSizeBench, sharedSetBench } from './benches/data-size.ts'
 import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
@@ -27,6 +28,8 @@ export const allBenches: readonly Bench[] = [
   writesBench,
   logBench,
   changeBench,
+  dataSizeBench,
+  sharedSetBench,
   crowdBench,
   growthBench,
   gossipBench,

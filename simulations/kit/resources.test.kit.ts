@@ -20,6 +20,11 @@ export async function processorMs(...pids: readonly number[]): Promise<number> {
   return ticks * TICK_MS
 }
 
+/** Returns the bytes that a process has read from sockets and files. NaN without `/proc`. */
+export async function readBytes(pid: number): Promise<number> {
+  return Number(/^rchar: (\d+)$/m.exec(await procFile(pid, 'io'))?.[1])
+}
+
 function procFile(pid: number, name: string): Promise<string> {
   return readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '')
 }

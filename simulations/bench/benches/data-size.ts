@@ -1,0 +1,144 @@
+import process from 'node:process'
+import { fileURLToPath } from 'node:url'
+import { ChildProgram } from '../../kit/child-program.test.kit.ts'
+import { processorMs, readBytes } from '../../kit/resources.test.kit.ts'
+import { quantile } from '../../kit/statistics.test.kit.ts'
+import type { Bench, BenchContext } from '../bench.ts'
+import type { Figure } from '../figure.ts'
+import { startAgentProgram } from '../programs/agent.ts'
+import { applyManifests, createToken, startCentralProgram, untilServed } from '../programs/central.ts'
+import { expectStatus, type HttpClient } from '../programs/http-client.ts'
+
+const WAIT = { prefer: 'wait=60' }
+const ROUNDS = 3
+const GROUPS = 200
+
+/** The cost of one change, by the name of the measure. */
+type Costs = Readonly<Record<string, number>>
+
+interface Subject {
+  readonly http: HttpClient
+  /** Returns the totals so far. */
+  spent(): Promise<Costs>
+}
+
+export const dataSizeBench: Bench = {
+  name: 'data-size',
+  about: 'CPU time and bytes for one changed key of 10,000, compared with one of 100',
+  async run(context) {
+    const [small, large] = await compare(
+      [await startNode(context, 100), await startNode(context, 10_000)],
+      60,
+    )
+    const cpu = (of: string, atMost: number) =>
+      ratioFigure(`one key of 10,000: CPU of ${of}`, large?.[of], 'of 100', small?.[of], atMost)
+    const bytes = (of: string): Figure => ({
+      name: `one key of 10,000: bytes that the ${of} reads`,
+      unit: 'kB',
+      ours: { value: (large?.[`${of} bytes`] ?? Number.NaN) / 1_000 },
+      goals: [{ of: 'value', atMost: 4 }],
+    })
+    return [cpu('central', 4), cpu('agent', 2), cpu('process', 7), bytes('agent'), bytes('process')]
+  },
+}
+
+export const sharedSetBench: Bench = {
+  name: 'shared-set',
+  about: `central's CPU time for one changed key of 1,000 that ${GROUPS} groups share, compared with one of 10`,
+  async run(context) {
+    const [small, large] = await compare(
+      [await startGroups(context, 10), await startGroups(context, 1_000)],
+      6,
+    )
+    const name = `one key of 1,000 that ${GROUPS} groups share: CPU of central`
+    return [ratioFigure(name, large?.['central'], 'of 10', small?.['central'], 3)]
+  },
+}
+
+function ratioFigure(
+  name: string,
+  ours: number | undefined,
+  beside: string,
+  theirs: number | undefined,
+  atMost: number,
+): Figure {
+  const goals = [{ of: 'ratio', atMost }] as const
+  return {
+    name,
+    unit: 'ms',
+    ours: { value: ours ?? Number.NaN },
+    beside: { name: beside, value: theirs ?? Number.NaN },
+    goals,
+  }
+}
+
+/** Returns the median costs of one change. Subjects alternate, so each sees the same load. Round 0 is a warm-up. */
+async function compare(subjects: readonly Subject[], changes: number): Promise<Costs[]> {
+  const totals = subjects.map(() => new Map<string, number[]>())
+  for (let round = 0; round <= ROUNDS; round++) {
+    for (const [index, subject] of subjects.entries()) {
+      const before = await subject.spent()
+      for (let change = 0; change < changes; change++) {
+        const body = { value: `${round}.${change}`.padEnd(90, '-') }
+        expectStatus(
+          await subject.http.send('PUT', `/api/v1/config/data/${keyAt(change % 10)}`, body, WAIT),
+          200,
+        )
+      }
+      const all = totals[index]
+      for (const [name, after] of round === 0 ? [] : Object.entries(await subject.spent()))
+        all?.set(name, [...(all.get(name) ?? []), (after - (before[name] ?? 0)) / changes])
+    }
+  }
+  return totals.map(all =>
+    Object.fromEntries([...all].map(([name, values]) => [name, quantile(values, 0.5)])),
+  )
+}
+
+/** Starts a central, one agent and one process. */
+async function startNode(context: BenchContext, keys: number): Promise<Subject> {
+  const { program: central, http } = await startCentralProgram(context)
+  await applyManifests(http, [dataSet(keys), groupOf('web', ['/data'])])
+  const { program: agent, socketPath } = startAgentProgram(context, 'n1', await createToken(http, 'web', 1))
+  await untilServed(http, 'web', 1)
+  const file = fileURLToPath(new URL('../programs/applying-process.js', import.meta.url))
+  const application = new ChildProgram(context, process.execPath, [file, 'web', socketPath])
+  await application.waitUntil('the process is connected', () => application.stdout.includes('up'))
+  return {
+    http,
+    spent: async () => ({
+      central: await processorMs(central.pid),
+      agent: await processorMs(agent.pid),
+      process: await processorMs(application.pid),
+      'agent bytes': await readBytes(agent.pid),
+      'process bytes': await readBytes(application.pid),
+    }),
+  }
+}
+
+/** Starts a central whose groups each layer the shared ConfigSet and their own, so that all bundles differ. */
+async function startGroups(context: BenchContext, keys: number): Promise<Subject> {
+  const { program, http } = await startCentralProgram(context)
+  const groups = Array.from({ length: GROUPS }, (_, at) => `g${at}`).flatMap(name => [
+    { kind: 'ConfigSet', metadata: { path: `/own/${name}` }, spec: { entries: { own: name } } },
+    groupOf(name, ['/data', `/own/${name}`]),
+  ])
+  const documents = [dataSet(keys), ...groups].map(one => ({ apiVersion: 'konorkestra/v1', ...one }))
+  expectStatus(await http.send('POST', '/api/v1/apply', documents, WAIT), 200)
+  return { http, spent: async () => ({ central: await processorMs(program.pid) }) }
+}
+
+/** Each entry has about 100 bytes. */
+function dataSet(keys: number): object {
+  const entries = Array.from({ length: keys }, (_, at) => [keyAt(at), `${at}`.padEnd(90, '.')])
+  return { kind: 'ConfigSet', metadata: { path: '/data' }, spec: { entries: Object.fromEntries(entries) } }
+}
+
+/** Spreads consecutive indexes over the sorted keys. */
+function keyAt(index: number): string {
+  return `key-${String((index * 7_919) % 10_000).padStart(4, '0')}`
+}
+
+function groupOf(name: string, sets: readonly string[]): object {
+  return { kind: 'Group', metadata: { name }, spec: { sets, policy: 'eventual' } }
+}
