@@ -1,3 +1,4 @@
+import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
@@ -130,8 +131,9 @@ async function readingOf(
   const digest = state['digest'] as string
   const inline = state['values'] as GroupReading['values'] | undefined
   try {
-    const values =
-      inline === undefined ? await fetchBundle(connection, group, activation, digest) : inWrittenOrder(inline)
+    const values = inWrittenOrder(
+      inline ?? (decodeCbor(await fetchBundle(connection, group, activation, digest)) as Fields),
+    )
     const { revision, stale } = state
     return { group, revision: revision as number, digest, activation, stale: stale === true, values }
   } catch (thrown) {

@@ -8,7 +8,6 @@ import type { DialLocal, LocalStream } from '../../runtime/lib/ports/local-strea
 import { FrameReader, frameOf } from '../socket/frame.ts'
 import { dialUnixSocket } from '../socket/unix-socket.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 
 /** Maximum number of pending requests per connection. */
 export const REQUESTS_WAITING_MAX = 64
@@ -201,7 +200,7 @@ export async function fetchBundle(
   group: string,
   activation: number,
   digest: string,
-): Promise<Readonly<Record<string, CborValue>>> {
+): Promise<Uint8Array> {
   const pieces: Uint8Array[] = []
   let offset = 0
   for (let last = false; !last;) {
@@ -216,7 +215,7 @@ export async function fetchBundle(
   }
   const bundle = Buffer.concat(pieces)
   if (digestOfBytes(bundle) !== digest) throw mismatch(`a bundle that does not match digest ${digest}`)
-  return inWrittenOrder(decodeCbor(bundle) as Record<string, CborValue>)
+  return bundle
 }
 
 function mismatch(what: string): KonorError {

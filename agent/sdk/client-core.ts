@@ -7,6 +7,7 @@ import {
   changeBetween,
   emptySnapshot,
   frozenSnapshot,
+  ownValue,
   type Snapshot,
 } from './snapshot.ts'
 import type { ChangeListener, PrepareListener, Rejection, StaleListener, Widened } from './konor-client.ts'
@@ -65,7 +66,6 @@ export class ClientCore {
   readonly #jobs: Job[] = []
   readonly #warned = new Set<string>()
   #snapshot: Snapshot
-  #values: ReadonlyMap<string, CborValue> = new Map()
   /** The snapshot that a listener added later catches up from. */
   #known: Snapshot
   readonly #startedMs: number
@@ -105,7 +105,7 @@ export class ClientCore {
   }
 
   get<T>(key: string, fallback: T): Widened<T> {
-    const value = this.#values.get(key)
+    const value = ownValue(this.#snapshot.values, key)
     if (value === undefined) return fallback as Widened<T>
     if (fallback === undefined || fallback === null || kindOf(value) === kindOf(fallback))
       return value as Widened<T>
@@ -253,7 +253,6 @@ export class ClientCore {
   #swap(next: Snapshot): void {
     this.#cancelSettle()
     const wasStale = this.#snapshot.stale
-    this.#values = new Map(Object.entries(next.values))
     this.#snapshot = frozenSnapshot(next)
     if (wasStale !== next.stale) this.#notifyStale()
   }

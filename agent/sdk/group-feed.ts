@@ -9,6 +9,7 @@ import type { DialLocal } from '../../runtime/lib/ports/local-stream.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { type AgentConnection, fetchBundle, type Fields, openAgentConnection } from './agent-connection.ts'
 import type { ClientCore, ProcessOutcome } from './client-core.ts'
+import { bundleInState, type HeldBundle, heldBundleOf } from './held-bundle.ts'
 import type { MeasuredMeans } from './measured-feed.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -80,6 +81,8 @@ export class GroupFeed {
   /** When this process was last able to receive changes, on the monotonic clock. */
   #ranMs = 0
   #status: ProgramStatus | undefined
+  /** The last bundle received, which may be a candidate. It outlives the connection. */
+  #held: HeldBundle | undefined
 
   constructor(options: GroupFeedOptions) {
     this.#options = options
@@ -232,6 +235,7 @@ export class GroupFeed {
       instance,
       pid,
       prepare,
+      deltas: true,
       groups: [held === 0 ? { group } : { group, activation: held }],
     })
     const state = (response['groups'] as Fields | undefined)?.[group] as Fields
@@ -274,23 +278,31 @@ export class GroupFeed {
     }
   }
 
-  /** Builds the snapshot for a STATE. Unless `isRead`, it reuses the current values instead of fetching. */
-  async #snapshotOf(connection: AgentConnection, state: Fields, isRead = true): Promise<Snapshot> {
+  /** Returns the values of a STATE. Unless `isRead`, it reuses the current values instead of fetching. */
+  async #valuesOf(connection: AgentConnection, state: Fields, isRead: boolean): Promise<Snapshot['values']> {
     const { group, core } = this.#options
-    const activation = state['activation'] as number
     const digest = state['digest'] as string
-    const inline = state['values'] as Record<string, CborValue> | undefined
-    const known = !isRead || digest === core.snapshot.digest ? core.snapshot.values : undefined
-    const values =
-      known ??
-      (inline === undefined
-        ? await fetchBundle(connection, group, activation, digest)
-        : inWrittenOrder(inline))
+    let bundle = bundleInState(state, this.#held)
+    if (bundle === undefined) {
+      if (!isRead || digest === core.snapshot.digest) return core.snapshot.values
+      const inline = state['values'] as Record<string, CborValue> | undefined
+      if (inline !== undefined) return inWrittenOrder(inline)
+      bundle = heldBundleOf(
+        await fetchBundle(connection, group, state['activation'] as number, digest),
+        digest,
+      )
+    }
+    this.#held = bundle
+    return bundle.values
+  }
+
+  async #snapshotOf(connection: AgentConnection, state: Fields, isRead = true): Promise<Snapshot> {
+    const values = await this.#valuesOf(connection, state, isRead)
     return {
-      group,
+      group: this.#options.group,
       revision: state['revision'] as number,
-      digest,
-      activation,
+      digest: state['digest'] as string,
+      activation: state['activation'] as number,
       stale: state['stale'] === true,
       ...(state['stale'] === true ? { staleSinceMs: sinceOf(state) ?? this.#options.clock.wallMs() } : {}),
       values,

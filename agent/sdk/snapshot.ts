@@ -49,7 +49,7 @@ export function frozenSnapshot(snapshot: Snapshot): Snapshot {
   return Object.freeze(snapshot)
 }
 
-function deepFreeze(value: CborValue): void {
+export function deepFreeze(value: CborValue): void {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value))
     return
   Object.freeze(value)
@@ -75,20 +75,40 @@ export function changeBetween(previous: Snapshot, next: Snapshot): Change {
   return Object.freeze({ previous, next, changes: Object.freeze(keyChanges(previous.values, next.values)) })
 }
 
+/** Returns an entry's value. Inherited properties such as `constructor` are not entries. */
+export function ownValue(values: Snapshot['values'], key: string): CborValue | undefined {
+  return Object.hasOwn(values, key) ? values[key] : undefined
+}
+
+/** By new values and by previous values. Both keys are weak, so a snapshot does not retain its predecessors. */
+const editedKeys = new WeakMap<object, WeakMap<object, ReadonlySet<string>>>()
+
+/** Records that only `keys` can differ between two sets of values, so that `changeBetween` compares no others. */
+export function recordEditedKeys(
+  previous: Snapshot['values'],
+  next: Snapshot['values'],
+  keys: ReadonlySet<string>,
+): void {
+  editedKeys.set(next, new WeakMap([[previous, keys]]))
+}
+
 /** Also compares key order, which matters for first-match tables such as routes. */
 function isSame(before: CborValue, value: CborValue): boolean {
+  if (before === value) return true
   return isDeepStrictEqual(before, value) && JSON.stringify(before) === JSON.stringify(value)
 }
 
 function keyChanges(previous: Snapshot['values'], next: Snapshot['values']): KeyChange[] {
+  const keys =
+    editedKeys.get(next)?.get(previous) ?? new Set([...Object.keys(previous), ...Object.keys(next)])
   const changes: KeyChange[] = []
-  for (const [key, value] of Object.entries(next)) {
-    const before = previous[key]
-    if (before === undefined) changes.push({ key, kind: 'added', next: value })
+  for (const key of keys) {
+    const before = ownValue(previous, key)
+    const value = ownValue(next, key)
+    if (before === undefined) {
+      if (value !== undefined) changes.push({ key, kind: 'added', next: value })
+    } else if (value === undefined) changes.push({ key, kind: 'removed', previous: before })
     else if (!isSame(before, value)) changes.push({ key, kind: 'changed', previous: before, next: value })
-  }
-  for (const [key, value] of Object.entries(previous)) {
-    if (next[key] === undefined) changes.push({ key, kind: 'removed', previous: value })
   }
   return changes.sort((a, b) => (a.key < b.key ? -1 : 1))
 }

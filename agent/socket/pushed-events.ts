@@ -1,6 +1,7 @@
 import type { GroupEvent, Registration } from '../groups/group-service.ts'
 import { encodeEvent } from './served-states.ts'
 import type { SessionContext } from './session-context.ts'
+import type { StateContents } from './state-contents.ts'
 
 /** Data shared by all connections that receive one event. */
 interface Shared {
@@ -12,13 +13,14 @@ interface Shared {
 /** A group passes the same event object to each of its processes. */
 const sharedByEvent = new WeakMap<GroupEvent, Shared>()
 
-/** Returns the encoded event for one process. Each distinct body is encoded once. */
+/** Returns the encoded event for one process. Each distinct STATE is encoded once. */
 export function pushedBody(
   context: SessionContext,
   event: GroupEvent,
   registration: Registration | undefined,
+  contents: StateContents,
 ): Uint8Array {
-  if (event.event === 'stale' || event.event === 'fresh') return encodeEvent(event, undefined)
+  if (event.event === 'stale' || event.event === 'fresh') return encodeEvent(event)
   const { states } = context
   let shared = sharedByEvent.get(event)
   if (shared === undefined) {
@@ -28,11 +30,9 @@ export function pushedBody(
     sharedByEvent.set(event, shared)
   }
   const turn = (registration && shared.turns?.get(holderKey(registration))) ?? 0
-  const body =
-    shared.bodyByTurn.get(turn) ??
-    encodeEvent(event, states.generation(event.group, event.state.activation), turn)
+  const body = shared.bodyByTurn.get(turn) ?? encodeEvent(event, turn)
   shared.bodyByTurn.set(turn, body)
-  return body
+  return contents.append(body, event.group, states.generation(event.group, event.state.activation))
 }
 
 /**

@@ -6,7 +6,6 @@ import type { GroupEvent, GroupService, ServedState } from '../groups/group-serv
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Entries, inWrittenOrder, ORDER_KEY } from '../../actors/vocabulary/canonical/written-order.ts'
-import { INLINE_VALUES_MAX_BYTES } from './socket-limits.ts'
 
 /**
  * Activations per group whose revision and digest are retained: the candidate, the active, the previous and one spare.
@@ -87,38 +86,18 @@ export function wireState(state: ServedState, owesAck: boolean): Record<string, 
   }
 }
 
-/** Encodes a map that holds a STATE, and inlines `values` if the bundle is small enough. */
-export function encodeWithValues(
-  fields: Record<string, CborValue>,
-  generation: ServedGeneration | undefined,
-): Uint8Array {
-  const encoded = encodeCanonical(fields)
-  if (generation === undefined || generation.bundle.length > INLINE_VALUES_MAX_BYTES) return encoded
-  return appendToCborMap(encoded, 'values', valuesAsWritten(generation.bundle))
-}
-
-/**
- * Encodes a pushed event. `generation` is the one that a `prepare` or `change` announces. `turn`, from 0 to 1, is this
- * instance's position in a staggered restart.
- */
-export function encodeEvent(
-  event: GroupEvent,
-  generation: ServedGeneration | undefined,
-  turn = 0,
-): Uint8Array {
+/** Encodes an event without its values. `turn`, from 0 to 1, is this instance's position in a staggered restart. */
+export function encodeEvent(event: GroupEvent, turn = 0): Uint8Array {
   switch (event.event) {
     case 'prepare':
     case 'change':
-      return encodeWithValues(
-        {
-          event: event.event,
-          group: event.group,
-          ...wireState(event.state, true),
-          deadlineMs: Math.max(0, Math.ceil(event.deadlineMs)),
-          ...(turn === 0 ? {} : { turn }),
-        },
-        generation,
-      )
+      return encodeCanonical({
+        event: event.event,
+        group: event.group,
+        ...wireState(event.state, true),
+        deadlineMs: Math.max(0, Math.ceil(event.deadlineMs)),
+        ...(turn === 0 ? {} : { turn }),
+      })
     case 'stale':
       return encodeCanonical({ event: 'stale', group: event.group, since: Math.floor(event.sinceMs) })
     case 'fresh':
@@ -132,7 +111,7 @@ const written = new WeakMap<Uint8Array, Uint8Array>()
  * Returns a bundle with its maps in written order. Most bundles need no change. The others are reordered once and
  * cached.
  */
-function valuesAsWritten(bundle: Uint8Array): Uint8Array {
+export function valuesAsWritten(bundle: Uint8Array): Uint8Array {
   if (Buffer.from(bundle.buffer, bundle.byteOffset, bundle.length).indexOf(ORDER_KEY) < 0) return bundle
   const known = written.get(bundle)
   if (known !== undefined) return known

@@ -12,7 +12,7 @@ import {
 } from './request-handlers.ts'
 import { FrameReader, frameOf } from './frame.ts'
 import { holderKey, pushedBody } from './pushed-events.ts'
-import { appendToCborMap, encodeWithValues, rawCborMap, wireState } from './served-states.ts'
+import { appendToCborMap, rawCborMap, wireState } from './served-states.ts'
 import type { RegistrationHolder, SessionChannel, SessionContext } from './session-context.ts'
 import {
   BUFFERED_TOTAL_MAX_BYTES,
@@ -26,6 +26,7 @@ import {
   SWEEP_MS,
 } from './socket-limits.ts'
 import { SOCKET_PROTOCOL, type RequestId, type SocketRequest, parseRequest } from './socket-messages.ts'
+import { StateContents } from './state-contents.ts'
 
 type Registered = PendingAck & { readonly mayWithdraw: boolean }
 
@@ -51,6 +52,7 @@ export class ProcessSession implements RegistrationHolder {
   readonly #reader = new FrameReader()
   readonly #registrations = new Map<string, Registration>()
   readonly #observed = new Set<string>()
+  readonly #contents = new StateContents()
   readonly #snapshots: SnapshotHandler
   readonly #reports: ReportHandler
   readonly #openedMs: number
@@ -150,7 +152,7 @@ export class ProcessSession implements RegistrationHolder {
     const generation = this.#context.states.generation(group)
     if (generation === undefined) return
     const fields = { event: 'change', group, ...wireState(generation.state, false), deadlineMs: 0 }
-    this.#guard(() => this.#send(encodeWithValues(fields, generation)))
+    this.#guard(() => this.#send(this.#contents.append(encodeCanonical(fields), group, generation)))
   }
 
   /** Handles a disconnect without `bye`. Its acknowledgements stay pending in the groups. */
@@ -297,14 +299,15 @@ export class ProcessSession implements RegistrationHolder {
   #helloBody(hello: Hello, owed: ReadonlyMap<string, Registered>): Uint8Array {
     const { service, states } = this.#context
     let leftBytes = HELLO_VALUES_MAX_BYTES
-    const groups = hello.groups.map(({ group }): [string, Uint8Array] => {
+    const groups = hello.groups.map(({ group, activation }): [string, Uint8Array] => {
+      if (hello.deltas)
+        this.#contents.useDeltas(group, activation ? states.generation(group, activation) : undefined)
       const generation = states.generation(group)
       const { owesAck = false, deadlineMs, mayWithdraw = false } = owed.get(group) ?? {}
       const state = wireState(generation?.state ?? states.active(group), owesAck)
       const idle = mayWithdraw ? { ...state, mayWithdraw } : state
       const fields = deadlineMs === undefined ? idle : { ...state, deadlineMs }
-      const fits = generation !== undefined && generation.bundle.length <= leftBytes
-      const body = encodeWithValues(fields, fits ? generation : undefined)
+      const body = this.#contents.append(encodeCanonical(fields), group, generation, leftBytes)
       leftBytes -= body.length
       return [group, body]
     })
@@ -320,7 +323,7 @@ export class ProcessSession implements RegistrationHolder {
 
   #push(event: GroupEvent): void {
     this.#context.faults.hit('agent.before-push')
-    this.#send(pushedBody(this.#context, event, this.#registrations.get(event.group)))
+    this.#send(pushedBody(this.#context, event, this.#registrations.get(event.group), this.#contents))
   }
 
   #send(body: Uint8Array): void {

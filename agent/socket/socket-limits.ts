@@ -10,6 +10,8 @@ export const METRICS_PER_REPORT_MAX = 64
 export const REASON_LENGTH_MAX = 1024
 /** Bundles up to this size are inlined in a STATE. Larger ones are fetched with `snapshot`. */
 export const INLINE_VALUES_MAX_BYTES = 256 * 1024
+/** Maximum encoded size of a delta. A larger change is sent as a whole bundle. */
+export const DELTA_MAX_BYTES = 256 * 1024
 /** Maximum bundle bytes in one `snapshot` response. */
 export const SNAPSHOT_CHUNK_MAX_BYTES = 1024 * 1024
 /**

@@ -30,6 +30,8 @@ export type SocketRequest =
       readonly pid: number
       readonly groups: readonly HelloGroup[]
       readonly prepare: boolean
+      /** True if the client accepts `delta` and `bundle` instead of `values`. */
+      readonly deltas: boolean
     }
   | { readonly op: 'get'; readonly id: RequestId; readonly group: string; readonly key: string }
   | {
@@ -147,6 +149,7 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     pid: countOf(fields, 'pid'),
     groups: groupsOf(fields['groups']),
     prepare: optional(fields, 'prepare', flagOf) ?? false,
+    deltas: optional(fields, 'deltas', flagOf) ?? false,
   }
 }
 

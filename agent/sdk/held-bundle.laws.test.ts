@@ -1,0 +1,68 @@
+import test from 'ava'
+import fc from 'fast-check'
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { withWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
+import { StateContents } from '../socket/state-contents.ts'
+import type { Fields } from './agent-connection.ts'
+import { bundleInState, type HeldBundle, heldBundleOf } from './held-bundle.ts'
+import { changeBetween, emptySnapshot } from './snapshot.ts'
+
+const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 200
+/** With these entries, edits cross the size at which the head of a map grows, and a delta is smaller than a bundle. */
+const UNEDITED = Array.from({ length: 20 }, (_, at) => [`k${at}`, [at, 'x'.repeat(40)]] as const)
+
+const key = fc.constantFrom('a', 'k1x', 'ü', '7', '10', '__proto__', 'constructor', 'a-much-longer-key')
+const table = fc.shuffledSubarray(['x', 'y', '__proto__'], { minLength: 2 })
+const value = fc.oneof(
+  fc.constantFrom<CborValue | undefined>(undefined, null, 1, 'text'),
+  table.map(keys => Object.fromEntries(keys.map(one => [one, 1]))),
+  table.map(keys => [Object.fromEntries(keys.map(one => [one, { z: 1, a: 2 }]))]),
+)
+const revisions = fc.array(fc.array(fc.tuple(key, value), { maxLength: 4 }), { maxLength: 12 })
+
+function changesBetween(previous: HeldBundle, next: HeldBundle): string {
+  const snapshotOf = ({ values }: HeldBundle) => ({ ...emptySnapshot('g'), values })
+  return JSON.stringify(changeBetween(snapshotOf(previous), snapshotOf(next)).changes)
+}
+
+test('any sequence of deltas gives the same bytes, values and changes as the full bundles', t => {
+  let deltas = 0
+  fc.assert(
+    fc.property(revisions, all => {
+      const contents = new StateContents()
+      contents.useDeltas('g', undefined)
+      const entries = new Map<string, CborValue>(UNEDITED)
+      let last: { held: HeldBundle; full: HeldBundle } | undefined
+      for (const edits of all) {
+        for (const [name, next] of edits)
+          if (next === undefined) entries.delete(name)
+          else entries.set(name, next)
+        const bundle = encodeCanonical(withWrittenOrder(Object.fromEntries(entries)))
+        const digest = digestOfBytes(bundle)
+        const state = { revision: 1, activation: 1, digest, sizeBytes: bundle.length, stale: false }
+        const sent = decodeCbor(
+          contents.append(encodeCanonical({ digest }), 'g', { state, bundle }),
+        ) as Fields
+        const held = bundleInState(sent, last?.held)
+        if (held === undefined) return t.fail('the client had to fetch the bundle')
+        const full = heldBundleOf(bundle, digest)
+        t.is(Buffer.compare(held.bytes, bundle), 0)
+        t.is(JSON.stringify(held.values), JSON.stringify(full.values))
+        t.is(Object.getPrototypeOf(held.values), Object.prototype)
+        t.true([held.values, ...Object.values(held.values)].every(one => Object.isFrozen(one)))
+        if (last !== undefined) t.is(changesBetween(last.held, held), changesBetween(last.full, full))
+        if ('delta' in sent) {
+          deltas++
+          for (const name of entries.keys())
+            if (!edits.some(([edited]) => edited === name)) t.is(held.values[name], last?.held.values[name])
+        }
+        last = { held, full }
+      }
+    }),
+    { numRuns: RUNS, seed: 1 },
+  )
+  t.true(deltas > RUNS)
+})
