@@ -10,10 +10,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ._cbor import FrozenDict, decode
+from ._cbor import FrozenDict
 from ._connection import Connection, Fields
 from ._core import Core, Outcome
 from ._errors import KonorError
+from ._held import HeldBundle, bundle_in_state, held_bundle
 from ._lives import has_idle_threads
 from ._measured import Measurements
 from ._order import in_written_order
@@ -72,6 +73,8 @@ class Feed:
         """Called when the thread did not run though it should have."""
         self._instance = os.urandom(12).hex()
         self._connection: Connection | None = None
+        self._held: HeldBundle | None = None
+        """The last bundle received, which may be a candidate. It outlives the connection."""
         self._measurements = Measurements(self._report)
         self._ended = Gate()
         self._is_pausing = False
@@ -207,6 +210,7 @@ class Feed:
             instance=self._instance,
             pid=os.getpid(),
             prepare=True,
+            deltas=True,
             groups=[item],
         )
         state = answer["groups"][group]
@@ -248,7 +252,9 @@ class Feed:
         current = self._core.snapshot
         activation, digest = state["activation"], state["digest"]
         values: Any = state.get("values")
-        if not is_read or digest == current.digest:
+        if (bundle := bundle_in_state(state, self._held)) is not None:
+            self._held, values = bundle, bundle.values
+        elif not is_read or digest == current.digest:
             values = current.values
         elif values is None:
             try:
@@ -272,4 +278,5 @@ class Feed:
                 raise KonorError("KONOR_SOCKET_DIGEST_MISMATCH", "the agent sent an incomplete bundle")
         if hashlib.sha256(bundle).hexdigest() != digest:
             raise KonorError("KONOR_SOCKET_DIGEST_MISMATCH", f"the agent sent a bundle that does not match {digest}")
-        return decode(bytes(bundle))
+        self._held = held_bundle(bytes(bundle), digest)
+        return self._held.values

@@ -10,6 +10,7 @@ from typing import Any, Literal, TypeVar, overload
 
 from ._binding import bound
 from ._cbor import FrozenDict
+from ._held import EditedValues
 
 T = TypeVar("T")
 Nothing = TypeVar("Nothing", bound=None)
@@ -109,12 +110,13 @@ class Change:
         """The keys that differ, sorted; there may be none."""
         before, after = self.previous.values, self.next.values
         changes = []
-        for key in sorted({*before, *after}):
+        keys = after.edited if isinstance(after, EditedValues) and after.base() is before else {*before, *after}
+        for key in sorted(keys):
             if key not in before:
                 changes.append(KeyChange(key, "added", None, after[key]))
             elif key not in after:
                 changes.append(KeyChange(key, "removed", before[key]))
-            elif not _same(before[key], after[key]):
+            elif before[key] is not after[key] and not _same(before[key], after[key]):
                 changes.append(KeyChange(key, "changed", before[key], after[key]))
         return tuple(changes)
 
