@@ -12,12 +12,12 @@ final class Bundles {
   /** @param owed whether the agent awaits an acknowledgement */
   record State(Snapshot snapshot, boolean owed) {}
 
-  private final Conversation conversation;
   private final String group;
   private final ClientCore core;
+  /** The last bundle received, which may be a candidate. It outlives the connection. */
+  private HeldBundle received;
 
-  Bundles(Conversation conversation, String group, ClientCore core) {
-    this.conversation = conversation;
+  Bundles(String group, ClientCore core) {
     this.group = group;
     this.core = core;
   }
@@ -26,12 +26,15 @@ final class Bundles {
    * Null when the agent has replaced that generation already. Without {@code isRead} nobody looks at the values, and
    * they need not travel.
    */
-  State read(Object told, boolean isRead) throws IOException {
+  State read(Conversation conversation, Object told, boolean isRead) throws IOException {
     if (!(told instanceof Map<?, ?> state
         && state.get("revision") instanceof Number revision
         && state.get("activation") instanceof Number activation
         && state.get("digest") instanceof String digest)) throw new IOException("the agent sent an invalid state");
-    Map<String, Object> values = isRead ? valuesOf(state, activation.longValue(), digest) : Map.of();
+    HeldBundle sent = HeldBundle.inState(state, digest, received);
+    if (sent != null) received = sent;
+    Map<String, Object> values =
+        sent != null ? sent.values : isRead ? valuesOf(conversation, state, activation.longValue(), digest) : Map.of();
     if (values == null) return null;
     boolean stale = Boolean.TRUE.equals(state.get("stale"));
     Snapshot snapshot =
@@ -41,19 +44,20 @@ final class Bundles {
 
   /** Keys are text: the reader takes no other. */
   @SuppressWarnings("unchecked")
-  private Map<String, Object> valuesOf(Map<?, ?> state, long activation, String digest) throws IOException {
+  private Map<String, Object> valuesOf(Conversation conversation, Map<?, ?> state, long activation, String digest)
+      throws IOException {
     Snapshot held = core.snapshot();
     if (held.digest().equals(digest)) return held.values();
     if (state.get("values") instanceof Map<?, ?> values) return WrittenOrder.of((Map<String, Object>) values);
     try {
-      return fetch(activation, digest);
+      return fetch(conversation, activation, digest);
     } catch (KonorException refused) {
       if (refused.code().equals("KONOR_SOCKET_ACTIVATION_UNKNOWN")) return null;
       throw refused;
     }
   }
 
-  private Map<String, Object> fetch(long activation, String digest) throws IOException {
+  private Map<String, Object> fetch(Conversation conversation, long activation, String digest) throws IOException {
     ByteArrayOutputStream bundle = new ByteArrayOutputStream();
     boolean last = false;
     while (!last) {
@@ -67,7 +71,8 @@ final class Bundles {
     }
     byte[] whole = bundle.toByteArray();
     if (!Digest.of(whole).equals(digest)) throw mismatch("a bundle that does not match digest " + digest);
-    return WrittenOrder.of(CborReader.readMap(whole));
+    received = HeldBundle.of(whole, digest);
+    return received.values;
   }
 
   private static KonorException mismatch(String what) {

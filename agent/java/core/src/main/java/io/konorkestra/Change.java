@@ -3,6 +3,7 @@ package io.konorkestra;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -17,8 +18,9 @@ public record Change(Snapshot previous, Snapshot next, List<KeyChange> changes) 
   static Change between(Snapshot previous, Snapshot next) {
     Map<String, Object> before = previous.values();
     Map<String, Object> after = next.values();
-    TreeSet<String> keys = new TreeSet<>(before.keySet());
-    keys.addAll(after.keySet());
+    Set<String> edited = after instanceof EditedValues known ? known.editedSince(before) : null;
+    TreeSet<String> keys = new TreeSet<>(edited == null ? before.keySet() : edited);
+    if (edited == null) keys.addAll(after.keySet());
     List<KeyChange> changes = new ArrayList<>();
     for (String key : keys) {
       Object old = before.get(key);

@@ -37,6 +37,7 @@ final class GroupFeed {
   private final KonorOptions options;
   private final ClientCore core;
   private final Measurements measurements;
+  private final Bundles bundles;
   private volatile String instance = UUID.randomUUID().toString();
   private final CompletableFuture<Void> met = new CompletableFuture<>();
   private final Thread thread;
@@ -50,6 +51,7 @@ final class GroupFeed {
     this.options = options;
     this.core = core;
     this.measurements = measurements;
+    bundles = new Bundles(options.group(), core);
     thread = Daemon.of("konor-socket-" + options.group(), this::run);
   }
 
@@ -169,16 +171,15 @@ final class GroupFeed {
   }
 
   private void converse(Conversation conversation) throws IOException {
-    Bundles bundles = new Bundles(conversation, options.group(), core);
     try {
-      hello(conversation, bundles);
+      hello(conversation);
       while (!isEnded) {
         measurements.flushDue();
         long silentNanos = conversation.heardNanos() + SILENCE_NANOS;
         ranNanos = System.nanoTime();
         long untilNanos = ranNanos + PULSE_NANOS - silentNanos < 0 ? ranNanos + PULSE_NANOS : silentNanos;
         Map<String, Object> push = conversation.nextPush(measurements.nextNanos(untilNanos));
-        if (push != null) take(conversation, bundles, push);
+        if (push != null) take(conversation, push);
         else if (silentNanos - System.nanoTime() <= 0) conversation.ask("ping", Map.of());
       }
     } catch (Conversation.EndedException closed) {
@@ -188,27 +189,27 @@ final class GroupFeed {
     conversation.ask("bye", Map.of());
   }
 
-  private void hello(Conversation conversation, Bundles bundles) throws IOException {
+  private void hello(Conversation conversation) throws IOException {
     long activation = core.snapshot().activation();
     Map<String, Object> group = new HashMap<>(Map.of("group", options.group()));
     if (activation > 0) group.put("activation", activation);
     Map<String, Object> answer = conversation.ask("hello", Map.of(
         "protocol", List.of(1, 1), "process", options.process(), "instance", instance,
-        "pid", ProcessHandle.current().pid(), "prepare", true, "groups", List.of(group)));
+        "pid", ProcessHandle.current().pid(), "prepare", true, "deltas", true, "groups", List.of(group)));
     if (!(answer.get("groups") instanceof Map<?, ?> groups)) throw new IOException("the hello response has no groups");
-    meet(bundles, groups.get(options.group()), false);
+    meet(conversation, groups.get(options.group()), false);
   }
 
   /** A generation that was replaced while it was fetched is no trouble: its successor's event follows. */
-  private void meet(Bundles bundles, Object state, boolean isChange) throws IOException {
-    Bundles.State next = bundles.read(state, true);
+  private void meet(Conversation conversation, Object state, boolean isChange) throws IOException {
+    Bundles.State next = bundles.read(conversation, state, true);
     if (next == null) return;
     core.meet(next.snapshot(), isChange || next.owed(), isAwaited);
     refusal = null;
     met.complete(null);
   }
 
-  private void take(Conversation conversation, Bundles bundles, Map<String, Object> push) throws IOException {
+  private void take(Conversation conversation, Map<String, Object> push) throws IOException {
     String event = (String) push.get("event");
     if (event.equals("ping")) {
       conversation.tell("ping", Map.of());
@@ -219,16 +220,16 @@ final class GroupFeed {
       case "stale", "fresh" -> core.setStale(event.equals("stale"));
       case "change" -> {
         // What hello told of was replaced before it was fetched: this is the first that the program meets.
-        if (isAwaited) meet(bundles, push, true);
+        if (isAwaited) meet(conversation, push, true);
         else {
-          Bundles.State next = bundles.read(push, true);
+          Bundles.State next = bundles.read(conversation, push, true);
           if (next != null) core.change(next.snapshot(), true);
         }
       }
       case "prepare" -> {
         // Without values it must reach no listener: one that is added now would take the candidate for an empty one.
         boolean isLookedAt = core.looksAhead();
-        Bundles.State next = bundles.read(push, isLookedAt);
+        Bundles.State next = bundles.read(conversation, push, isLookedAt);
         if (next == null) return;
         if (isLookedAt) core.prepare(next.snapshot());
         else core.letPass(next.snapshot().activation());

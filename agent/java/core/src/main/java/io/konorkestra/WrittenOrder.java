@@ -14,7 +14,7 @@ import java.util.Map;
  * order in the entry {@code $order}; of routes the first match wins, so order is part of a value.
  */
 final class WrittenOrder {
-  private static final String ORDER_KEY = "$order";
+  static final String ORDER_KEY = "$order";
 
   private WrittenOrder() {}
 
@@ -48,7 +48,7 @@ final class WrittenOrder {
   }
 
   /** As the canonical form sorts them: shorter ones first, then by their bytes. */
-  private static List<String> sortedKeys(Map<?, ?> map) {
+  static List<String> sortedKeys(Map<?, ?> map) {
     List<byte[]> keys = new ArrayList<>();
     for (Object key : map.keySet()) keys.add(((String) key).getBytes(StandardCharsets.UTF_8));
     keys.sort((one, other) ->
