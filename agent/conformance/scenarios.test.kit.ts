@@ -7,8 +7,11 @@ import {
   type ScriptedConnection,
   type Fields,
   ScriptedAgent,
+  type Generation,
+  deltaBetween,
   generation,
   pushed,
+  stateWith,
 } from './scripted-agent.test.kit.ts'
 
 export type ConformanceScenario = (t: ExecutionContext, language: Language) => Promise<void>
@@ -34,6 +37,8 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
   'receives values and changes, rejects in both phases, and exits cleanly': appliesChanges,
   'reads split and coalesced frames': readsFrames,
   'fetches a bundle in chunks while a push arrives': fetchesBundles,
+  'applies deltas across candidates, key orders and a reconnect': appliesDeltas,
+  'fetches the bundle when a delta does not fit': survivesBadDeltas,
   'keeps its last good values across an agent restart, then catches up': survivesRestarts,
   'starts with defaults without an agent, then receives values': startsWithoutAgent,
   'follows an agent whose data was restored and then lost, regardless of its numbers':
@@ -124,6 +129,82 @@ async function fetchesBundles(t: ExecutionContext, language: Language): Promise<
   t.is(compact(await program.request('get routes')), '{"z/*":1,"*":2,"a":{"y":1,"b":2}}')
   t.is(await program.request('get $order'), 'missing')
   await end(t, { agent, talk: connection, program, hello })
+}
+
+async function appliesDeltas(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { agent, program, hello } = context
+  let { talk } = context
+  t.is(hello['deltas'], true)
+  let last = generation(2, 2, { kept: [1], n: 2, gone: null })
+  talk.push('change', GROUP, stateWith(last, { bundle: last.bundle }))
+  t.like(await talk.expectAck(), { activation: 2, outcome: 'ok' })
+  const after = (activation: number, values: Fields): Fields => {
+    const base = last
+    last = generation(activation, activation, { kept: [1], ...values })
+    return stateWith(last, { delta: deltaBetween(base, last) })
+  }
+  const expectApplied = async (changes: string, routes: string): Promise<void> => {
+    t.like(await talk.expectAck(), { phase: 'applied', activation: last.state['activation'], outcome: 'ok' })
+    t.is(await program.request('changes'), changes)
+    t.is((await program.request('get routes')).replaceAll(' ', ''), routes)
+    t.is(await program.request('get kept'), '[1]')
+    t.is(await program.request('get $order'), 'missing')
+  }
+
+  talk.push('prepare', GROUP, after(3, { n: 3, ['__proto__']: 'own', routes: { z: 1, a: 2 } }))
+  t.like(await talk.expectAck(), { phase: 'prepare', outcome: 'ok' })
+  t.is(await program.request('get n'), '2')
+  talk.push('change', GROUP, stateWith(last))
+  await expectApplied('added:__proto__ removed:gone changed:n added:routes', '{"z":1,"a":2}')
+  t.is(await program.request('get __proto__'), '"own"')
+
+  talk.push('prepare', GROUP, after(4, { n: 4, 'refuse-before': 'no', routes: { z: 1, a: 2 } }))
+  t.like(await talk.expectAck(), { phase: 'prepare', outcome: 'rejected' })
+  talk.push('change', GROUP, after(4, { n: 3, routes: { z: 1, a: 3 } }))
+  await expectApplied('removed:__proto__ changed:routes', '{"z":1,"a":3}')
+  talk.push('change', GROUP, after(5, { n: 3, routes: { a: 3, z: 1 } }))
+  await expectApplied('changed:routes', '{"a":3,"z":1}')
+
+  await agent.stop()
+  await agent.start()
+  talk = await agent.accept()
+  talk.welcome(await talk.expect('hello'), after(9, { n: 3, routes: { z: 1, a: 3 } }))
+  await expectApplied('changed:routes', '{"z":1,"a":3}')
+  await end(t, { ...context, talk })
+}
+
+async function survivesBadDeltas(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { talk, program } = context
+  const numbered = (n: number): Generation => generation(n, n, { n })
+  const withSteps = (n: number, steps: Fields[string]): Fields => ({
+    delta: { ...deltaBetween(numbered(n - 1), numbered(n)), steps },
+  })
+  const faults: readonly ((n: number) => Fields)[] = [
+    n => ({ delta: deltaBetween(FIRST, numbered(n)) }),
+    n => ({ delta: deltaBetween(numbered(99), numbered(n)) }),
+    n => ({ delta: deltaBetween(numbered(n - 1), numbered(99)) }),
+    () => ({ bundle: numbered(99).bundle }),
+    n => withSteps(n, [0, 1_000, new Uint8Array()]),
+    n => withSteps(n, [0, -1, new Uint8Array()]),
+    n => withSteps(n, [0, 'text']),
+    n => withSteps(n, null),
+    // These steps give the right bytes, but they split an entry.
+    n => withSteps(n, [0, 1, Uint8Array.of(0xa1), 2, 1, Uint8Array.of(n)]),
+  ]
+  for (const [index, fault] of faults.entries()) {
+    const n = index + 2
+    talk.push('change', GROUP, stateWith(numbered(n), fault(n)))
+    await serveChunks(talk, numbered(n).bundle, stateWith(numbered(n)))
+    t.like(await talk.expectAck(), { phase: 'applied', activation: n, outcome: 'ok' })
+    t.is(await program.request('get n'), String(n))
+    t.is(await program.request('state'), `${n} ${n} fresh`)
+  }
+  const n = faults.length + 2
+  talk.push('change', GROUP, stateWith(numbered(n), { delta: deltaBetween(numbered(n - 1), numbered(n)) }))
+  t.like(await talk.expectAck(), { activation: n, outcome: 'ok' }, 'the fetched bundle is the next base')
+  await end(t, context)
 }
 
 async function survivesRestarts(t: ExecutionContext, language: Language): Promise<void> {

@@ -1,4 +1,5 @@
 import { type Server, type Socket, createServer } from 'node:net'
+import { mapDelta } from '../../actors/vocabulary/canonical/canonical-map.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
@@ -24,6 +25,16 @@ export function generation(revision: number, activation: number, values: Entries
   const digest = digestOfBytes(bundle)
   const state = { revision, activation, digest, size: bundle.length, stale: false, owesAck: true, values }
   return { bundle, state }
+}
+
+/** Returns the STATE for a client that accepts deltas, with `contents` in place of `values`. */
+export function stateWith({ state }: Generation, contents: Fields = {}): Fields {
+  const { values: _, ...rest } = state
+  return { ...rest, ...contents }
+}
+
+export function deltaBetween(base: Generation, next: Generation): Fields {
+  return { base: digestOfBytes(base.bundle), steps: mapDelta(base.bundle, next.bundle) }
 }
 
 /** A fake agent on a real socket, driven by a scenario. */
