@@ -9,7 +9,8 @@ import type { AppendRequest, Journal } from '../../journal/journal.ts'
 import { BlobCache, NeededBlobs } from './blobs.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
-import type { Folded, LeaderOptions, Recorded, RunningLeader } from './leader.ts'
+import type { Folded, LeaderOptions, Recorded, RunningLeader, StepListener } from './leader.ts'
+import { StepListeners } from './step-listeners.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepared } from './preparation.ts'
 import type { Registry } from './module.ts'
@@ -31,6 +32,7 @@ class EmbeddedLeader implements RunningLeader {
   readonly #deadlines: DeadlineTimer
   readonly #time: JournalClock
   readonly #queue: WaitingInput[] = []
+  readonly #steps: StepListeners
   readonly #listeners = new Set<(folded: Folded) => void>()
   readonly #turns = new KeyedMutex()
   #order: CommandOrder
@@ -40,6 +42,7 @@ class EmbeddedLeader implements RunningLeader {
 
   constructor(options: LeaderOptions) {
     this.#options = options
+    this.#steps = new StepListeners(options.logger)
     this.#order = { timeline: options.timeline, epoch: options.epoch }
     this.#time = new JournalClock(options.clock, options.kernel.position.timeMs)
     this.#deadlines = new DeadlineTimer({
@@ -111,6 +114,10 @@ class EmbeddedLeader implements RunningLeader {
   onFolded(listener: (folded: Folded) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
+  }
+
+  onStep(listener: StepListener): void {
+    this.#steps.add(listener)
   }
 
   getBlob(digest: Digest): Promise<Uint8Array | undefined> {
@@ -268,6 +275,7 @@ class EmbeddedLeader implements RunningLeader {
       inputs: pending.map(({ replies }) => replies.length),
     })
     for (const { digest, bytes } of fresh) this.#blobs.set(digest, bytes)
+    this.#steps.notifyBatch(pending, kernel.state)
     const last = pending.at(-1)
     if (last !== undefined) kernel.commit(draft, last.position)
     faults.hit('engine.before-reply')

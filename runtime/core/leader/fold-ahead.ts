@@ -14,7 +14,7 @@ import type { Output, Reply } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { BlobsNeeded, type LeaderOptions, type Recorded } from './leader.ts'
+import { BlobsNeeded, type FoldedStep, type LeaderOptions, type Recorded } from './leader.ts'
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'
 import type { Preparation, Prepared } from './preparation.ts'
@@ -42,6 +42,7 @@ export interface PendingRecord {
   readonly position: Position
   readonly outputs: readonly Output[]
   readonly changed: ReadonlySet<Address>
+  readonly changes: FoldedStep['changes']
   readonly replies: readonly { readonly waiting: WaitingInput; readonly reply: Reply }[]
   /**
    * Rejections that depend on this record or an earlier one. They are reported only after those records are durable.
@@ -171,12 +172,14 @@ export class FoldAhead {
     const blobs = prepared.flatMap(one => one.blobs ?? [])
     if (!this.load.take({ payload, outputs: encoded }, blobs)) return false
     const changed = new Set(layer.changed())
+    const changes = [...changed].map(address => ({ address, after: layer.get(address) }))
     layer.mergeInto(this.draft)
     const id = Buffer.from(random.bytes(16)).toString('hex')
     this.pending.push({
       position,
       outputs,
       changed,
+      changes,
       replies: folded,
       refused: [],
       draft: { id, timeline, epoch, timeMs, wallMs, payload, outputs: encoded },

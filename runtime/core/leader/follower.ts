@@ -9,7 +9,8 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { BlobCache } from './blobs.ts'
-import type { Folded, Leader, Recorded } from './leader.ts'
+import type { Folded, Leader, Recorded, StepListener } from './leader.ts'
+import { StepListeners } from './step-listeners.ts'
 import { ElectionTimer } from './lease.ts'
 import type { Registry } from './module.ts'
 
@@ -43,12 +44,14 @@ export interface FollowerOptions {
 export class Follower implements Leader {
   readonly #options: FollowerOptions
   readonly #blobs = new BlobCache()
+  readonly #steps: StepListeners
   readonly #listeners = new Set<(folded: Folded) => void>()
   #leader: string | undefined
   #stopFollowing: () => void = () => {}
 
   constructor(options: FollowerOptions) {
     this.#options = options
+    this.#steps = new StepListeners(options.logger)
   }
 
   get registry(): Registry {
@@ -152,6 +155,10 @@ export class Follower implements Leader {
     return () => this.#listeners.delete(listener)
   }
 
+  onStep(listener: StepListener): void {
+    this.#steps.add(listener)
+  }
+
   getBlob(digest: Digest): Promise<Uint8Array | undefined> {
     return this.#blobs.load(digest, missing => this.#options.journal.getBlob(missing))
   }
@@ -178,6 +185,8 @@ export class Follower implements Leader {
       logger.info({ timeline, epoch, leader: this.#leader }, 'following a new leader')
     }
     const folded: Folded = { timeline, seq, wallMs, outputs: decodeOutputs(record.outputs), changed }
+    const changes = [...changed].map(address => ({ address, after: this.view.get(address) }))
+    this.#steps.notify({ record, changes, outputs: folded.outputs }, this.view)
     for (const listener of this.#listeners) {
       try {
         listener(folded)

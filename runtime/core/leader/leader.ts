@@ -1,3 +1,5 @@
+import type { JournalRecord } from '../../journal/journal.ts'
+import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { Journal } from '../../journal/journal.ts'
@@ -32,6 +34,17 @@ export interface Folded {
   readonly changed: ReadonlySet<Address>
 }
 
+/** One durable record and the actors that it changed. `after` is undefined for a deleted actor. */
+export interface FoldedStep {
+  readonly record: Pick<JournalRecord, 'seq' | 'wallMs' | 'timeMs' | 'payload' | 'outputs'>
+  readonly changes: readonly { readonly address: Address; readonly after: ActorRecord | undefined }[]
+  /** The record's outputs, if they are already decoded. */
+  readonly outputs?: readonly Output[]
+}
+
+/** `view` has the actors as they were directly after the step. It is valid only during the call. */
+export type StepListener = (step: FoldedStep, view: StateView) => void
+
 /**
  * The single writer. It folds inputs speculatively and appends them with group commit. Replies, effects and listeners
  * see only durable records.
@@ -57,6 +70,8 @@ export interface Leader {
   submitFact(input: Input, rebuild?: () => Input): Promise<Recorded>
   /** Called after each durable batch, in order. */
   onFolded(listener: (folded: Folded) => void): () => void
+  /** Called for each durable record, in order. Unlike `onFolded`, it shows the states within a batch. */
+  onStep?(listener: StepListener): void
   getBlob(digest: Digest): Promise<Uint8Array | undefined>
   /** Returns the blob if it is in memory, as the blobs of recent records are. */
   cachedBlob?(digest: Digest): Uint8Array | undefined

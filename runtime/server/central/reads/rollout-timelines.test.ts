@@ -5,6 +5,9 @@ import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { NODES, PolicyScenario } from '../../../core/leader/policies.test.kit.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
+import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
+import { desiredStateOf } from '../link-host/desired-state.ts'
+import { LIVE_NODES_MIN } from './rollout-timelines.ts'
 import { createReads } from './create-reads.ts'
 import { REGISTRY } from '../../../modules.ts'
 
@@ -132,4 +135,56 @@ test('a timeline reports that its records were compacted', async t => {
   t.regex(unknown, /no longer contains/)
   t.deepEqual(waves, [])
   await t.throwsAsync(reads.rolloutTimeline('web', 9, {}), { code: 'KONOR_ENGINE_NOT_FOUND' })
+})
+
+test('a large rollout is traced live, and its timeline equals the replayed one', async t => {
+  const nodes = Array.from({ length: LIVE_NODES_MIN }, (_, index) => `n${index}`)
+  for (const seed of [1, 2, 3]) {
+    const random = new SeededRandom(`timeline ${seed}`)
+    const scenario = await PolicyScenario.start(WAVES.replace('MORE', 'checks: [{ metric: errors, max: 1 }]'))
+    const { core } = scenario
+    const { leader, journal } = core
+    t.teardown(() => core.stop())
+    for (let from = 0; from < nodes.length; from += 10)
+      await core.join('web', ...nodes.slice(from, from + 10))
+    await core.applied('web', 1, ...nodes)
+    const options = { registry: REGISTRY, leader, clock: new VirtualClock(), clusterId: 'c1', version: '1' }
+    const unreadable = {
+      head: () => journal.head(),
+      getCheckpoint: () => Promise.resolve(undefined),
+      read(): never {
+        throw new KonorError('KONOR_JOURNAL_COMPACTED', 'dropped')
+      },
+    }
+    const live = createReads({ ...options, journal: unreadable })
+    const compare = async (revision: number): Promise<RolloutTimelineView> => {
+      const query = { node: nodes[Math.floor(random.fraction() * nodes.length)] ?? '' }
+      const view = await live.rolloutTimeline('web', revision, query)
+      t.deepEqual(view, await createReads({ ...options, journal }).rolloutTimeline('web', revision, query))
+      return view
+    }
+    // Reports that are sent together have separate records in one batch.
+    const apply = (revision: number, names: readonly string[]) =>
+      Promise.all(
+        names.flatMap(node => [
+          ...(random.fraction() < 0.5 ? [core.staged('web', revision, node)] : []),
+          core.applied('web', revision, node),
+        ]),
+      )
+    const offered = () =>
+      [...NODES, ...nodes].filter(
+        node => desiredStateOf(leader.view, leader.position, 'web', node).candidate?.activate === true,
+      )
+    await scenario.publish('two')
+    for (let wave = 0; wave < 2; wave++) {
+      await apply(2, offered())
+      await compare(2)
+      await scenario.wait(MINUTE)
+    }
+    await core.submit(ADMIN, 'control', { group: 'web', action: 'abort' })
+    await apply(3, nodes)
+    const { isUndone, waves } = await compare(2)
+    t.deepEqual([isUndone, waves.length], [true, 3])
+    t.is((await compare(3)).waves.length, 1)
+  }
 })

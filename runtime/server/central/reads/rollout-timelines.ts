@@ -1,9 +1,9 @@
 import type { GroupRevision } from '../../../../actors/group/context.ts'
-import { rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { TimelineQuery, RolloutTimelineView } from '../../../core/contract/timeline-views.ts'
-import type { PositionedState } from '../../../core/leader/leader.ts'
-import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import type { FoldedStep, Leader, PositionedState } from '../../../core/leader/leader.ts'
+import { contextAt, contextOf, isIn, isKind } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
@@ -14,21 +14,25 @@ import { groupRecord } from './group-reads.ts'
 import { notFound } from './lookup.ts'
 import { type PastStates, slicedPace } from './past-states.ts'
 
-/** Maximum cached traces. An unfinished trace also holds a copy of the cluster state. */
+/** Maximum cached traces. An unfinished replay also holds a copy of the cluster state. */
 const TIMELINES_CACHED_MAX = 8
 /** Replay time per request, after which a partial result is returned. */
 const TURN_MS = 700
 /** Maximum records replayed for one rollout. */
 const TIMELINE_RECORDS_MAX = 250_000
+/** A rollout to this many nodes is traced as it runs. Smaller ones are cheap to replay, and too many to trace. */
+export const LIVE_NODES_MIN = 100
 
 interface CachedTrace {
   readonly trace: TimelineTrace
-  /** Positioned at the trace's last record. Undefined once the trace is complete. */
+  /** Positioned at the trace's last record. Undefined if the trace is complete or live. */
   replay: Replay | undefined
+  /** Set for a live trace: the last record that it may be fed. */
+  readonly liveToSeq?: number
 }
 
 export interface TimelineSources {
-  readonly leader: PositionedState
+  readonly leader: PositionedState & Pick<Leader, 'onStep'>
   readonly past: PastStates
   readonly clock: Clock
   /** Returns the wall clock time of a record. */
@@ -36,8 +40,9 @@ export interface TimelineSources {
 }
 
 /**
- * Builds rollout timelines. The state has no timestamps for nodes and waves, so a rollout's records are replayed on
- * demand. Each request resumes where the previous one stopped.
+ * Builds rollout timelines. The state has no timestamps for nodes and waves, so a trace observes a rollout's records. A
+ * large rollout is traced live, as its records are folded. Any other is replayed on demand, and each request resumes
+ * where the previous one stopped.
  */
 export class RolloutTimelines {
   readonly #sources: TimelineSources
@@ -48,6 +53,7 @@ export class RolloutTimelines {
 
   constructor(sources: TimelineSources) {
     this.#sources = sources
+    sources.leader.onStep?.((step, view) => this.#feed(step, view))
   }
 
   async of(
@@ -89,6 +95,25 @@ export class RolloutTimelines {
     }
   }
 
+  #feed(step: FoldedStep, view: StateView): void {
+    const { seq } = step.record
+    for (const { after } of step.changes) {
+      if (after === undefined || !isKind(after, 'rollout')) continue
+      const { group, revision, counts } = contextOf(after)
+      if (counts.nodes < LIVE_NODES_MIN) continue
+      const listed = contextAt(view, groupAddress(group))?.revisions.find(one => one.revision === revision)
+      if (listed === undefined || firstSeqOf(view, group, listed) !== seq) continue
+      const trace = new TimelineTrace(group, revision)
+      this.#keep(keyOf(group, revision, seq), {
+        trace,
+        replay: undefined,
+        liveToSeq: seq + TIMELINE_RECORDS_MAX,
+      })
+    }
+    for (const { trace, liveToSeq = 0 } of this.#kept.values())
+      if (seq <= liveToSeq && !trace.isOver) trace.note(step, view)
+  }
+
   async #reading(
     group: string,
     revision: number,
@@ -96,17 +121,21 @@ export class RolloutTimelines {
     signal?: AbortSignal,
   ): Promise<CachedTrace> {
     const { past, clock } = this.#sources
-    const key = `${group} ${revision} ${firstSeq}`
+    const key = keyOf(group, revision, firstSeq)
     const before = this.#kept.has(key) ? undefined : await past.at(firstSeq - 1, signal)
     const reading = this.#kept.get(key) ?? {
       trace: new TimelineTrace(group, revision),
       replay: before?.fork(slicedPace(clock)),
     }
+    this.#keep(key, reading)
+    return reading
+  }
+
+  #keep(key: string, reading: CachedTrace): void {
     this.#kept.delete(key)
     this.#kept.set(key, reading)
     const [oldest] = this.#kept.keys()
     if (this.#kept.size > TIMELINES_CACHED_MAX && oldest !== undefined) this.#kept.delete(oldest)
-    return reading
   }
 
   async #readOn(reading: CachedTrace, toSeq: number, signal?: AbortSignal): Promise<void> {
@@ -133,6 +162,10 @@ export class RolloutTimelines {
 
 const NO_START = 'the start of this rollout is not recorded in the journal'
 const TOO_LONG = `the timeline covers only the first ${TIMELINE_RECORDS_MAX.toLocaleString('en')} records`
+
+function keyOf(group: string, revision: number, firstSeq: number): string {
+  return `${group} ${revision} ${firstSeq}`
+}
 
 /** Returns the sequence number at which a revision's rollout started. */
 function firstSeqOf(view: StateView, group: string, listed: GroupRevision): number | undefined {

@@ -10,7 +10,7 @@ import { isOffered, type Reach } from '../../../../actors/vocabulary/cohort.ts'
 import type { TimelineCheck, TimelineDecision, TimelinePhase } from '../../../core/contract/timeline-views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
-import type { JournalRecord } from '../../../journal/journal.ts'
+import type { FoldedStep } from '../../../core/leader/leader.ts'
 import {
   type ActorRecord,
   contextAt,
@@ -23,7 +23,6 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { decodeInputs, decodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import type { ReplayStep } from '../../../core/replay/replay.ts'
 import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { statusFacts } from './group-reads.ts'
 import { stateText } from './lookup.ts'
@@ -83,7 +82,8 @@ export class TimelineTrace {
   }
 
   /** `view` is the state after the step. */
-  note({ record, changes }: ReplayStep, view: StateView): void {
+  note(step: FoldedStep, view: StateView): void {
+    const { record, changes } = step
     const actor = view.get(rolloutAddress(this.group, this.revision))
     if (actor === undefined) {
       this.isOver = true
@@ -99,7 +99,7 @@ export class TimelineTrace {
     for (const sub of subs) this.#noteNode(now, view, sub)
     if (this.ended === undefined) {
       this.#noteChecks(record)
-      this.#noteDecisions(record, view, actor, this.waves.slice(wavesBefore))
+      this.#noteDecisions(step, view, actor, this.waves.slice(wavesBefore))
       this.#notePhase(record, view, rollout)
       if (isDone(actor) || isIn(actor, 'tracked')) this.ended = { ...now, isUndone: isIn(actor, 'undone') }
     }
@@ -165,7 +165,7 @@ export class TimelineTrace {
   }
 
   /** Reads verdicts from the input, because a policy may discard a verdict in the same record that delivers it. */
-  #noteChecks({ seq, wallMs, payload }: JournalRecord): void {
+  #noteChecks({ seq, wallMs, payload }: FoldedStep['record']): void {
     if (!this.#isChecking) return
     const prefix = `${policyRunAddress(this.group, this.revision)}#check.`
     for (const { route, body } of decodeInputs(payload)) {
@@ -180,16 +180,17 @@ export class TimelineTrace {
   }
 
   #noteDecisions(
-    record: JournalRecord,
+    step: FoldedStep,
     view: StateView,
     actor: ActorRecord<'rollout'>,
     begun: readonly TracedWave[],
   ): void {
+    const { record } = step
     const before = this.#rollout
     const { job, kind, policy, paused, committed, reason } = contextOf(actor)
     const decide = (one: Decision): void =>
       this.#keep(this.decisions, { seq: record.seq, at: isoTime(record.wallMs), ...one })
-    const asked = before === undefined ? [] : this.#userActionsIn(record, job)
+    const asked = before === undefined ? [] : this.#userActionsIn(step, job)
     if (before === undefined) {
       // A rollback carries the job of an earlier change.
       const { by, message } = (kind !== 'restore' && job !== '' && contextAt(view, jobAddress(job))) || {}
@@ -209,13 +210,16 @@ export class TimelineTrace {
   }
 
   /** Returns the user actions on this rollout, from the record's audit entries. */
-  #userActionsIn({ outputs }: JournalRecord, job: string): readonly Decision[] {
+  #userActionsIn(
+    { record, outputs = decodeOutputs(record.outputs) }: FoldedStep,
+    job: string,
+  ): readonly Decision[] {
     const about: Readonly<Record<string, RegExp>> = {
       [groupAddress(this.group)]: /^rollout\./,
       [`job/${job}`]: /^job\.cancel$/,
       [CLUSTER]: /freeze$|thaw$/,
     }
-    return decodeOutputs(outputs).flatMap(({ type, address, data }) => {
+    return outputs.flatMap(({ type, address, data }) => {
       if (type !== AUDIT_OUTPUT || data['outcome'] !== 'accepted') return []
       const { action, actor, message } = data as { action: string; actor: string; message?: string }
       if (about[address]?.test(action) !== true) return []
@@ -223,7 +227,11 @@ export class TimelineTrace {
     })
   }
 
-  #notePhase({ seq, wallMs, timeMs }: JournalRecord, view: StateView, { committed }: RolloutContext): void {
+  #notePhase(
+    { seq, wallMs, timeMs }: FoldedStep['record'],
+    view: StateView,
+    { committed }: RolloutContext,
+  ): void {
     const run = view.get(policyRunAddress(this.group, this.revision))
     if (run === undefined || isDone(run)) return
     this.#isChecking = contextOf(run).verdict === null
