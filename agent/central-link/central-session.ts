@@ -161,7 +161,7 @@ export class CentralSession implements LinkHandler {
         return this.#bundles?.serve(this.#options.link, message)
       case 'pong':
         if (this.#isWelcomed) this.#options.history.advance(message.history)
-        return this.#heartbeat.pong(message.n)
+        return this.#heartbeat.pong(message.n, message.restMs)
       case 'refused':
         return this.#refused(message)
     }

@@ -2,7 +2,7 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { createHeartbeat } from './heartbeat.ts'
+import { createHeartbeat, REST_MS_MAX } from './heartbeat.ts'
 
 const INTERVAL_MS = 100
 const TIMEOUT_MS = 350
@@ -91,4 +91,20 @@ test('reads buffered messages before declaring a peer silent', t => {
   t.deepEqual(silent, [])
   clock.advanceBy(TIMEOUT_MS)
   t.is(silent.length, 1)
+})
+
+test('a rest delays one ping and the detection of silence by its length, up to the limit', t => {
+  for (const restMs of [1, 1_000, REST_MS_MAX + 5_000]) {
+    const clock = new VirtualClock()
+    const { heartbeat, silent, pings } = watched(clock)
+    clock.advanceBy(INTERVAL_MS)
+    heartbeat.markAlive()
+    heartbeat.pong(1, restMs)
+    const delayMs = Math.min(restMs, REST_MS_MAX)
+    clock.advanceBy(delayMs + INTERVAL_MS - 1)
+    t.deepEqual(pings, [1])
+    clock.advanceBy(10_000)
+    t.deepEqual(pings, [1, 2, 3, 4])
+    t.deepEqual(silent, [delayMs + 5 * INTERVAL_MS])
+  }
 })

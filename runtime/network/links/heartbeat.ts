@@ -17,8 +17,11 @@ export interface HeartbeatOptions {
 export interface Heartbeat {
   /** Call for every message from the peer, because each one shows liveness. */
   markAlive(): void
-  /** Call for a pong, to measure the round-trip time. */
-  pong(n: number): void
+  /**
+   * Call for a pong, to measure the round-trip time. `restMs` delays the next ping and does not count as silence. It is
+   * capped at `REST_MS_MAX`.
+   */
+  pong(n: number, restMs?: number): void
   /** The latest round-trip time, or undefined before the first pong. */
   readonly roundTripMs: number | undefined
   stop(): void
@@ -26,6 +29,8 @@ export interface Heartbeat {
 
 /** Event loop turns allowed for reading buffered data before a peer is declared silent. */
 const GRACE_TURNS = 2
+/** The longest delay of a ping that a peer can ask for. */
+export const REST_MS_MAX = 30_000
 
 /**
  * Creates a failure detector for one peer. Silence counts only while this process can read. A late timer indicates a
@@ -37,12 +42,13 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   let lastSeenAtMs = clock.monotonicMs()
   let pinged = { n: 0, atMs: lastSeenAtMs }
   let roundTripMs: number | undefined
+  let restsUntilMs = -Infinity
   let stopped = false
   let cancel: CancelTimer
 
-  function wait(): void {
-    const dueMs = clock.monotonicMs() + intervalMs
-    cancel = clock.startTimer(intervalMs, () => tick(clock.monotonicMs() - dueMs))
+  function wait(delayMs = intervalMs): void {
+    const dueMs = clock.monotonicMs() + delayMs
+    cancel = clock.startTimer(delayMs, () => tick(clock.monotonicMs() - dueMs))
   }
 
   function tick(lateMs: number): void {
@@ -64,7 +70,7 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   }
 
   function silentMs(): number {
-    return clock.monotonicMs() - lastSeenAtMs
+    return clock.monotonicMs() - Math.max(lastSeenAtMs, restsUntilMs)
   }
 
   wait()
@@ -72,8 +78,14 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
     markAlive() {
       lastSeenAtMs = clock.monotonicMs()
     },
-    pong(n) {
-      if (n === pinged.n) roundTripMs = clock.monotonicMs() - pinged.atMs
+    pong(n, restMs = 0) {
+      if (n !== pinged.n) return
+      roundTripMs = clock.monotonicMs() - pinged.atMs
+      if (restMs === 0 || stopped) return
+      const cappedMs = Math.min(restMs, REST_MS_MAX)
+      restsUntilMs = clock.monotonicMs() + cappedMs
+      cancel()
+      wait(cappedMs + intervalMs)
     },
     get roundTripMs() {
       return roundTripMs

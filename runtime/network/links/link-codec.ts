@@ -203,7 +203,12 @@ const centralDecoders: Decoders<CentralMessage> = {
   }),
   steer: decodeAppControl,
   ping: fields => ({ t: 'ping', n: fields.integer('n') }),
-  pong: fields => ({ t: 'pong', n: fields.integer('n'), ...decodeHistory(fields) }),
+  pong: fields => ({
+    t: 'pong',
+    n: fields.integer('n'),
+    ...decodeHistory(fields),
+    ...(fields.has('restMs') && { restMs: fields.integer('restMs') }),
+  }),
 }
 
 /** Encodes an agent's message, and truncates human-readable reasons to their limit. */

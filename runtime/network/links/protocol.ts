@@ -346,6 +346,8 @@ export interface PongMessage {
   readonly n: number
   /** Sent only by central. */
   readonly history?: HistoryMark
+  /** Sent only by central. The agent may delay its next ping by this long. Older agents ignore it. */
+  readonly restMs?: number
 }
 
 /** Rejects a request of the peer. If `final` is set, the link then closes. */

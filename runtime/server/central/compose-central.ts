@@ -149,6 +149,7 @@ function openLinks(
     ...(membership === undefined ? {} : { membership }),
     ...hooks,
     centrals: () => addressesFor?.(advertise ?? link) ?? advertise,
+    mayFailOver: addressesFor !== undefined,
     seals: leader.seals,
     options: { listen: link, accusesAfterMs },
   })

@@ -27,10 +27,13 @@ import {
   type LinkHostOptions,
   type LinkHostStats,
   type RunnersListener,
+  PING_INTERVAL_MS_MAX,
+  PING_INTERVAL_PER_LINK_MS,
   SWEEP_INTERVAL_MS,
 } from './link-host-options.ts'
 import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from './observed-time.ts'
+import { ReconnectBatcher } from './reconnect-batcher.ts'
 import { RedeemLimiter } from './redeem-limiter.ts'
 import { type SessionHost, sendGroups } from './session-host.ts'
 import { AgentSession } from './session.ts'
@@ -60,6 +63,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   readonly feed: DesiredStateFeed
   readonly redeems: RedeemLimiter
   readonly chunks: ChunkLimiter
+  readonly facts: ReconnectBatcher
   readonly counters = { refused: 0, reports: 0 }
   readonly #options: LinkHostOptions
   /** Every open link with its sequence number, oldest first. */
@@ -103,6 +107,7 @@ class AgentLinks implements SessionHost<AgentSession> {
       logger,
       sendGroups: one => sendGroups(this, one),
     })
+    this.facts = new ReconnectBatcher(leader, clock)
     this.redeems = new RedeemLimiter(clock)
     const blobs = createBlobServer({
       getBlob: digest => leader.getBlob(digest),
@@ -156,6 +161,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   stop(): void {
     this.#stopped = true
     this.#cancelSweep()
+    this.facts.flush()
     for (const unsubscribe of this.#unsubscribe) unsubscribe?.()
     this.#liveness?.stop()
   }
@@ -187,6 +193,14 @@ class AgentLinks implements SessionHost<AgentSession> {
   nextHeartbeatMs(): number {
     const jitter = HEARTBEAT_JITTER_FRACTION * this.#options.random.fraction()
     return Math.ceil(this.#heartbeatMs * (1 - jitter))
+  }
+
+  grantRest(node: string): number {
+    const intervalMs = Math.min(this.#welcomed.size * PING_INTERVAL_PER_LINK_MS, PING_INTERVAL_MS_MAX)
+    const restMs = intervalMs - this.#heartbeatMs
+    // With several centrals, an agent's pings decide how soon it moves to a new leader.
+    if (restMs <= 0 || this.#options.mayFailOver === true) return 0
+    return this.#liveness?.rest(node, restMs) === true ? restMs : 0
   }
 
   async isTaken(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {

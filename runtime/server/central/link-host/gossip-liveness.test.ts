@@ -237,3 +237,32 @@ test('the welcome carries gossip keys, a key change is sent, and the agent repor
   t.deepEqual(received.at(-1), { node: 'a', via: 'link', heartbeat: new Uint8Array([1, 2]) })
   await world.stop()
 })
+
+test('in a large fleet, only a node that gossip has as alive may rest, and its failure is detected as soon', async t => {
+  const { world, gossip, pass, talking, agents } = await settled('dies', 'answers', 'unwatched')
+  t.teardown(() => world.stop())
+  const [dies, answers, unwatched] = agents as [TestAgent, TestAgent, TestAgent]
+  const restOf = (agent: TestAgent) => agent.all('pong').at(-1)?.restMs
+  for (const node of ['dies', 'answers']) gossip.report(node, 'alive')
+  await pass(500)
+  t.is(restOf(dies), undefined, 'a small fleet does not rest')
+  for (let index = 3; index < 400; index++) talking.add(await world.join(`n${index}`, 'web'))
+  await pass(500)
+  t.deepEqual(agents.map(restOf), [6_000, 6_000, undefined])
+  for (const agent of agents) talking.delete(agent)
+  const probes = dies.all('ping').length
+  await pass(7_500)
+  t.is(dies.all('ping').length, probes)
+  t.is(world.liveness(unwatched.name), 'suspect')
+
+  for (const node of ['dies', 'answers']) gossip.report(node, 'suspect')
+  await pass(500)
+  t.is(world.liveness('answers'), 'alive', 'the rest does not count as silence')
+  talking.add(answers)
+  await pass(1_000)
+  t.deepEqual([world.liveness('dies'), world.liveness('answers')], ['suspect', 'alive'])
+  t.is(restOf(answers), undefined)
+  gossip.report('dies', 'dead')
+  await pass(1_000)
+  t.is(world.liveness('dies'), 'offline')
+})

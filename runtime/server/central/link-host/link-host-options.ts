@@ -39,6 +39,8 @@ export interface LinkHostOptions {
   readonly sink?: HeartbeatSink
   /** Comma-separated addresses of the cluster's centrals. If undefined, agents use this central's address. */
   centrals?(): string | undefined
+  /** Set if another central can take over. */
+  readonly mayFailOver?: boolean
   /** Receives the metrics that a node's processes report. */
   readonly onMeasured?: OnMeasured
   /** Receives messages about the applications that agents manage. */
@@ -95,6 +97,9 @@ export const REDEEMS_AT_ONCE_PER_ADDRESS_MAX = 32
 export const ADDRESSES_REMEMBERED_MAX = 10_000
 /** Maximum unrecorded reports per link. At the limit, central stops reading from the link (backpressure). */
 export const REPORTS_WAITING_MAX = 32
+/** Inputs of reconnecting agents that are recorded without delay. After that, one record is written per interval. */
+export const RECONNECT_BURST_MAX = 16
+export const RECONNECT_RECORD_INTERVAL_MS = 500
 /** Maximum groups per report. All resulting messages must fit in the fold of one input. */
 export const REPORT_GROUPS_MAX = 64
 /** Maximum messages per link between two sweeps. Fetches and redemptions have separate limits. */
@@ -121,5 +126,8 @@ export const ABSENCE_CHECK_INTERVAL_MS = 5_000
 /** Interval between link sweeps, and the minimum interval between liveness records. */
 export const SWEEP_INTERVAL_MS = 500
 export const LIVENESS_RECORD_INTERVAL_MS = 1_000
+/** The ping interval of a node that gossip watches grows by this much with each link, up to the maximum. */
+export const PING_INTERVAL_PER_LINK_MS = 20
+export const PING_INTERVAL_MS_MAX = 20_000
 /** When gossip suspects a node, its link has this long to answer a ping before the suspicion is recorded. */
 export const LINK_ANSWER_MS = 1_000

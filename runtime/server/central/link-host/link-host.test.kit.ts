@@ -41,6 +41,7 @@ export interface TestHostOptions {
   readonly membership?: LinkMembership
   readonly sink?: HeartbeatSink
   readonly centrals?: () => string
+  /** Receives every fact except `hello`. */
   readonly submitFact?: Leader['submitFact']
 }
 
@@ -73,7 +74,9 @@ export class TestHost {
         },
         submit: prepare => leader.submit(prepare),
         submitFact: (input, rebuild) =>
-          (options.submitFact ?? (() => leader.submitFact(input, rebuild)))(input, rebuild),
+          input.route === 'hello' || options.submitFact === undefined
+            ? leader.submitFact(input, rebuild)
+            : options.submitFact(input, rebuild),
         onFolded: listener => leader.onFolded(listener),
         getBlob: digest => leader.getBlob(digest),
         cachedBlob: digest => leader.cachedBlob?.(digest),

@@ -36,6 +36,8 @@ export interface LivenessMonitor {
   down(node: string, lastSeenAtMs: number): void
   /** The node announced a graceful leave. */
   left(node: string): void
+  /** Excuses `restMs` of link silence for as long as gossip has the node as alive. Returns false if it does not now. */
+  rest(node: string, restMs: number): boolean
   /** Updates gossip's view of the node. Undefined means that gossip no longer knows it. */
   gossipUpdated(node: string, sighting: MemberOfNode | undefined): void
   /**
@@ -136,6 +138,10 @@ class Liveness implements LivenessMonitor {
     this.#publishSoon()
   }
 
+  rest(node: string, restMs: number): boolean {
+    return this.#of(node).rest(this.#options.time.nowMs() + restMs)
+  }
+
   gossipUpdated(node: string, sighting: MemberOfNode | undefined): void {
     const { time, linkOf } = this.#options
     const isDoubted = this.#of(node).gossipUpdated(sighting, time.nowMs())
@@ -157,9 +163,10 @@ class Liveness implements LivenessMonitor {
 
   sweep(): void {
     const { links, heartbeatMs, suspectAfterMs } = this.#options
+    const nowMs = this.#options.time.nowMs()
     let suspicious = false
     for (const link of links()) {
-      const silentMs = this.#silentMs(link)
+      const silentMs = this.#silentMs(link, nowMs)
       if (silentMs >= heartbeatMs * PROBE_AFTER_HEARTBEATS) link.probe()
       if (silentMs >= suspectAfterMs) suspicious = true
       else if (this.#evidence.get(link.node)?.markActive() === true) this.#open.add(link.node)
@@ -201,7 +208,7 @@ class Liveness implements LivenessMonitor {
     const { links, time, suspectAfterMs, offlineAfterMs } = this.#options
     const nowMs = time.nowMs()
     for (const link of time.isFair ? [...links()] : []) {
-      const silentMs = this.#silentMs(link)
+      const silentMs = this.#silentMs(link, nowMs)
       if (silentMs < suspectAfterMs) continue
       const sinceMs = this.#of(link.node).missed(nowMs)
       this.#open.add(link.node)
@@ -210,8 +217,8 @@ class Liveness implements LivenessMonitor {
     this.#publish()
   }
 
-  #silentMs({ lastSeenAtMs, isHeld }: MonitoredLink): number {
-    return isHeld ? 0 : this.#options.time.nowMs() - lastSeenAtMs
+  #silentMs({ node, lastSeenAtMs, isHeld }: MonitoredLink, nowMs: number): number {
+    return isHeld ? 0 : nowMs - Math.max(lastSeenAtMs, this.#evidence.get(node)?.restsUntilMs ?? -Infinity)
   }
 
   #publishSoon(): void {

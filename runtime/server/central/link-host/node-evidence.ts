@@ -9,8 +9,22 @@ export class NodeEvidence {
   #lastSeenAtMs = -Infinity
   #gracefulLeave: { readonly epoch: number | undefined } | undefined
   #gossip: GossipEvidence | undefined
+  #restsUntilMs = -Infinity
+
+  /** Link silence counts only from this time on. */
+  get restsUntilMs(): number {
+    return this.#restsUntilMs
+  }
+
+  /** Excuses link silence until `untilMs`. Returns false, and excuses nothing, unless gossip has the node as alive. */
+  rest(untilMs: number): boolean {
+    if (this.#gossip?.status !== 'alive') return false
+    this.#restsUntilMs = untilMs
+    return true
+  }
 
   welcomed(nowMs: number): void {
+    this.#restsUntilMs = -Infinity
     this.#welcomedAtMs = nowMs
     this.#missingSinceMs = undefined
     this.#gracefulLeave = undefined
@@ -48,6 +62,7 @@ export class NodeEvidence {
     const wasDoubt = before !== undefined && before.status !== 'alive' && before.epoch === sighting?.epoch
     const doubtedAtMs = wasDoubt ? before.suspectedAtMs : nowMs
     this.#gossip = sighting === undefined ? undefined : { ...sighting, suspectedAtMs: doubtedAtMs }
+    if (sighting?.status !== 'alive') this.#restsUntilMs = Math.min(this.#restsUntilMs, nowMs)
     return isDoubt && !wasDoubt
   }
 

@@ -12,6 +12,8 @@ import {
   type AgentHello,
   LINK_PROTOCOL,
   type MeasuredMessage,
+  type PingMessage,
+  type PongMessage,
   type Welcome,
 } from '../../../network/links/protocol.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
@@ -29,6 +31,7 @@ import {
   TIMELINE_AHEAD_MS_MAX,
 } from './link-host-options.ts'
 import type { ObservedTime } from './observed-time.ts'
+import type { ReconnectBatcher } from './reconnect-batcher.ts'
 import type { RedeemLimiter } from './redeem-limiter.ts'
 import type { HistoryGuard } from './survey.ts'
 
@@ -44,6 +47,7 @@ export interface SessionHost<Session> {
   readonly feed: DesiredStateFeed
   readonly redeems: RedeemLimiter
   readonly chunks: ChunkLimiter
+  readonly facts: ReconnectBatcher
   readonly membership: LinkMembership | undefined
   readonly sink: HeartbeatSink | undefined
   readonly onMeasured: OnMeasured | undefined
@@ -53,6 +57,8 @@ export interface SessionHost<Session> {
   readonly counters: { refused: number; reports: number }
   /** Returns the heartbeat interval for one agent. */
   nextHeartbeatMs(): number
+  /** Allows the node to delay its next ping, and returns the delay. Returns 0 if it must not. */
+  grantRest(node: string): number
   /** Whether another live agent is connected as `node`. Probes that agent, which takes a moment. */
   isTaken(node: string, session: Session, run: string | undefined): Promise<boolean>
   /**
@@ -139,6 +145,17 @@ export function sendGroups(
     return true
   link.close()
   return false
+}
+
+/** Passes the statistics of a ping on, and builds the response. */
+export function acceptPing(
+  host: Pick<SessionHost<never>, 'leader' | 'sink' | 'grantRest'>,
+  node: string,
+  { n, heartbeat }: PingMessage,
+): PongMessage {
+  host.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
+  const restMs = host.grantRest(node)
+  return { t: 'pong', n, ...historyField(host.leader), ...(restMs > 0 && { restMs }) }
 }
 
 /** Accepts metrics only for the node's own groups. */

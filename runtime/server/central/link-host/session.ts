@@ -2,7 +2,7 @@ import { identityAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { compareOrder } from '../../../../actors/vocabulary/command-order.ts'
 import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { claimsOf, historyField } from '../../../core/leader/own-history.ts'
+import { claimsOf } from '../../../core/leader/own-history.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import { LINK_FETCHES_MAX } from '../../../network/links/blob-transfer.ts'
 import { decodeAgentMessage, encodeCentralMessage } from '../../../network/links/link-codec.ts'
@@ -16,7 +16,6 @@ import type {
   FetchMessage,
   PieceMessage,
   PieceTaken,
-  PingMessage,
   Redeem,
   ReportMessage,
 } from '../../../network/links/protocol.ts'
@@ -31,7 +30,7 @@ import {
 } from './link-host-options.ts'
 import type { MonitoredLink } from './liveness-monitor.ts'
 import { valueKeysFor, withholdSealed } from './sealed-bundles.ts'
-import { checkHello, type SessionHost, acceptMeasured, welcomeOf } from './session-host.ts'
+import { checkHello, type SessionHost, acceptMeasured, acceptPing, welcomeOf } from './session-host.ts'
 import { Survey } from './survey.ts'
 
 /**
@@ -171,7 +170,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       case 'ask-value-keys':
         return this.#sendValueKeys(message, node)
       case 'ping':
-        return this.#ping(message, node)
+        return this.send(acceptPing(this.#host, node, message))
       case 'pong':
         this.keyStage = Math.max(this.keyStage, message.n)
         return
@@ -196,11 +195,6 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       case 'refused':
         return this.refuse('KONOR_LINK_MALFORMED', `received ${message.t} without a matching request`)
     }
-  }
-
-  #ping({ n, heartbeat }: PingMessage, node: string): void {
-    this.send({ t: 'pong', n, ...historyField(this.#host.leader) })
-    this.#host.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
   }
 
   #piece(message: PieceMessage | PieceTaken, node: string): void {
@@ -268,7 +262,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     }
     if (this.#isEnded) return
     const input = helloInput(hello, this.key, known)
-    const { body } = await leader.submit(() => ({ input }))
+    const { body } = await this.#host.facts.hello(this, input, this.#redeems === 0)
     if (this.#isEnded) return
     const { node } = body as { readonly node: string }
     if (compareOrder(hello, leader.position) > 0)
@@ -299,9 +293,9 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   }
 
   async #record(message: ReportMessage, node: string): Promise<void> {
-    const { leader, faults, feed, counters, logger } = this.#host
+    const { facts, faults, feed, counters, logger } = this.#host
     try {
-      await leader.submitFact(reportInput(message, node))
+      await facts.report(this, reportInput(message, node))
       faults.hit('central.after-report')
     } catch (thrown) {
       // The agent resends a report that is not acknowledged.
