@@ -4,6 +4,7 @@ import { crowdBench } from './benches/crowd.ts'
 import { dataSizeBench, sharedSetBench } from './benches/data-size.ts'
 import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
+import { fleetBench, linksBench, timelineBench } from './benches/fleet.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
 import { growthBench } from './benches/growth.ts'
@@ -31,6 +32,9 @@ export const allBenches: readonly Bench[] = [
   dataSizeBench,
   sharedSetBench,
   crowdBench,
+  linksBench,
+  timelineBench,
+  fleetBench,
   growthBench,
   gossipBench,
   gossipStallsBench,

@@ -4,6 +4,7 @@ const POLL_INTERVAL_MS = 15
 
 export interface PollOptions {
   readonly timeoutMs?: number
+  readonly intervalMs?: number
   /** Returns diagnostics for the timeout message, such as a program's output. */
   readonly onTimeout?: () => string
 }
@@ -33,7 +34,7 @@ export async function pollUntil<T>(
     } catch (error) {
       failure = error
     }
-    await new Promise(resume => setTimeout(resume, POLL_INTERVAL_MS))
+    await new Promise(resume => setTimeout(resume, options.intervalMs ?? POLL_INTERVAL_MS))
   } while (performance.now() < deadlineMs)
   const diagnostics = options.onTimeout?.() ?? ''
   throw new Error(

@@ -7,30 +7,50 @@ import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 import { createHttpClient, type HttpClient } from './http-client.ts'
 
+export interface CentralScript {
+  readonly program: ChildProgram
+  readonly http: HttpClient
+  readonly place: readonly [directory: string, http: string, link: string]
+}
+
+export interface CentralScriptOptions {
+  /** The data directory and addresses of an earlier run. Defaults to new ones. */
+  readonly place?: CentralScript['place']
+  /** See `assumeGossip`. */
+  readonly assumesGossip?: boolean
+}
+
 /** Starts a script of this folder that runs central as `konor up` does, with instrumentation. */
 export async function startCentralScript(
   context: BenchContext,
   script: 'weighed-central.js' | 'timed-central.js',
-): Promise<{ readonly program: ChildProgram; readonly http: HttpClient }> {
-  const directory = tempDir(context)
-  const address = `127.0.0.1:${await freePort()}`
-  const links = `127.0.0.1:${await freePort()}`
+  options: CentralScriptOptions = {},
+): Promise<CentralScript> {
+  const place = options.place ?? [
+    tempDir(context),
+    `127.0.0.1:${await freePort()}`,
+    `127.0.0.1:${await freePort()}`,
+  ]
+  const [directory, address] = place
   const file = fileURLToPath(new URL(script, import.meta.url))
   const program = new ChildProgram(context, process.execPath, [
     '--expose-gc',
     file,
-    directory,
-    address,
-    links,
+    ...place,
+    ...(options.assumesGossip === true ? ['assume-gossip'] : []),
   ])
   const url = `http://${address}`
-  const apiKey = await program.waitUntil('central answers', async () => {
-    const health = await fetch(`${url}/health/ready`)
-    return health.ok && (await readFile(join(directory, 'admin.key'), 'utf8')).trim()
-  })
+  const apiKey = await program.waitUntil(
+    'central answers',
+    async () => {
+      const health = await fetch(`${url}/health/ready`)
+      return health.ok && (await readFile(join(directory, 'admin.key'), 'utf8')).trim()
+    },
+    { timeoutMs: 180_000 },
+  )
   const http = createHttpClient(url, apiKey, 4)
   context.teardown(() => http.close())
-  return { program, http }
+  return { program, http, place }
 }
 
 /** Sends a one-word command to a benchmark script and parses its response line, `command JSON`. */

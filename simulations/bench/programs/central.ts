@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import { freePort } from '../../kit/free-port.test.kit.ts'
-import { pollUntil } from '../../kit/poll-until.test.kit.ts'
+import { type PollOptions, pollUntil } from '../../kit/poll-until.test.kit.ts'
 import { KONOR_MAIN, spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
@@ -69,7 +69,12 @@ export async function createToken(http: HttpClient, group: string, uses: number)
 }
 
 /** Waits until `nodes` agents serve the group's committed revision. */
-export async function untilServed(http: HttpClient, group: string, nodes: number): Promise<void> {
+export async function untilServed(
+  http: HttpClient,
+  group: string,
+  nodes: number,
+  options: PollOptions = { timeoutMs: 120_000 },
+): Promise<void> {
   await pollUntil(
     `${nodes} nodes of ${group} serve it`,
     async () => {
@@ -79,6 +84,6 @@ export async function untilServed(http: HttpClient, group: string, nodes: number
       }
       return found.state === 'steady' && found.counts.has >= nodes
     },
-    { timeoutMs: 120_000 },
+    options,
   )
 }

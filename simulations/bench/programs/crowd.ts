@@ -1,38 +1,50 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { CENTRAL_BACKOFF } from '../../../agent/central-link/central-link.ts'
 import type { DesiredState } from '../../../actors/vocabulary/desired-state.ts'
 import { decodeToken, type Token } from '../../../actors/vocabulary/token.ts'
 import { createHeartbeat, type Heartbeat } from '../../../runtime/network/links/heartbeat.ts'
-import type { Link, LinkHandler } from '../../../runtime/network/links/link.ts'
+import type { KeyPair, Link, LinkHandler } from '../../../runtime/network/links/link.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../../runtime/network/links/link-codec.ts'
 import { type AgentMessage, LINK_PROTOCOL, type Welcome } from '../../../runtime/network/links/protocol.ts'
 import { createKeyPair } from '../../../runtime/network/links/secret-stream.ts'
 import { createTcpTransport } from '../../../runtime/network/links/tcp-link.ts'
+import { backoffMs } from '../../../runtime/lib/ports/backoff.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts'
 
 // crowd PREFIX COUNT TOKEN
 //
 // Simulates COUNT agents in one process, each with its own key and link. Each redeems the token, sends `hello`,
-// responds to heartbeats and reports every desired revision as applied. Prints `up` when all have reported.
+// responds to heartbeats and reports every desired revision as applied. It reconnects with an agent's backoff.
+// Prints `up` whenever all have reported on their current link, and `lost` for each link that closes after that report.
 
 /** Maximum number of concurrent joins. */
 const JOINING_MAX = 16
-const DIAL_TIMEOUT_MS = 30_000
+const DIAL_TIMEOUT_MS = 10_000
+
+/** The state that an agent keeps across links. */
+interface CrowdNode {
+  readonly name: string
+  readonly keyPair: KeyPair
+  hasJoined: boolean
+  seq: number
+}
 
 class CrowdAgent implements LinkHandler {
-  readonly reported: Promise<void>
   readonly #token: Token
   readonly #link: Link
-  readonly #name: string
-  #resolveReported: () => void = () => {}
+  readonly #node: CrowdNode
+  readonly #onRecorded: () => void
   #heartbeat: Heartbeat | undefined
-  #seq = 0
 
-  constructor(link: Link, token: Token, name: string) {
+  constructor(link: Link, token: Token, node: CrowdNode, onRecorded: () => void) {
     this.#link = link
     this.#token = token
-    this.#name = name
-    this.reported = new Promise(resolve => (this.#resolveReported = resolve))
-    this.#send({ t: 'redeem', token: token.id, secret: token.secret, name })
+    this.#node = node
+    this.#onRecorded = onRecorded
+    void link.closed.then(() => this.#heartbeat?.stop())
+    if (node.hasJoined) this.#hello()
+    else this.#send({ t: 'redeem', token: token.id, secret: token.secret, name: node.name })
   }
 
   onMessage(bytes: Uint8Array): void {
@@ -40,19 +52,21 @@ class CrowdAgent implements LinkHandler {
     const message = decodeCentralMessage(bytes)
     switch (message?.t) {
       case 'redeemed':
+        this.#node.hasJoined = true
         return this.#hello()
       case 'welcome':
         return this.#watch(message)
       case 'desire':
         return this.#report(message.desire)
       case 'recorded':
-        return this.#resolveReported()
+        return this.#onRecorded()
       case 'ping':
         return this.#send({ t: 'pong', n: message.n })
       case 'pong':
-        return this.#heartbeat?.pong(message.n)
+        return this.#heartbeat?.pong(message.n, message.restMs)
       case 'refused':
-        throw new Error(`${this.#name} was rejected: ${message.code} ${message.message}`)
+        if (this.#node.hasJoined) return this.#link.close()
+        throw new Error(`${this.#node.name} was rejected: ${message.code} ${message.message}`)
       default:
     }
   }
@@ -62,7 +76,7 @@ class CrowdAgent implements LinkHandler {
       t: 'hello',
       protocol: [LINK_PROTOCOL.min, LINK_PROTOCOL.max],
       cluster: this.#token.cluster,
-      name: this.#name,
+      name: this.#node.name,
       timeline: 0,
       epoch: 0,
       labels: { zone: 'bench' },
@@ -75,7 +89,7 @@ class CrowdAgent implements LinkHandler {
     this.#heartbeat = createHeartbeat({
       clock: nodeClock,
       intervalMs: heartbeatMs,
-      timeoutMs: heartbeatMs * 10,
+      timeoutMs: heartbeatMs * 4,
       ping: n => this.#send({ t: 'ping', n }),
       onSilent: () => this.#link.close(),
     })
@@ -95,7 +109,7 @@ class CrowdAgent implements LinkHandler {
       fallback: null,
       processes: 2,
     }
-    this.#send({ t: 'report', seq: ++this.#seq, groups: [report] })
+    this.#send({ t: 'report', seq: ++this.#node.seq, groups: [report] })
   }
 
   #send(message: AgentMessage): void {
@@ -106,21 +120,43 @@ class CrowdAgent implements LinkHandler {
 const [, , prefix = '', count = '0', text = ''] = process.argv
 const token = decodeToken(text)
 let next = 0
+let linked = 0
 
-async function join(): Promise<void> {
-  while (next < Number(count)) {
-    const name = `${prefix}-${next++}`
-    let agent: CrowdAgent | undefined
-    await createTcpTransport().dial({
-      address: token.address,
-      keyPair: createKeyPair(),
-      remotePublicKey: token.key,
-      timeoutMs: DIAL_TIMEOUT_MS,
-      handler: link => (agent = new CrowdAgent(link, token, name)),
-    })
-    await agent?.reported
+/** Keeps one agent connected. */
+async function stayLinked(name: string, onLinked: () => void): Promise<never> {
+  const node = { name, keyPair: createKeyPair(), hasJoined: false, seq: 0 }
+  for (let failures = 1; ; failures++) {
+    let isLinked = false
+    const onRecorded = (): void => {
+      if (isLinked) return
+      isLinked = true
+      if (++linked === Number(count)) process.stdout.write('up\n')
+      onLinked()
+    }
+    await createTcpTransport()
+      .dial({
+        address: token.address,
+        keyPair: node.keyPair,
+        remotePublicKey: token.key,
+        timeoutMs: DIAL_TIMEOUT_MS,
+        handler: link => new CrowdAgent(link, token, node, onRecorded),
+      })
+      .then(
+        link => link.closed,
+        () => {},
+      )
+    if (isLinked) {
+      linked--
+      failures = 1
+      process.stdout.write('lost\n')
+    }
+    await pause(backoffMs(CENTRAL_BACKOFF, failures, Math.random()))
   }
 }
 
+async function join(): Promise<void> {
+  while (next < Number(count))
+    await new Promise<void>(resolve => void stayLinked(`${prefix}-${next++}`, resolve))
+}
+
 await Promise.all(Array.from({ length: JOINING_MAX }, join))
-process.stdout.write('up\n')

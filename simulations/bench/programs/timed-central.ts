@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline'
 
-// timed-central DIR HTTP LINK
+// timed-central DIR HTTP LINK [assume-gossip]
 //
 // Runs central as `konor up` does. On the input line `spent`, it prints one JSON line with the CPU time since the
 // previous request and the longest event loop turn.

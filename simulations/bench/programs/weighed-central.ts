@@ -5,8 +5,9 @@ import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { KINDS_URL, REGISTRY } from '../../../runtime/modules.ts'
+import { assumeGossip } from './assume-gossip.ts'
 
-// weighed-central DIR HTTP LINK
+// weighed-central DIR HTTP LINK [assume-gossip]
 //
 // Runs central as `konor up` does. On the input line `weigh`, it collects garbage (requires --expose-gc) and prints
 // its memory usage as one JSON line.
@@ -20,7 +21,8 @@ createInterface({ input: process.stdin }).on('line', line => {
   process.stdout.write(`weigh ${JSON.stringify(process.memoryUsage())}\n`)
 })
 
-const [, , dataDir = '', http = '', link = ''] = process.argv
+const [, , dataDir = '', http = '', link = '', mode] = process.argv
+if (mode === 'assume-gossip') assumeGossip()
 await startCentral({
   registry: REGISTRY,
   kindsUrl: KINDS_URL,

@@ -1,0 +1,145 @@
+import { deepStrictEqual } from 'node:assert'
+import { performance } from 'node:perf_hooks'
+import { setTimeout as pause } from 'node:timers/promises'
+import { PING_INTERVAL_MS_MAX } from '../../../runtime/server/central/link-host/link-host-options.ts'
+import { processorMs } from '../../kit/resources.test.kit.ts'
+import type { Bench } from '../bench.ts'
+import type { Figure } from '../figure.ts'
+import { queryScript } from '../programs/central-script.ts'
+import { SimulatedFleet } from '../programs/simulated-fleet.ts'
+
+const LINKED_AGENTS = 1_000
+const VIEWED_AGENTS = 5_000
+const FLEET_AGENTS = Number(process.env['KONOR_BENCH_AGENTS'] ?? 10_000)
+/** Lets the compilation and garbage collection that follow a burst of work finish. */
+const SETTLE_MS = 20_000
+const GOSSIP = { assumesGossip: true }
+
+interface Spent {
+  readonly totalMs: number
+  readonly longestMs: number
+}
+
+export const linksBench: Bench = {
+  name: 'links',
+  about: `central's idle CPU time with ${LINKED_AGENTS} agents, and the records of their reconnect`,
+  async run(context) {
+    const fleet = await SimulatedFleet.start(context, 'weighed-central.js', {})
+    await fleet.join(LINKED_AGENTS)
+    const unwatchedMs = await idleMsPerMinute(fleet)
+    await fleet.restart(GOSSIP)
+    await fleet.untilLinked()
+    const { records } = await fleet.journaled()
+    return [
+      {
+        name: `reconnect of ${LINKED_AGENTS} agents, journal records`,
+        unit: '',
+        ours: { value: records },
+        goals: [{ of: 'value', atMost: 50 }],
+        note: "from the start of a killed central until every agent's report is recorded",
+      },
+      {
+        name: `idle central with ${LINKED_AGENTS} agents that gossip watches, CPU time per minute`,
+        unit: 'ms',
+        ours: { value: await idleMsPerMinute(fleet) },
+        beside: { name: 'agents without gossip', value: unwatchedMs },
+        goals: [{ of: 'ratio', atMost: 0.2 }],
+        note: 'central is told that gossip has the nodes as alive, so gossip traffic is not included',
+      },
+    ]
+  },
+}
+
+export const timelineBench: Bench = {
+  name: 'timeline',
+  about: `CPU time of the first view of a rollout to ${VIEWED_AGENTS} nodes`,
+  async run(context) {
+    const fleet = await SimulatedFleet.start(context, 'timed-central.js', GOSSIP)
+    await fleet.join(VIEWED_AGENTS)
+    await fleet.rollOut()
+    await spent(fleet)
+    const live = await fleet.timeline()
+    const { totalMs } = await spent(fleet)
+    await fleet.killAgents()
+    await fleet.restart(GOSSIP)
+    await spent(fleet)
+    const replayed = await fleet.timeline()
+    const replay = await spent(fleet)
+    deepStrictEqual(live, replayed)
+    return [
+      {
+        name: `first view of a rollout to ${VIEWED_AGENTS} nodes, CPU time`,
+        unit: 'ms',
+        ours: { value: totalMs },
+        beside: { name: 'replayed after a restart', value: replay.totalMs },
+        goals: [{ of: 'ratio', atMost: 0.1 }],
+        note: 'both views are equal',
+      },
+    ]
+  },
+}
+
+export const fleetBench: Bench = {
+  name: 'fleet',
+  about: `${FLEET_AGENTS} agents (KONOR_BENCH_AGENTS) through a gradual rollout and a restart of central`,
+  isOnlyByName: true,
+  async run(context) {
+    const fleet = await SimulatedFleet.start(context, 'timed-central.js', GOSSIP)
+    const phases: Readonly<Record<string, () => Promise<void>>> = {
+      join: () => fleet.join(FLEET_AGENTS),
+      'gradual rollout': () => fleet.rollOut(),
+      'idle for 20 s': () => pause(PING_INTERVAL_MS_MAX),
+      'restart and reconnect': () => fleet.restart(GOSSIP).then(() => fleet.untilLinked()),
+    }
+    const figures: Figure[] = []
+    for (const [name, work] of Object.entries(phases)) {
+      const measured = await measurePhase(fleet, name, work)
+      context.log(
+        `${name}: ${measured.map(({ ours, unit }) => `${Math.round(ours.value)} ${unit}`.trim()).join(', ')}`,
+      )
+      figures.push(...measured)
+    }
+    return figures
+  },
+}
+
+async function measurePhase(
+  fleet: SimulatedFleet,
+  phase: string,
+  work: () => Promise<void>,
+): Promise<Figure[]> {
+  const { central, linksLost } = fleet
+  const journaled = await fleet.journaled()
+  await spent(fleet)
+  const startMs = performance.now()
+  await work()
+  const elapsedMs = performance.now() - startMs
+  const { totalMs, longestMs } = await spent(fleet)
+  const before = fleet.central === central ? journaled : { records: 0, bytes: 0 }
+  const { records, bytes } = await fleet.journaled()
+  const { rss, heapUsed } = await queryScript<NodeJS.MemoryUsage>(fleet.central.program, 'weigh')
+  const rows = [
+    ['elapsed', 'ms', elapsedMs],
+    ['CPU time', 'ms', totalMs],
+    ['longest turn, CPU time', 'ms', longestMs],
+    ['records', '', records - before.records],
+    ['journal', 'kB', (bytes - before.bytes) / 1e3],
+    ['resident afterwards', 'MB', rss / 1e6],
+    ['of which JavaScript heap', 'MB', heapUsed / 1e6],
+    ['links lost', '', fleet.linksLost - linksLost],
+  ] as const
+  return rows.map(([name, unit, value]) => ({ name: `${phase}: ${name}`, unit, ours: { value } }))
+}
+
+/** Returns central's CPU time since the previous call. */
+function spent({ central }: SimulatedFleet): Promise<Spent> {
+  return queryScript<Spent>(central.program, 'spent')
+}
+
+/** Measures one whole ping interval, so that every agent is included equally. */
+async function idleMsPerMinute({ central }: SimulatedFleet): Promise<number> {
+  await pause(SETTLE_MS)
+  const beforeMs = await processorMs(central.program.pid)
+  await pause(PING_INTERVAL_MS_MAX)
+  return (((await processorMs(central.program.pid)) - beforeMs) * 60_000) / PING_INTERVAL_MS_MAX
+}

@@ -1,0 +1,110 @@
+import { fileURLToPath } from 'node:url'
+import type { RolloutTimelineView } from '../../../runtime/core/contract/timeline-views.ts'
+import { ChildProgram } from '../../kit/child-program.test.kit.ts'
+import type { BenchContext } from '../bench.ts'
+import { applyManifests, createToken, groupManifests, untilServed } from './central.ts'
+import { type CentralScript, type CentralScriptOptions, startCentralScript } from './central-script.ts'
+import { expectStatus } from './http-client.ts'
+
+const GROUP = 'fleet'
+const PATH = '/bench/fleet'
+const POLICY = { uses: 'gradual', with: { waves: ['1%', '10%', '50%', '100%'], bake: '1s' } }
+/** Keeps each process below common limits on open files. */
+const AGENTS_PER_PROCESS = 2_500
+/** Rare enough that polling adds little to central's CPU time. */
+const SERVED_POLL_MS = 500
+const PATIENCE = { timeoutMs: 600_000 }
+
+type Script = Parameters<typeof startCentralScript>[1]
+
+/** A real central with one group of simulated agents (`crowd.ts`), whose policy has four waves. */
+export class SimulatedFleet {
+  central: CentralScript
+  readonly #context: BenchContext
+  readonly #script: Script
+  readonly #crowds: ChildProgram[] = []
+  #agents = 0
+
+  private constructor(context: BenchContext, script: Script, central: CentralScript) {
+    this.#context = context
+    this.#script = script
+    this.central = central
+  }
+
+  static async start(
+    context: BenchContext,
+    script: Script,
+    options: CentralScriptOptions,
+  ): Promise<SimulatedFleet> {
+    const central = await startCentralScript(context, script, options)
+    await applyManifests(central.http, groupManifests(GROUP, PATH, POLICY))
+    return new SimulatedFleet(context, script, central)
+  }
+
+  /** The number of times that an agent has lost its link. */
+  get linksLost(): number {
+    return this.#crowds.reduce((sum, { stdout }) => sum + (stdout.match(/^lost$/gm)?.length ?? 0), 0)
+  }
+
+  async join(agents: number): Promise<void> {
+    const script = fileURLToPath(new URL('crowd.js', import.meta.url))
+    for (let left = agents; left > 0; left -= AGENTS_PER_PROCESS) {
+      const count = Math.min(left, AGENTS_PER_PROCESS)
+      const token = await createToken(this.central.http, GROUP, count)
+      const args = [script, `part${this.#crowds.length}`, String(count), token]
+      this.#crowds.push(new ChildProgram(this.#context, process.execPath, args))
+    }
+    this.#agents += agents
+    await this.untilLinked()
+  }
+
+  /** Waits until central has recorded a report on every agent's current link. */
+  async untilLinked(): Promise<void> {
+    for (const crowd of this.#crowds)
+      await crowd.waitUntil('all agents are linked', () => crowd.stdout.endsWith('up\n'), PATIENCE)
+  }
+
+  /** Rolls out revision 2, and waits until every agent has applied it. */
+  async rollOut(): Promise<void> {
+    const { http } = this.central
+    const { status } = await http.send(
+      'PUT',
+      `/api/v1/config${PATH}/key`,
+      { value: 'second' },
+      { prefer: 'wait=60' },
+    )
+    if (status >= 300) throw new Error(`the change was rejected with status ${status}`)
+    await untilServed(http, GROUP, this.#agents, { ...PATIENCE, intervalMs: SERVED_POLL_MS })
+  }
+
+  /** Requests the timeline of the rollout until it is complete, as the inspector does. */
+  async timeline(): Promise<RolloutTimelineView> {
+    for (;;) {
+      const answer = await this.central.http.send('GET', `/api/v1/groups/${GROUP}/revisions/2/course`)
+      const view = expectStatus(answer, 200) as RolloutTimelineView
+      if (view.unknown !== undefined) throw new Error(view.unknown)
+      if (view.isPartial !== true) return view
+    }
+  }
+
+  /** Kills central, and starts it again on the same data and ports. Its counters restart at zero. */
+  async restart(options: CentralScriptOptions): Promise<void> {
+    await this.central.program.kill()
+    this.central = await startCentralScript(this.#context, this.#script, {
+      ...options,
+      place: this.central.place,
+    })
+  }
+
+  async killAgents(): Promise<void> {
+    for (const crowd of this.#crowds.splice(0)) await crowd.kill()
+  }
+
+  /** Returns what the running central has appended to the journal. */
+  async journaled(): Promise<{ readonly records: number; readonly bytes: number }> {
+    const { text } = await this.central.http.send('GET', '/metrics')
+    const total = (name: string): number =>
+      Number(new RegExp(`^konor_journal_${name}_total (.+)$`, 'm').exec(text)?.[1])
+    return { records: total('records'), bytes: total('bytes') }
+  }
+}
