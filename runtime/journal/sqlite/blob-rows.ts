@@ -14,9 +14,12 @@ import { type Connection, digestBytes } from './connection.ts'
 const PAGE_BLOBS_MAX = 512
 /** A page is full at this size. Each of its blobs is held in memory with its chain. */
 const PAGE_BYTES_MAX = 4 * 1024 * 1024
-/** Limits of the chain cache. A blob counts once for each chain that contains it. */
-const RECENT_CHAINS_MAX = 1_024
-const RECENT_BYTES_MAX = 8 * 1024 * 1024
+/**
+ * Limits of the chain cache. It must hold the bundles of one wide change, or the next change reads every base back. A
+ * blob counts once for each chain that contains it.
+ */
+const RECENT_CHAINS_MAX = 16_384
+const RECENT_BYTES_MAX = 64 * 1024 * 1024
 
 /** Deduplicates the blobs of an append and splits them into pages, in storage order. */
 export function pagesOf(blobs: readonly Blob[]): Blob[][] {
@@ -124,11 +127,14 @@ export class BlobRows {
 
 async function newChain(blob: Blob, like: DeltaChain | undefined): Promise<DeltaChain> {
   const digest = digestBytes(blob.digest)
+  const extended = like && (await extendDeltaChain(like, digest, blob.bytes))
   // A cached chain needs a copy, because the caller may mutate its bytes after the append.
-  const bytes = blob.bytes.length > RECENT_BYTES_MAX ? blob.bytes : new Uint8Array(blob.bytes)
-  return (like && (await extendDeltaChain(like, digest, bytes))) ?? (await startDeltaChain(digest, bytes))
+  return extended ?? startDeltaChain(digest, new Uint8Array(blob.bytes))
 }
 
 function bytesOf(line: DeltaChain): number {
-  return line.reduce((sum, { bytes, packed }) => sum + bytes.length + (packed?.length ?? 0), 0)
+  return line.reduce(
+    (sum, blob) => sum + (blob.deltaBytes ?? blob.bytes.length) + (blob.packed?.length ?? 0),
+    0,
+  )
 }

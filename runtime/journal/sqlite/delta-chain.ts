@@ -26,6 +26,8 @@ export interface ChainBlob {
   readonly bytes: Uint8Array
   /** The stored bytes, or undefined if they equal `bytes`. */
   readonly packed: Uint8Array | undefined
+  /** Set if `bytes` is rebuilt from its base at each use. It is then the size of the delta in memory. */
+  readonly deltaBytes?: number
 }
 
 /** A delta chain. The first blob is stored in full, and each other one as a delta against its predecessor. */
@@ -54,9 +56,21 @@ export async function extendDeltaChain(
   if (base === undefined || place >= CHAIN_BLOBS_MAX) return undefined
   const difference = deltaOf(base.bytes, bytes)
   if (difference === undefined) return undefined
-  const packed = await pack(encodeCanonical([place, ...difference]))
+  const encoded = encodeCanonical([place, ...difference])
+  const packed = await pack(encoded)
   if (packed.length >= bytes.length / 2) return undefined
-  return [...line.slice(0, baseIndex + 1), { digest, place, bytes, packed }]
+  return [...line.slice(0, baseIndex + 1), lazyBlob(base, encoded, { digest, place, packed })]
+}
+
+/** Retains only the delta, so that a cached chain needs little more memory than its first blob. */
+function lazyBlob(base: ChainBlob, encoded: Uint8Array, stored: Omit<ChainBlob, 'bytes'>): ChainBlob {
+  return {
+    ...stored,
+    deltaBytes: encoded.length,
+    get bytes() {
+      return applyDelta(base.bytes, (decodeCanonical(encoded) as Delta).slice(1))
+    },
+  }
 }
 
 /** Selects a row and all its bases, oldest first. The recursion ends because a base is older than its deltas. */
