@@ -7,7 +7,7 @@ import { diskBench } from './benches/disk.ts'
 import { fleetBench, linksBench, timelineBench } from './benches/fleet.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
-import { growthBench } from './benches/growth.ts'
+import { growthBench, wideChangeBench } from './benches/growth.ts'
 import { inspectorBench } from './benches/inspector.ts'
 import { kernelBench } from './benches/kernel.ts'
 import { languagesBench } from './benches/languages.ts'
@@ -36,6 +36,7 @@ export const allBenches: readonly Bench[] = [
   timelineBench,
   fleetBench,
   growthBench,
+  wideChangeBench,
   gossipBench,
   gossipStallsBench,
   gossipLossBench,

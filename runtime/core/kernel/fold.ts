@@ -8,6 +8,7 @@ import { Draft } from './draft.ts'
 import type { Audit, FoldResult, Input, Output, Reply, CommandHandler } from './input.ts'
 import type { Position, StateView } from './kernel-state.ts'
 import type { ActorStep } from './step.ts'
+import type { Sliced } from './slices.ts'
 
 /** Maximum number of effects in the outbox. Since fold version 7, the limit is at least one per actor. */
 export const OUTBOX_MAX = 10_000
@@ -18,6 +19,9 @@ export const MESSAGES_MAX = 50_000
  * group has at least three actors, and a change costs it about sixteen messages.
  */
 const MESSAGES_PER_ACTOR_MAX = 16
+
+/** A slice of this many messages takes a few tens of milliseconds. */
+const MESSAGES_PER_SLICE = 1_000
 
 export interface FoldContext {
   readonly statecharts: StatechartRegistry
@@ -39,17 +43,17 @@ export interface SentMessage {
  * changes, reply and outputs. An exception or too many messages discard all changes of this input and return
  * `KONOR_KERNEL_INPUT_FAULTED` to its sender. Other inputs are unaffected.
  */
-export function foldInput(
+export function* foldInput(
   context: FoldContext,
   below: Draft,
   input: Input,
   at: Stamp,
   position: Position,
-): FoldResult {
+): Sliced<FoldResult> {
   const draft = new Draft(below)
   const fold = new Fold(context, draft, at, position)
   try {
-    const folded = fold.run(input)
+    const folded = yield* fold.run(input)
     draft.mergeInto(below)
     return folded
   } catch (thrown) {
@@ -86,6 +90,7 @@ class Fold {
   #reply: Reply | undefined
   #audit: Audit | undefined
   #messages = 0
+  #sliceEnd = MESSAGES_PER_SLICE
   /** The current actor and event, for the fault report. */
   where = { address: '', event: '' }
 
@@ -99,7 +104,7 @@ class Fold {
     this.#outboxMax = Math.max(OUTBOX_MAX, actors)
   }
 
-  run(input: Input): FoldResult {
+  *run(input: Input): Sliced<FoldResult> {
     const handler = this.#context.commands[input.route]
     if (handler === undefined) throw new TypeError(`no route ${input.route}`)
     const result = handler(this.#draft, input, this.#at, this.#position)
@@ -107,10 +112,10 @@ class Fold {
     if ('refuse' in result) return this.#resultOf(input, { ok: false, refusal: result.refuse })
     if (result.reply !== undefined) this.#reply = { ok: true, body: result.reply }
     this.#execute('router' as Address, result.instructions)
-    this.#drain()
+    yield* this.#drain()
     if (result.whenAccepted !== undefined && this.#reply?.ok !== false) {
       this.#execute('router' as Address, result.whenAccepted)
-      this.#drain()
+      yield* this.#drain()
     }
     return this.#resultOf(input, this.#reply ?? NOT_HANDLED)
   }
@@ -131,11 +136,14 @@ class Fold {
     return [{ type: 'audit', address: resource as Address, data }]
   }
 
-  #drain(): void {
+  *#drain(): Sliced<void> {
     // The queue grows during iteration, so messages are delivered in FIFO order until quiescence.
     for (const message of this.#queue) {
       if (++this.#messages > this.#messagesMax) throw RUNAWAY
       this.#deliver(message)
+      if (this.#messages < this.#sliceEnd) continue
+      this.#sliceEnd = this.#messages + MESSAGES_PER_SLICE
+      yield
     }
     this.#queue.length = 0
   }

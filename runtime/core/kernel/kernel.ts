@@ -8,6 +8,7 @@ import type { FoldResult, Input, CommandHandler } from './input.ts'
 import { KernelState, type Position } from './kernel-state.ts'
 import { decodeBatch, encodeOutputs } from './record-codec.ts'
 import { decodeState } from './state-codec.ts'
+import { runAtOnce, type Sliced } from './slices.ts'
 
 /** The fields of a journal record that the kernel needs to fold it. */
 export interface FoldableRecord {
@@ -90,7 +91,12 @@ export class Kernel {
     onMessage?: (message: SentMessage) => void,
   ): FoldResult {
     const context = onMessage === undefined ? this.#context : { ...this.#context, onMessage }
-    return foldInput(context, draft, input, at, position)
+    return runAtOnce(foldInput(context, draft, input, at, position))
+  }
+
+  /** Like `fold`, in slices. Nothing may be committed between them. */
+  foldSliced(draft: Draft, input: Input, at: Stamp, position: Position): Sliced<FoldResult> {
+    return foldInput(this.#context, draft, input, at, position)
   }
 
   /** Applies a draft to the state once its records are durable. */

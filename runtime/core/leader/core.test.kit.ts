@@ -53,6 +53,8 @@ export class TestCore {
   readonly leader: RunningLeader
   /** The verdict that checks return. */
   verdict = 'passed'
+  /** Called whenever the leader pauses a large fold. */
+  betweenSlices = (): void => {}
   readonly #runner: StepRunner
   readonly #seqs = new Map<string, number>()
   /** The process reports that each node's agent sends from now on. */
@@ -78,6 +80,7 @@ export class TestCore {
       timeline,
       epoch: epoch + 1,
       holdDeadlinesMs: 1_000,
+      yieldControl: async () => this.betweenSlices(),
       onDeposed(cause) {
         throw cause
       },

@@ -14,6 +14,7 @@ import { StepListeners } from './step-listeners.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepared } from './preparation.ts'
 import type { Registry } from './module.ts'
+import { runYielding, runAtOnce } from '../kernel/slices.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
 export const INPUTS_WAITING_MAX = 10_000
@@ -188,10 +189,13 @@ class EmbeddedLeader implements RunningLeader {
   }
 
   async #runBatch(batch: readonly WaitingInput[]): Promise<void> {
-    const { faults } = this.#options
+    const { faults, yieldControl } = this.#options
     faults.hit('engine.before-fold')
     const folding = this.#foldAhead()
-    const { rest, needed } = folding.fold(batch)
+    // Reads and heartbeats are served between slices. They see only the durable state.
+    const slices = folding.fold(batch)
+    const { rest, needed } = yieldControl ? await runYielding(slices, yieldControl) : runAtOnce(slices)
+    if (this.#isDeposed) throw noLeader('another central may be the leader')
     faults.hit('engine.after-fold')
     if (folding.pending.length > 0) await this.#append(folding)
     // Requeue the unprepared inputs at the front, in order, and load the blobs that they need.
@@ -229,7 +233,7 @@ class EmbeddedLeader implements RunningLeader {
       reject: why => refused.push(why),
     }
     const folding = this.#foldAhead()
-    const { needed: missing } = folding.fold([waiting])
+    const { needed: missing } = runAtOnce(folding.fold([waiting]))
     const [reply] = folding.pending.flatMap(({ replies }) => replies.map(one => one.reply))
     if (reply?.ok === false) throw refusalOf(reply)
     if (refused.length > 0) throw refused[0]

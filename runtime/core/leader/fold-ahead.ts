@@ -10,7 +10,7 @@ import {
   type RecordDraft,
 } from '../../journal/journal.ts'
 import type { Draft } from '../kernel/draft.ts'
-import type { Output, Reply } from '../kernel/input.ts'
+import type { Output, Reply, FoldResult } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -18,11 +18,15 @@ import { BlobsNeeded, type FoldedStep, type LeaderOptions, type Recorded } from 
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'
 import type { Preparation, Prepared } from './preparation.ts'
+import type { Sliced } from '../kernel/slices.ts'
 
 /** Soft size limit of one append. The rest of the batch goes into the next append. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024
 /** Maximum number of facts in one record. */
 export const FACTS_PER_RECORD_MAX = 1_024
+
+/** A change with this many blobs affects many groups. Its planning, fold and encoding get separate slices. */
+const WIDE_BLOBS_MIN = 100
 
 /** An input that waits to be folded. */
 export interface WaitingInput {
@@ -82,7 +86,7 @@ export class FoldAhead {
   }
 
   /** Folds inputs until one cannot be prepared or does not fit. Stopping there preserves input order. */
-  fold(batch: readonly WaitingInput[]): Remainder {
+  *fold(batch: readonly WaitingInput[]): Sliced<Remainder> {
     let factsLimit = FACTS_PER_RECORD_MAX
     for (let next = 0; next < batch.length;) {
       if (this.load.bytes > BATCH_BYTES_MAX) return { rest: batch.slice(next), needed: [] }
@@ -90,7 +94,8 @@ export class FoldAhead {
       const prepared = this.#prepare(together)
       if (prepared instanceof BlobsNeeded) return { rest: batch.slice(next), needed: prepared.digests }
       try {
-        if (prepared.length > 0 && !this.#foldRecord(prepared)) return { rest: batch.slice(next), needed: [] }
+        if (prepared.length > 0 && !(yield* this.#foldRecord(prepared)))
+          return { rest: batch.slice(next), needed: [] }
       } catch (thrown) {
         // A record that has no canonical form or is too large is discarded. If it contains several facts, bisect it,
         // so that only the faulty one is rejected.
@@ -148,7 +153,10 @@ export class FoldAhead {
   }
 
   /** Returns false, and folds nothing, if the record does not fit in this append. */
-  #foldRecord(prepared: readonly PreparedWaiting[]): boolean {
+  *#foldRecord(prepared: readonly PreparedWaiting[]): Sliced<boolean> {
+    const blobs = prepared.flatMap(one => one.blobs ?? [])
+    const isWide = blobs.length >= WIDE_BLOBS_MIN
+    if (isWide) yield
     const { kernel, clock, random } = this.#options
     const { timeline, epoch } = this.#leaderState.order
     const position: Position = {
@@ -163,13 +171,12 @@ export class FoldAhead {
     const at = { seq: position.seq, timeMs, wallMs }
     const payload = encodeInputs(prepared.map(({ input }) => input))
     const layer = kernel.draftOn(this.draft)
-    const folded = prepared.map(({ waiting, input }) => ({
-      waiting,
-      ...kernel.fold(layer, input, at, position),
-    }))
+    const folded: (FoldResult & { readonly waiting: WaitingInput })[] = []
+    for (const { waiting, input } of prepared)
+      folded.push({ waiting, ...(yield* kernel.foldSliced(layer, input, at, position)) })
+    if (isWide) yield
     const outputs = folded.flatMap(one => one.outputs)
     const encoded = encodeOutputs(outputs)
-    const blobs = prepared.flatMap(one => one.blobs ?? [])
     if (!this.load.take({ payload, outputs: encoded }, blobs)) return false
     const changed = new Set(layer.changed())
     const changes = [...changed].map(address => ({ address, after: layer.get(address) }))
@@ -184,6 +191,7 @@ export class FoldAhead {
       refused: [],
       draft: { id, timeline, epoch, timeMs, wallMs, payload, outputs: encoded },
     })
+    if (isWide) yield
     return true
   }
 }

@@ -17,6 +17,7 @@ import type { Random } from '../../lib/ports/random.ts'
 import type { Evaluator } from '../manifest/evaluation.ts'
 import type { Registry } from './module.ts'
 import type { Preparation, Prepared } from './preparation.ts'
+import type { YieldControl } from '../kernel/slices.ts'
 
 /** The result of an input whose record is durable. */
 export interface Recorded {
@@ -122,6 +123,8 @@ export interface LeaderOptions {
   readonly seals: Seals
   /** Runs rules and schemas outside the main thread. Without it they run inline. */
   readonly evaluator?: Evaluator | undefined
+  /** Called between the slices of a large fold. Without it, the fold runs at once. */
+  readonly yieldControl?: YieldControl
   readonly timeline: number
   readonly epoch: number
   /** No journaled deadline fires during this initial grace period, so that agents can reconnect and respond first. */

@@ -11,9 +11,7 @@ import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts
 import { sceneOf } from './scene.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy, type ModelCheckOptions } from './model-check-policy.ts'
-
-/** Yields to the event loop. */
-export type YieldControl = () => Promise<void>
+import { type YieldControl, runYielding } from '../kernel/slices.ts'
 
 /** Model-checks the policies in manifests. A policy that follows through `then` is checked separately. */
 export async function modelCheckDocuments(
@@ -80,18 +78,6 @@ export async function runScenarios(
   for (const scenario of document.scenarios ?? [])
     results.push(await runYielding(runScenario(policy, scenario), yieldControl))
   return results
-}
-
-async function runYielding<Result>(
-  steps: Generator<void, Result, void>,
-  yieldControl: YieldControl,
-): Promise<Result> {
-  let step = steps.next()
-  while (step.done !== true) {
-    await yieldControl()
-    step = steps.next()
-  }
-  return step.value
 }
 
 /** Stubs any other policy that the document names. It may be declared elsewhere and is not under test. */

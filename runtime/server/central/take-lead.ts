@@ -98,6 +98,7 @@ export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
     faults,
     seals,
     evaluator: options.evaluator,
+    yieldControl: () => new Promise(resolve => void clock.startTimer(0, resolve)),
     timeline,
     epoch,
     holdDeadlinesMs: boundMs,

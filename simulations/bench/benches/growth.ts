@@ -46,6 +46,24 @@ export const growthBench: Bench = {
   },
 }
 
+export const wideChangeBench: Bench = {
+  name: 'wide-change',
+  about: `central's longest event loop turn while ${MANY} groups take a change to a shared ConfigSet of 100 keys`,
+  async run(context) {
+    const [spent] = await mediansOf([await startFleet(context, MANY, 100)], changeSharedSet)
+    if (!spent) throw new TypeError('central was not measured')
+    return [
+      {
+        name: `longest event loop turn while ${MANY} groups take a change, in CPU time`,
+        unit: 'ms',
+        ours: { value: spent.longestMs },
+        beside: { name: 'the whole change', value: spent.totalMs },
+        goals: [{ of: 'value', atMost: 260 }],
+      },
+    ]
+  },
+}
+
 function wideFigures(wide: CpuTime, widest: CpuTime): Figure[] {
   const figure = (name: string, what: keyof CpuTime): Figure => ({
     name,
@@ -95,9 +113,10 @@ async function changeSharedSet(http: HttpClient, round: number): Promise<void> {
 }
 
 /** Starts a central whose groups each layer the shared ConfigSet and their own, so that all bundles differ. */
-async function startFleet(context: BenchContext, groups: number): Promise<Fleet> {
+async function startFleet(context: BenchContext, groups: number, sharedKeys = 1): Promise<Fleet> {
   const { program, http } = await startCentralScript(context, 'timed-central.js')
-  await apply(http, [setOf('/shared', { level: 'first' })])
+  const others = Array.from({ length: sharedKeys - 1 }, (_, at) => [`key${at}`, `${at}`.padEnd(90, '.')])
+  await apply(http, [setOf('/shared', { level: 'first', ...Object.fromEntries(others) })])
   for (let from = 0; from < groups; from += GROUPS_PER_APPLY) {
     const names = Array.from(
       { length: Math.min(GROUPS_PER_APPLY, groups - from) },

@@ -1,0 +1,23 @@
+/** A long computation that pauses between slices of its work. Where it pauses does not affect its result. */
+export type Sliced<Result> = Generator<void, Result, void>
+
+/** Lets other work run. */
+export type YieldControl = () => Promise<void>
+
+export function runAtOnce<Result>(slices: Sliced<Result>): Result {
+  for (;;) {
+    const next = slices.next()
+    if (next.done === true) return next.value
+  }
+}
+
+export async function runYielding<Result>(
+  slices: Sliced<Result>,
+  yieldControl: YieldControl,
+): Promise<Result> {
+  for (;;) {
+    const next = slices.next()
+    if (next.done === true) return next.value
+    await yieldControl()
+  }
+}
