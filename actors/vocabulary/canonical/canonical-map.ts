@@ -19,11 +19,14 @@ export function sizeOfMap(map: Uint8Array): number {
 
 /** Returns the encoded value of a key, or undefined if the map lacks the key. */
 export function valueInMap(map: Uint8Array, key: string): Uint8Array | undefined {
-  const index = indexOf(map)
   const wanted = encodeCanonical(key)
-  const at = lowerBound(index, 0, wanted, 0)
-  if (at === index.size || compareKeys(map, offsetOf(index, at), wanted, 0) !== 0) return undefined
-  return map.subarray(offsetOf(index, at) + wanted.length, offsetOf(index, at + 1))
+  // A scan is cheaper than an index, because it stops early for short keys, which sort first.
+  for (let at = headLength(map, 0); at < map.length; at = endOfItems(map, at, 2)) {
+    const order = compareKeys(map, at, wanted, 0)
+    if (order === 0) return map.subarray(at + wanted.length, endOfItems(map, at, 2))
+    if (order > 0) break
+  }
+  return undefined
 }
 
 /** Returns the map with one key, whose value is already encoded. */

@@ -16,6 +16,7 @@ import {
 } from '../../lib/sealing/sealed-address.ts'
 import { type SchemaAt, schemaFor } from './schemas.ts'
 import type { NotifySpec } from './vocabulary.ts'
+import { changedKeys, withEdit } from '../manifest/edit-entries.ts'
 
 export interface SealEntriesOptions {
   readonly view: StateView
@@ -43,16 +44,21 @@ export interface SealEntriesOptions {
  * `KONOR_SEAL_KEY_UNKNOWN`.
  */
 export function sealEntries(options: SealEntriesOptions, entries: Entries): Entries {
-  const encrypted = encryptedIn(options, Object.keys(entries))
+  const encrypted = encryptedIn(options, entries)
   const wasSealed = sealedBefore(options)
-  const changed = Object.entries(entries).flatMap(([entry, value]): [string, CborValue][] => {
+  // An unchanged value is already in its stored form, unless the schema marks it or the caller renews its seal.
+  const keys =
+    options.sealed === 'renew'
+      ? Object.keys(entries)
+      : new Set([...changedKeys(options.before, entries), ...encrypted])
+  const changed = [...keys].flatMap((entry): [string, CborValue][] => {
+    if (!Object.hasOwn(entries, entry)) return []
+    const value = entries[entry] ?? null
     if (!isSealed(value) && !encrypted.has(entry) && !wasSealed(entry)) return []
     const sealed = sealEntry(options, entry, value)
     return sameValue(sealed, value) ? [] : [[entry, sealed]]
   })
-  return changed.length === 0
-    ? entries
-    : (Object.assign(Object.create(null), entries, Object.fromEntries(changed)) as Entries)
+  return changed.length === 0 ? entries : withEdit(entries, Object.fromEntries(changed))
 }
 
 function sealEntry(options: SealEntriesOptions, entry: string, value: CborValue): CborValue {
@@ -107,11 +113,11 @@ export function samePlaintext(seals: Seals, path: string) {
   }
 }
 
-function encryptedIn(options: SealEntriesOptions, entries: readonly string[]): ReadonlySet<string> {
+function encryptedIn(options: SealEntriesOptions, entries: Entries): ReadonlySet<string> {
   const { view, path, together, unseal = [] } = options
   const found = schemaFor(view, path, together)
   if (found === undefined) return new Set()
-  const encrypted = encryptedAt(options, found, entries)
+  const encrypted = encryptedAt(options, found, Object.keys(entries))
   const refused = unseal.find(entry => encrypted.has(entry))
   if (refused === undefined) return encrypted
   throw new KonorError(

@@ -14,6 +14,7 @@ import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { Preparation } from './preparation.ts'
+import { withEdit } from '../manifest/edit-entries.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
@@ -164,16 +165,6 @@ export function entriesAt({ view, blob }: Preparation, path: string, version: nu
       details: { path, version },
     })
   return found.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(found.digest))
-}
-
-export function withEdit(
-  entries: Entries,
-  set: Readonly<Record<string, CborValue>>,
-  remove: readonly string[],
-): Entries {
-  const after: Record<string, CborValue> = Object.assign(Object.create(null), entries)
-  for (const key of remove) delete after[key]
-  return Object.assign(after, set) as Entries
 }
 
 function setAt(view: StateView, path: string): ConfigSetContext | undefined {

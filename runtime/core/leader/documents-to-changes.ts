@@ -17,7 +17,7 @@ import { type SealEntriesOptions, sealEntries, sealNotify } from '../governance/
 import type { Blob } from '../../journal/journal.ts'
 import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
+import { canonicalForm, mapInBlob, cacheDecoded } from '../manifest/canonical-entries.ts'
 import {
   addressOfDocument,
   type Entries,
@@ -31,6 +31,9 @@ import { type DeclareBody, type DocumentChange, type SetChange, versionOf } from
 import { plannedSelectors, selectorOf } from './selection.ts'
 import { liveVersions } from './baseline.ts'
 import type { Preparation } from './preparation.ts'
+import { countKeys, changedKeys, editedBytes } from '../manifest/edit-entries.ts'
+import { valueInMap } from '../../../actors/vocabulary/canonical/canonical-map.ts'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 
 /** The head of a path with its content. It is empty if the path was never declared. */
 export interface DeclaredSet {
@@ -39,8 +42,8 @@ export interface DeclaredSet {
   readonly digest: Digest | null
   readonly labels: Labels
   readonly entries: Entries
-  /** The version at which each key last changed. */
-  readonly versions: Readonly<Record<string, number>>
+  /** The canonical map from each key to the version at which it last changed. */
+  readonly versions: Uint8Array
   readonly versionsDigest: Digest | null
 }
 
@@ -58,7 +61,7 @@ const UNDECLARED: DeclaredSet = {
   digest: null,
   labels: {},
   entries: {},
-  versions: {},
+  versions: encodeCanonical({}),
   versionsDigest: null,
 }
 
@@ -73,7 +76,7 @@ export function declaredSet({ view, blob }: Preparation, path: string): Declared
     digest: head.digest,
     labels,
     entries: mapInBlob(blob(head.digest)),
-    versions: mapInBlob(blob(head.versions)) as Readonly<Record<string, number>>,
+    versions: blob(head.versions),
     versionsDigest: head.versions,
   }
 }
@@ -109,7 +112,9 @@ function changeFrom(
   { bytes, digest }: ReturnType<typeof canonicalForm>,
   isSame: IsSame = (_, one, other) => sameValue(one, other),
 ): PreparedChange {
-  const versions = canonicalForm(versionsAfter(head, entries, isSame))
+  const versionsBytes = versionsAfter(head, entries, isSame)
+  const versions = { digest: digestOfBytes(versionsBytes), bytes: versionsBytes }
+  cacheDecoded(entries)
   return {
     change: {
       path,
@@ -117,7 +122,7 @@ function changeFrom(
       declare: {
         digest,
         versions: versions.digest,
-        keys: Object.keys(entries).length,
+        keys: countKeys(bytes),
         sizeBytes: bytes.length,
         labels,
       },
@@ -140,15 +145,24 @@ export function deltaHint(digest: Digest | null | undefined): Pick<Blob, 'like'>
   return digest ? { like: digest } : {}
 }
 
-function versionsAfter(head: DeclaredSet, entries: Entries, isSame: IsSame): Record<string, number> {
-  const versions = Object.create(null) as Record<string, number>
-  for (const key of Object.keys(entries)) {
-    const before = Object.hasOwn(head.entries, key) ? head.entries[key] : undefined
-    const kept =
-      before !== undefined && isSame(key, before, entries[key] ?? null) ? head.versions[key] : undefined
-    versions[key] = kept ?? head.version + 1
+function versionsAfter(head: DeclaredSet, entries: Entries, isSame: IsSame): Uint8Array {
+  const changed = Object.create(null) as Record<string, number>
+  const removed: string[] = []
+  for (const key of changedKeys(head.entries, entries)) {
+    if (!Object.hasOwn(entries, key)) removed.push(key)
+    else if (
+      !Object.hasOwn(head.entries, key) ||
+      !isSame(key, head.entries[key] ?? null, entries[key] ?? null)
+    )
+      changed[key] = head.version + 1
   }
-  return versions
+  return editedBytes(head.versions, changed, removed)
+}
+
+/** Returns the version at which a key last changed, or 0 if the ConfigSet lacks the key. */
+export function versionOfKey({ versions }: DeclaredSet, key: string): number {
+  const version = valueInMap(versions, key)
+  return version === undefined ? 0 : Number(decodeCanonical(version))
 }
 
 /** Returns a plain document's current declaration, or undefined if there is none. */

@@ -5,8 +5,9 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { declaredSet } from './documents-to-changes.ts'
-import { entriesAt, baselineOf, withEdit } from './baseline.ts'
+import { entriesAt, baselineOf } from './baseline.ts'
 import type { Preparation } from './preparation.ts'
+import { withEdit } from '../manifest/edit-entries.ts'
 
 /** A path that a caller changes by keys or by version instead of with a document. */
 export interface PathRequest {
@@ -50,9 +51,7 @@ export function withSealed(seals: Seals, path: string, entries: Entries, keys: r
     const value = Object.hasOwn(entries, key) ? entries[key] : undefined
     return value === undefined || isSealed(value) ? [] : [[key, seals.seal(path, key, value)] as const]
   })
-  return sealed.length === 0
-    ? entries
-    : (Object.assign(Object.create(null), entries, Object.fromEntries(sealed)) as Entries)
+  return sealed.length === 0 ? entries : withEdit(entries, Object.fromEntries(sealed))
 }
 
 function refuseUnknown(path: string, entries: Entries, keys: readonly string[], hint: string): void {

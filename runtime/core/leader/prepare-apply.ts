@@ -5,7 +5,7 @@ import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import type { ApplyOptions, EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
-import { refuseSchemaViolations } from '../governance/schemas.ts'
+import { refuseSchemaViolations, schemaFor } from '../governance/schemas.ts'
 import { samePlaintext, type SealEntriesOptions } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
@@ -25,6 +25,7 @@ import {
   plannedDocuments,
   repeatedChangeOf,
   sealedDocuments,
+  versionOfKey,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
@@ -182,7 +183,8 @@ function newVersions(
     }
     isRepeat = false
     // Resealing does not change a value's validity.
-    if (request.action !== SEAL_ACTION && request.action !== WITHDRAW_ACTION) {
+    const isValidated = request.action !== SEAL_ACTION && request.action !== WITHDRAW_ACTION
+    if (isValidated && schemaFor(preparation.view, path, declared) !== undefined) {
       const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
       const before = {
         head: head.deleted ? null : opened(head.entries),
@@ -362,7 +364,7 @@ function refuseMovedPlan({ plan }: CompiledJob, { planDigest }: ApplyOptions): v
 function refuseMovedVersion({ path, ifMatch }: EntryChange, head: DeclaredSet): void {
   if (ifMatch === undefined) return
   const { version, key } = ifMatch
-  const found = key === undefined ? (head.deleted ? 0 : head.version) : (head.versions[key] ?? 0)
+  const found = key === undefined ? (head.deleted ? 0 : head.version) : versionOfKey(head, key)
   if (found !== version) throw moved(key === undefined ? path : `${path}/${key}`, version, found)
 }
 

@@ -17,7 +17,7 @@ export interface CanonicalForm {
 }
 
 const forms = new WeakMap<CanonicalMap, CanonicalForm>()
-/** The bytes that each map was decoded from. They are canonical, so encoding the map would reproduce them. */
+/** The canonical bytes of each map, from encoding, decoding or an edit. */
 const sources = new WeakMap<CanonicalMap, Uint8Array>()
 /** Keyed by buffer identity instead of digest, so a read from a corrupt disk is never confused with another read. */
 const decoded = new Map<Uint8Array, CanonicalMap>()
@@ -30,15 +30,27 @@ let decodedBytes = 0
 export function canonicalForm(map: CanonicalMap): CanonicalForm {
   const known = forms.get(map)
   if (known !== undefined) return known
-  const bytes = sources.get(map) ?? encodeCanonical(withWrittenOrder(map))
+  const bytes = canonicalBytes(map)
   const form = { digest: digestOfBytes(bytes), bytes }
   forms.set(map, form)
   return form
 }
 
+/** Like `canonicalForm`, without the cost of the digest. */
+export function canonicalBytes(map: CanonicalMap): Uint8Array {
+  const bytes = sources.get(map) ?? encodeCanonical(withWrittenOrder(map))
+  sources.set(map, bytes)
+  return bytes
+}
+
+export function rememberBytes(map: CanonicalMap, bytes: Uint8Array): void {
+  sources.set(map, bytes)
+}
+
 /** Caches the form of a map that was encoded elsewhere. */
 export function rememberForm(map: CanonicalMap, form: CanonicalForm): void {
   forms.set(map, form)
+  sources.set(map, form.bytes)
 }
 
 /** Decodes canonical bytes and restores the written order of values. */
@@ -48,22 +60,23 @@ export function decodeEntries(bytes: Uint8Array): CanonicalMap {
 
 /** Decodes the map in a blob, with an LRU cache. */
 export function mapInBlob(bytes: Uint8Array): CanonicalMap {
-  const known = decoded.get(bytes)
-  if (known !== undefined) {
-    decoded.delete(bytes)
-    decoded.set(bytes, known)
-    return known
-  }
-  const map = decodeEntries(bytes)
+  const map = decoded.get(bytes) ?? decodeEntries(bytes)
   sources.set(map, bytes)
+  cacheDecoded(map)
+  return map
+}
+
+/** Caches a map that is about to be stored, so that `mapInBlob` need not decode its blob. */
+export function cacheDecoded(map: CanonicalMap): void {
+  const bytes = canonicalBytes(map)
+  if (!decoded.delete(bytes)) decodedBytes += bytes.length
   decoded.set(bytes, map)
-  decodedBytes += bytes.length
   for (const oldest of decoded.keys()) {
-    if (decodedBytes <= DECODED_BYTES_MAX) break
+    // The two newest maps always stay, because a change compares a version with its predecessor.
+    if (decodedBytes <= DECODED_BYTES_MAX || decoded.size <= 2) break
     decoded.delete(oldest)
     decodedBytes -= oldest.length
   }
-  return map
 }
 
 /**

@@ -6,11 +6,10 @@ import { compareText } from './compare-text.ts'
 import {
   ADOPTED_LAYER,
   type Bundle,
-  diffEntries,
   type EntryDiff,
   type Layer,
-  layerEntries,
   resolveBundle,
+  diffLayers,
 } from './resolve-bundle.ts'
 import {
   type Committed,
@@ -77,7 +76,7 @@ export function finishPlan(planning: Planning): Compiled {
     bundles.set(key, bundle)
     const committed = move.observed?.committed
     const before = committed ? layersBefore(committed, planning.entriesOf) : []
-    const diff = diffEntries(layerEntries(before), bundle.effective)
+    const diff = diffLayers(before, after)
     groups.push(planGroup(move, bundle, diff))
     groupPlans.push(groupPlanOf(move, bundle))
     explanations.push({ group: move.group, diff, before, after })

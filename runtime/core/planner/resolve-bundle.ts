@@ -1,10 +1,12 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { minEncodedBytes, canonicalForm } from '../manifest/canonical-entries.ts'
+import { canonicalForm, canonicalBytes } from '../manifest/canonical-entries.ts'
 import { BUNDLE_BYTES_MAX, BUNDLE_KEYS_MAX } from '../manifest/manifest-bounds.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { mergedBytes, countKeys, changedKeys } from '../manifest/edit-entries.ts'
 
 /** The entries of one path, as one layer of a bundle. */
 export interface Layer {
@@ -30,14 +32,16 @@ export interface Bundle {
   readonly digest: Digest
   readonly sizeBytes: number
   readonly keys: number
-  readonly effective: EffectiveEntries
 }
 
-/** Merges ordered layers. A later layer overrides an earlier one. */
-export function layerEntries(layers: readonly Layer[]): EffectiveEntries {
+const NO_LAYERS = encodeCanonical({})
+
+/** Merges ordered layers, or only their entries with `keys`. A later layer overrides an earlier one. */
+export function layerEntries(layers: readonly Layer[], keys?: ReadonlySet<string>): EffectiveEntries {
   const effective = new Map<string, Effective>()
   for (const { path, entries } of layers) {
-    for (const key of Object.keys(entries)) effective.set(key, { value: entries[key] ?? null, path })
+    for (const key of keys ?? Object.keys(entries))
+      if (Object.hasOwn(entries, key)) effective.set(key, { value: entries[key] ?? null, path })
   }
   return effective
 }
@@ -47,27 +51,19 @@ export function layerEntries(layers: readonly Layer[]): EffectiveEntries {
  * above 16 MiB, and `KONOR_CBOR_UNSUPPORTED` for a value without a canonical form.
  */
 export function resolveBundle(group: string, layers: readonly Layer[]): Bundle {
-  const effective = layerEntries(layers)
-  if (effective.size > BUNDLE_KEYS_MAX) {
-    const details = { group, bound: BUNDLE_KEYS_MAX, found: effective.size }
-    const message = `Group ${group} resolves to ${effective.size} keys, and the limit is ${BUNDLE_KEYS_MAX}`
+  const [only] = layers
+  const bytes = layers.reduce((below, { entries }) => mergedBytes(below, canonicalBytes(entries)), NO_LAYERS)
+  const keys = countKeys(bytes)
+  if (keys > BUNDLE_KEYS_MAX) {
+    const details = { group, bound: BUNDLE_KEYS_MAX, found: keys }
+    const message = `Group ${group} resolves to ${keys} keys, and the limit is ${BUNDLE_KEYS_MAX}`
     throw new KonorError('KONOR_BUNDLE_KEYS', message, { details })
   }
-  const map = mapOf(layers, effective)
-  refuseTooLarge(group, minEncodedBytes(map))
-  const { bytes, digest } = canonicalForm(map)
   refuseTooLarge(group, bytes.length)
-  return { bytes, digest, sizeBytes: bytes.length, keys: effective.size, effective }
-}
-
-/** Returns the effective entries as one map. A single layer is reused, because its canonical form is cached. */
-function mapOf(layers: readonly Layer[], effective: EffectiveEntries): Entries {
-  const [only] = layers
-  if (only !== undefined && layers.length === 1) return only.entries
-  // A null prototype, so that no key has a special meaning.
-  const map = Object.create(null) as Record<string, CborValue>
-  for (const [key, { value }] of effective) map[key] = value
-  return map
+  // The digest of a single layer is already known.
+  const digest =
+    only !== undefined && layers.length === 1 ? canonicalForm(only.entries).digest : digestOfBytes(bytes)
+  return { bytes, digest, sizeBytes: bytes.length, keys }
 }
 
 function refuseTooLarge(group: string, sizeBytes: number): void {
@@ -84,6 +80,22 @@ export interface EntryDiff {
   readonly before?: CborValue
   readonly after?: CborValue
   readonly from?: string
+}
+
+/** Returns the keys that changed in any layer, or undefined if the layers have other paths or another order. */
+export function changedInLayers(
+  before: readonly Layer[],
+  after: readonly Layer[],
+): ReadonlySet<string> | undefined {
+  if (before.length !== after.length || before.some(({ path }, at) => path !== after[at]?.path))
+    return undefined
+  return new Set(after.flatMap(({ entries }, at) => [...changedKeys(before[at]?.entries ?? {}, entries)]))
+}
+
+/** Diffs the effective entries of two stacks of layers. */
+export function diffLayers(before: readonly Layer[], after: readonly Layer[]): EntryDiff[] {
+  const keys = changedInLayers(before, after)
+  return diffEntries(layerEntries(before, keys), layerEntries(after, keys))
 }
 
 /**

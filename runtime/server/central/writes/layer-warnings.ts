@@ -4,7 +4,7 @@ import type { Reader } from '../../../core/governance/vocabulary.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { isSecretReference } from '../../../core/manifest/secret-reference.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
-import { type Layer, sameValue } from '../../../core/planner/resolve-bundle.ts'
+import { type Layer, sameValue, changedInLayers } from '../../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { named } from './warnings.ts'
 
@@ -34,7 +34,8 @@ export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 
   for (const stack of from === undefined ? [] : stacksOf(from)) {
     if (examined > ENTRIES_EXAMINED_MAX || warnings.size > WARNINGS_MAX) break
     const layers = stack.after.filter(({ path }) => reader.may('viewer', path))
-    const entries = layers.flatMap(entriesIn)
+    const keys = keysAround(changedInLayers(stack.before, stack.after), layers)
+    const entries = layers.flatMap(layer => entriesIn(layer, keys))
     examined += entries.length
     const effective = new Map(entries.map(entry => [entry.key, entry]))
     const isChanged = changeTest(stack)
@@ -64,8 +65,27 @@ function stacksOf({ declared, compiled }: NonNullable<PreparedApply['from']>): r
   return [...compiled.explanations, ...sets.map(set => ({ before: [], after: [set] }))]
 }
 
-function entriesIn({ path, entries }: Layer): Entry[] {
-  return Object.entries(entries).map(([key, value]) => ({ path, key, value }))
+/** Returns the keys that can conflict with the changed ones: the same keys, their prefixes, and keys below a map. */
+function keysAround(
+  changed: ReadonlySet<string> | undefined,
+  layers: readonly Layer[],
+): readonly string[] | undefined {
+  if (changed === undefined) return undefined
+  const maps = new Set([...changed].filter(key => layers.some(({ entries }) => isMap(entries[key] ?? null))))
+  const all = maps.size === 0 ? [] : layers.flatMap(({ entries }) => Object.keys(entries))
+  const below = all.filter(key => prefixesOf(key).some(prefix => maps.has(prefix)))
+  return [...new Set([...changed, ...below].flatMap(key => [...prefixesOf(key), key]))]
+}
+
+/** For `a.b.c`: `a` and `a.b`. */
+function prefixesOf(key: string): string[] {
+  return key.includes('.') ? [...key.matchAll(/\./g)].map(({ index }) => key.slice(0, index)) : []
+}
+
+function entriesIn({ path, entries }: Layer, keys: readonly string[] = Object.keys(entries)): Entry[] {
+  return keys.flatMap(key =>
+    Object.hasOwn(entries, key) ? [{ path, key, value: entries[key] ?? null }] : [],
+  )
 }
 
 /** An entry has changed if it is new, if it has another value, or if the layers were reordered. */
@@ -103,8 +123,8 @@ function lostKeys(earlier: CborValue, later: CborValue, name: string): string[] 
 
 /** For `a.b.c`: the entries `a` and `a.b`, where they are maps. */
 function mapsAbove(key: string, effective: ReadonlyMap<string, Entry>): Entry[] {
-  return [...key.matchAll(/\./g)].flatMap(({ index }) => {
-    const entry = effective.get(key.slice(0, index))
+  return prefixesOf(key).flatMap(prefix => {
+    const entry = effective.get(prefix)
     return entry !== undefined && isMap(entry.value) ? [entry] : []
   })
 }

@@ -1,0 +1,38 @@
+import test from 'ava'
+import fc from 'fast-check'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { canonicalBytes } from './canonical-entries.ts'
+import { changedKeys, countKeys, mergedBytes, withEdit } from './edit-entries.ts'
+
+const key = fc.constantFrom<string>('a', 'b', 'c', '1', '$a', 'order', 'a-longer-key', '__proto__')
+// The maps differ only in their written order.
+const value = fc.constantFrom<CborValue>(1, 'text', { x: 1, y: 2 }, { y: 2, x: 1 }, [{ y: 2, x: 1 }])
+const entries = fc.array(fc.tuple(key, value)).map(pairs => Object.fromEntries(pairs))
+
+test('edited and merged entries have the bytes that encoding them whole gives', t => {
+  fc.assert(
+    fc.property(entries, entries, fc.array(key), (base, set, remove) => {
+      const kept = Object.fromEntries(Object.entries(base).filter(([name]) => !remove.includes(name)))
+      const whole = { ...kept, ...set }
+      const edited = withEdit(base, set, remove)
+      t.deepEqual(Object.entries(edited).sort(), Object.entries(whole).sort())
+      t.deepEqual(canonicalBytes(edited), canonicalBytes(whole))
+      t.is(countKeys(canonicalBytes(edited)), Object.keys(whole).length)
+      t.deepEqual(mergedBytes(canonicalBytes(base), canonicalBytes(set)), canonicalBytes({ ...base, ...set }))
+    }),
+    { numRuns: 500 },
+  )
+})
+
+test('a key has changed exactly if its value or its written order differs', t => {
+  fc.assert(
+    fc.property(entries, entries, (before, after) => {
+      const textAt = (all: typeof before, name: string) =>
+        Object.hasOwn(all, name) && JSON.stringify(all[name])
+      const names = Object.keys({ ...before, ...after })
+      const expected = names.filter(name => textAt(before, name) !== textAt(after, name))
+      t.deepEqual([...changedKeys(before, after)].sort(), expected.sort())
+    }),
+    { numRuns: 500 },
+  )
+})
