@@ -1,6 +1,7 @@
 import { pino } from 'pino'
 import type { Logger } from '../logger.ts'
 import { visibleText } from '../printable-text.ts'
+import { redactLogLine } from './redact-log-line.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
@@ -19,46 +20,17 @@ export interface PinoLoggerOptions {
   readonly destination?: { write(line: string): void }
 }
 
-/** Fields that are redacted, at the top level of a record or up to three levels deep. */
-const SECRET_NAMES = [
-  'secret',
-  'secretKey',
-  'privateKey',
-  'token',
-  'password',
-  'passphrase',
-  'apiKey',
-  'authorization',
-  'cookie',
-  'credentials',
-  'values',
-  '["api-key"]',
-  '["x-api-key"]',
-  '["webhook-secret"]',
-]
-
 /**
  * Creates a structured logger that writes one JSON line per event and redacts secrets. Writes are synchronous, so a
  * crash loses no lines.
  */
 export function createPinoLogger(options: PinoLoggerOptions): LevelledLogger {
   const lines = options.destination ?? pino.destination({ dest: 2, sync: true })
-  const destination = options.pretty
-    ? { write: (line: string) => void lines.write(prettyLogLine(line)) }
-    : { write: (line: string) => void lines.write(line) }
-  return pino(
-    {
-      name: options.name,
-      level: options.level,
-      redact: { paths: SECRET_NAMES.flatMap(atEveryDepth), censor: '[redacted]' },
-    },
-    destination,
-  )
-}
-
-function atEveryDepth(name: string): string[] {
-  const joint = name.startsWith('[') ? '' : '.'
-  return [name, `*${joint}${name}`, `*.*${joint}${name}`, `*.*.*${joint}${name}`]
+  const write = (line: string): void => {
+    const redacted = redactLogLine(line)
+    lines.write(options.pretty ? prettyLogLine(redacted) : redacted)
+  }
+  return pino({ name: options.name, level: options.level }, { write })
 }
 
 const LEVELS: Readonly<Record<number, string>> = { 20: 'debug', 30: 'info', 40: 'WARN', 50: 'ERROR' }
