@@ -1,8 +1,11 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { holds, type Holding, pollUntil, type PollOptions } from './poll-until.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 /** Maximum retained output per stream. The oldest output is dropped first. */
 const CHILD_OUTPUT_CHARACTERS_MAX = 1024 * 1024
@@ -18,6 +21,8 @@ export interface ChildOptions {
   readonly onLine?: (line: string) => void
   /** Called with each line of standard error, without its newline. */
   readonly onErrorLine?: (line: string) => void
+  /** Appends standard error to a temporary file, so that a log costs this process nothing. Disables `onErrorLine`. */
+  readonly logsToFile?: boolean
 }
 
 interface Found<T> {
@@ -37,19 +42,21 @@ export class ChildProgram {
   readonly pid: number
   readonly exited: Promise<ChildExit>
   readonly #name: string
-  readonly #child: ChildProcessByStdio<Writable, Readable, Readable>
+  readonly #child: ChildProcessByStdio<Writable, Readable, Readable | null>
+  readonly #logFile: number | undefined
   #stdout = ''
   #stderr = ''
   #exit: ChildExit | undefined
 
   constructor(t: TeardownContext, file: string, args: readonly string[], options: ChildOptions = {}) {
     this.#name = [file, ...args].join(' ')
+    this.#logFile = options.logsToFile === true ? openLogFile(t) : undefined
     this.#child = spawn(file, args, {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
-      stdio: ['pipe', 'pipe', 'pipe'],
+      stdio: ['pipe', 'pipe', this.#logFile ?? 'pipe'],
       detached: true,
-    })
+    }) as ChildProcessByStdio<Writable, Readable, Readable | null>
     this.exited = this.#watchExit()
     // Avoid an unhandled rejection if the spawn fails and the test never awaits `exited`. A wait for output reports
     // the failure.
@@ -61,7 +68,7 @@ export class ChildProgram {
       this.#stdout = (this.#stdout + text).slice(-CHILD_OUTPUT_CHARACTERS_MAX)
       emitStdout(text)
     })
-    this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-CHILD_OUTPUT_CHARACTERS_MAX)
       emitStderr(text)
     })
@@ -82,7 +89,7 @@ export class ChildProgram {
   }
 
   get stderr(): string {
-    return this.#stderr
+    return this.#logFile === undefined ? this.#stderr : tailOf(this.#logFile) + this.#stderr
   }
 
   get running(): boolean {
@@ -93,7 +100,7 @@ export class ChildProgram {
   async waitForOutput(pattern: RegExp, options: PollOptions = {}): Promise<RegExpExecArray> {
     return this.waitUntil(
       `its output matches ${pattern}`,
-      () => pattern.exec(this.#stdout) ?? pattern.exec(this.#stderr),
+      () => pattern.exec(this.#stdout) ?? pattern.exec(this.stderr),
       options,
     )
   }
@@ -123,7 +130,7 @@ export class ChildProgram {
   describe(): string {
     const state =
       this.#exit === undefined ? `running as ${this.pid}` : `ended by ${this.#exit.signal ?? this.#exit.code}`
-    return `${this.#name} (${state})\n--- stdout\n${this.#stdout}\n--- stderr\n${this.#stderr}`
+    return `${this.#name} (${state})\n--- stdout\n${this.#stdout}\n--- stderr\n${this.stderr}`
   }
 
   write(text: string): void {
@@ -182,6 +189,18 @@ export class ChildProgram {
     await Promise.race([closed, timeout])
     clearTimeout(timer)
   }
+}
+
+function openLogFile(t: TeardownContext): number {
+  const file = openSync(join(tempDir(t), 'log'), 'a+')
+  t.teardown(() => closeSync(file))
+  return file
+}
+
+function tailOf(file: number): string {
+  const { size } = fstatSync(file)
+  const tail = Buffer.alloc(Math.min(size, CHILD_OUTPUT_CHARACTERS_MAX))
+  return tail.toString('utf8', 0, readSync(file, tail, 0, tail.length, size - tail.length))
 }
 
 /** Returns a function that splits text chunks into lines. */

@@ -96,3 +96,11 @@ test('teardown kills a program and its children', async t => {
   t.false(child.running)
   await pollUntil('the grandchild is gone', async () => !(await isListening(Number(port))))
 })
+
+test('a program that logs to a file still shows its log', async t => {
+  const program = `console.error('is a file:', require('node:fs').fstatSync(2).isFile())`
+  const child = new ChildProgram(t, node, ['-e', program], { logsToFile: true })
+  await child.exited
+  t.is(child.stderr, 'is a file: true\n')
+  t.regex(child.describe(), /--- stderr\nis a file: true/)
+})

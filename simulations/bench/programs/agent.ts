@@ -28,7 +28,7 @@ export function restartAgentProgram(
   const program = spawnKonor(
     context,
     ['agent', '--data', dataDir, '--socket', socketPath, '--name', name, ...more],
-    { env: { KONOR_LOG_LEVEL: 'warn', ...env } },
+    { env, logsToFile: true },
   )
   return { program, socketPath }
 }

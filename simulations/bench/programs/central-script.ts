@@ -33,12 +33,8 @@ export async function startCentralScript(
   ]
   const [directory, address] = place
   const file = fileURLToPath(new URL(script, import.meta.url))
-  const program = new ChildProgram(context, process.execPath, [
-    '--expose-gc',
-    file,
-    ...place,
-    ...(options.assumesGossip === true ? ['assume-gossip'] : []),
-  ])
+  const args = ['--expose-gc', file, ...place, ...(options.assumesGossip === true ? ['assume-gossip'] : [])]
+  const program = new ChildProgram(context, process.execPath, args, { logsToFile: true })
   const url = `http://${address}`
   const apiKey = await program.waitUntil(
     'central answers',

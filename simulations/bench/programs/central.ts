@@ -34,7 +34,8 @@ export async function startCentralProgram(
   const address = `127.0.0.1:${await freePort()}`
   const links = `127.0.0.1:${await freePort()}`
   const program = spawnKonor(context, ['up', '--data', directory, '--http', address, '--link', links], {
-    env: { KONOR_LOG_LEVEL: 'warn', ...env },
+    env,
+    logsToFile: true,
     main,
   })
   const url = `http://${address}`

@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline'
 import { startCentral } from '../../../runtime/server/central/start-central.ts'
 import { noFaults } from '../../../runtime/lib/ports/fault-points.ts'
-import { silentLogger } from '../../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
+import { createPinoLogger } from '../../../runtime/lib/ports/node/pino-logger.ts'
 import { KINDS_URL, REGISTRY } from '../../../runtime/modules.ts'
 import { assumeGossip } from './assume-gossip.ts'
 
@@ -33,6 +33,6 @@ await startCentral({
   version: 'bench',
   clock: nodeClock,
   random: nodeRandom,
-  logger: silentLogger,
+  logger: createPinoLogger({ level: 'info', pretty: false, name: 'central' }),
   faults: noFaults,
 })

@@ -40,31 +40,33 @@ function lineOf(logger: Logger, parent: object, fields: object, message: string)
 }
 
 test("redaction gives the same line as pino's paths, which reach three levels deep", t => {
-  fc.assert(
-    fc.property(records(3), records(3), text, (...input) => {
-      return lineOf(ours, ...input) === lineOf(byPaths, ...input)
-    }),
-    RUNS,
+  t.notThrows(() =>
+    fc.assert(
+      fc.property(records(3), records(3), text, (...input) => {
+        return lineOf(ours, ...input) === lineOf(byPaths, ...input)
+      }),
+      RUNS,
+    ),
   )
-  t.pass()
 })
 
 test('a log line does not depend on the value of a secret field, at any depth', t => {
   const above = fc.array(fc.tuple(key, records(1), fc.boolean()), { maxLength: 10 })
-  fc.assert(
-    fc.property(above, fc.constantFrom(...NAMES), values(3), (levels, name, secret) => {
-      const lineWith = (value: unknown): string => {
-        const fields = levels.reduce<object>(
-          (inner, [field, siblings, isList]) => ({ ...siblings, [field]: isList ? [inner] : inner }),
-          { [name]: value },
-        )
-        return lineOf(ours, fields, fields, 'message')
-      }
-      return lineWith(secret) === lineWith('other')
-    }),
-    RUNS,
+  t.notThrows(() =>
+    fc.assert(
+      fc.property(above, fc.constantFrom(...NAMES), values(3), (levels, name, secret) => {
+        const lineWith = (value: unknown): string => {
+          const fields = levels.reduce<object>(
+            (inner, [field, siblings, isList]) => ({ ...siblings, [field]: isList ? [inner] : inner }),
+            { [name]: value },
+          )
+          return lineOf(ours, fields, fields, 'message')
+        }
+        return lineWith(secret) === lineWith('other')
+      }),
+      RUNS,
+    ),
   )
-  t.pass()
 })
 
 test('redaction covers errors, cycles and the result of toJSON, and leaves the fields unchanged', t => {
