@@ -15,6 +15,7 @@ import { logBench } from './benches/log.ts'
 import { mapBench } from './benches/map.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
+import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { startBench } from './benches/start.ts'
 import { codePathBench } from './benches/code-path.ts'
@@ -29,6 +30,7 @@ export const allBenches: readonly Bench[] = [
   writesBench,
   logBench,
   changeBench,
+  sameJobBench,
   dataSizeBench,
   sharedSetBench,
   crowdBench,

@@ -56,7 +56,7 @@ export const changeBench: Bench = {
     const figures: Figure[] = [
       { name: 'write + fdatasync of 1 KiB', unit: 'ms', ours: await measureSyncFloor(context) },
     ]
-    const etcd = await startEtcd(context)
+    const etcd = (await startEtcd(context))?.client
     for (const size of SIZES) {
       const fleet = await startFleet(context, size)
       const watchers = etcd && (await startWatchers(context, etcd, `bench/${size.processes}`, size.processes))

@@ -12,7 +12,7 @@ export const readsBench: Bench = {
   name: 'reads',
   about: 'time for a process to read a value from its snapshot and over the agent socket',
   async run(context) {
-    const etcd = await startEtcd(context)
+    const etcd = (await startEtcd(context))?.client
     const before = etcd === undefined ? [] : await etcdGetsUs(etcd)
     const { socketGetMicroseconds, sdkGetsPerSecond, sdkGetMicroseconds } = await benchSocket()
     // Sample etcd before and after, so that a temporary slowdown of the machine affects both sides.

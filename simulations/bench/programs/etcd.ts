@@ -6,12 +6,17 @@ import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 
+export interface EtcdServer {
+  readonly program: ChildProgram
+  readonly url: string
+  readonly client: Etcd3
+}
+
 /**
  * Starts a single etcd with default settings, which syncs its log before it acknowledges, on the same file system as
- * our data. Returns its Node client. If etcd is unavailable, it logs why and returns undefined, and the results have
- * no baseline.
+ * our data. If etcd is unavailable, it logs why and returns undefined, and the results have no baseline.
  */
-export async function startEtcd(context: BenchContext): Promise<Etcd3 | undefined> {
+export async function startEtcd(context: BenchContext): Promise<EtcdServer | undefined> {
   const program = await needSystemProgram('etcd')
   if (program.path === undefined) {
     context.log(program.missing)
@@ -22,7 +27,6 @@ export async function startEtcd(context: BenchContext): Promise<Etcd3 | undefine
   const peers = `http://127.0.0.1:${await freePort()}`
   const options = {
     'data-dir': directory,
-    'log-level': 'error',
     'listen-client-urls': clients,
     'advertise-client-urls': clients,
     'listen-peer-urls': peers,
@@ -30,11 +34,11 @@ export async function startEtcd(context: BenchContext): Promise<Etcd3 | undefine
     'initial-cluster': `default=${peers}`,
   }
   const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`)
-  const server = new ChildProgram(context, program.path, flags)
+  const server = new ChildProgram(context, program.path, flags, { logsToFile: true })
   const client = new Etcd3({ hosts: clients })
   context.teardown(() => client.close())
   await pollUntil('etcd answers', async () => (await client.put('ready').value('yes')) !== undefined, {
     onTimeout: () => server.describe(),
   })
-  return client
+  return { program: server, url: clients, client }
 }
