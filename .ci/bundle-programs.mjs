@@ -30,10 +30,11 @@ const BUNDLED = [
   'yaml',
 ]
 
-/** Every start reads its whole bundle, so the agent's bundle has only the packages that every agent needs. */
+/** Every start reads its whole bundle, so `agent` and `run` have only the packages that they always need. */
 const BUNDLES = {
   konor: { main: 'runtime/cli/main.ts', packages: BUNDLED },
   agent: { main: 'runtime/cli/agent-main.ts', packages: ['commander', 'pino'] },
+  run: { main: 'runtime/cli/run-main.ts', packages: ['commander'] },
   konta: { main: 'runtime/cli/konta/main.ts', packages: BUNDLED },
 }
 
@@ -43,7 +44,8 @@ const PROGRAMS = {
 import { runBundle } from './run-bundle.js'
 
 const verb = process.argv[2]
-const bundle = new URL(verb === 'agent' ? '../../bundle/agent.js' : '../../bundle/konor.js', import.meta.url)
+const name = verb === 'agent' || verb === 'run' ? verb : 'konor'
+const bundle = new URL('../../bundle/' + name + '.js', import.meta.url)
 await runBundle(bundle, verb === 'up' ? 'central' : 'main')
 `,
   'build/runtime/cli/konta/main.js': `#!/usr/bin/env node
