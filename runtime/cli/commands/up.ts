@@ -17,14 +17,6 @@ import { type ProgramParts, addExamples } from '../command-help.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
-import {
-  accessSettings,
-  analyticsSettings,
-  publicAddress,
-  checkSettings,
-  identitySettings,
-  tlsSettings,
-} from '../settings/central-settings.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { startReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
@@ -57,7 +49,7 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')
-      const options = centralOptions(settings, reloads)
+      const options = await centralOptions(settings, reloads)
       const { rootLogger, ...ports } = await programPorts('konor', settings)
       const shared = sharedJournal(settings)
       let depose: (cause: unknown) => void = () => undefined
@@ -147,6 +139,7 @@ async function identityProvider(
   clock: Clock,
   reloads: Reloads,
 ): Promise<IdentityProvider | undefined> {
+  const { identitySettings } = await import('../settings/central-settings.ts')
   const configured = identitySettings(settings, reloads)
   if (configured === undefined) return undefined
   const { OidcProvider } = await import('../../core/identity/oidc-provider.ts')
@@ -216,7 +209,10 @@ function originOf(url: string): string {
   throw new KonorError('KONOR_CLI_USAGE', `--advertise-http: expected http[s]://HOST:PORT, got ${got}`)
 }
 
-function centralOptions(settings: Settings, reloads: Reloads) {
+/** Loads the parsers on demand, because they import the alert receivers and the health checks. */
+async function centralOptions(settings: Settings, reloads: Reloads) {
+  const { accessSettings, analyticsSettings, checkSettings, publicAddress, tlsSettings } =
+    await import('../settings/central-settings.ts')
   const advertise = settings.text('advertise')
   const rateLimitPerSecond = settings.count('rate-limit')
   const keepHistoryMs = settings.durationMs('keep-history')
