@@ -1,6 +1,5 @@
 import { mkdir } from 'node:fs/promises'
 import { freemem, hostname, loadavg, totalmem } from 'node:os'
-import { monitorEventLoopDelay } from 'node:perf_hooks'
 import process from 'node:process'
 import type { ListenLocal } from '../runtime/lib/ports/local-stream.ts'
 import { type ReleaseDirectory, claimDirectory } from '../runtime/lib/ports/node/claim-directory.ts'
@@ -38,19 +37,24 @@ export const nodeAgentHost: AgentHost = {
   },
 }
 
-/** Twenty samples per second. Shorter delays are harmless, and the cost stays low with many agents on one machine. */
-const RESOLUTION_MS = 50
+/** Each sample wakes an idle agent. A stall shorter than this interval is seen only if it delays a sample. */
+const LAG_SAMPLE_MS = 1_000
 
-export function createNodeGauge(): Gauge {
-  const lag = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
-  lag.enable()
+/** Measures the event loop lag as the lateness of a timer. */
+export function createNodeGauge(sampleMs = LAG_SAMPLE_MS): Gauge {
+  let sampledAtMs = performance.now()
+  let worstMs = 0
+  const timer = setInterval(() => {
+    const nowMs = performance.now()
+    worstMs = Math.max(worstMs, nowMs - sampledAtMs - sampleMs)
+    sampledAtMs = nowMs
+  }, sampleMs).unref()
   return {
     takeLoopLag() {
-      const [p99Ms, maxMs] = [lagOf(lag.percentile(99)), lagOf(lag.max)]
-      // An empty histogram returns meaningless values.
-      const measured = lag.count === 0 ? { p99Ms: 0, maxMs: 0 } : { p99Ms, maxMs }
-      lag.reset()
-      return measured
+      // A window has fewer than 100 samples, so its 99th percentile is its maximum.
+      const lag = { p99Ms: worstMs, maxMs: worstMs }
+      worstMs = 0
+      return lag
     },
     cpuMs() {
       const { user, system } = process.cpuUsage()
@@ -58,11 +62,6 @@ export function createNodeGauge(): Gauge {
     },
     load1: () => loadavg()[0] ?? 0,
     memory: () => ({ rssBytes: process.memoryUsage.rss(), freeBytes: freemem(), totalBytes: totalmem() }),
-    stop: () => void lag.disable(),
+    stop: () => clearInterval(timer),
   }
-}
-
-/** The histogram holds the intervals between samples. Lag is the excess over the intended interval. */
-function lagOf(nanoseconds: number): number {
-  return Number.isFinite(nanoseconds) ? Math.max(0, nanoseconds / 1e6 - RESOLUTION_MS) : 0
 }

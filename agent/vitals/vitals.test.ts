@@ -60,16 +60,16 @@ test('probes count for a minute, and their number is bounded', t => {
 })
 
 test('a blocked event loop shows as lag', async t => {
-  const gauge = createNodeGauge()
+  const gauge = createNodeGauge(20)
   t.teardown(() => gauge.stop())
-  let turn = 0
-  const worst = await pollUntil('the stall is seen', () => {
-    // Busy-wait to block the event loop. Each sample starts a new window, so sample only every few turns.
-    const untilMs = performance.now() + 120
-    while (performance.now() < untilMs);
-    const lag = ++turn % 4 === 0 && gauge.takeLoopLag()
-    return lag !== false && lag.maxMs > 40 && lag
+  // Busy-wait to block the event loop.
+  const untilMs = performance.now() + 120
+  while (performance.now() < untilMs);
+  const [seen, next] = await pollUntil('a sample is taken', () => {
+    const lag = gauge.takeLoopLag()
+    return lag.maxMs > 0 && [lag, gauge.takeLoopLag()]
   })
-  t.true(worst.maxMs >= worst.p99Ms)
+  t.true((seen?.maxMs ?? 0) >= 100)
+  t.deepEqual(next, { p99Ms: 0, maxMs: 0 })
   t.true(gauge.memory().rssBytes > 0 && gauge.cpuMs() > 0)
 })
