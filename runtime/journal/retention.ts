@@ -1,5 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeVerified } from '../lib/decode-verified.ts'
 import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { APPEND_RECORDS_MAX, CHECKPOINTS_KEPT_MAX, type Journal } from './journal.ts'
@@ -79,7 +79,7 @@ async function digestsReferencedAt(journal: Journal, anchorSeq: number): Promise
   const checkpoint = await journal.getCheckpoint(anchorSeq)
   // Any other state would release blobs that are still needed.
   if (checkpoint?.seq !== anchorSeq) throw anchorMissing(anchorSeq)
-  visit(decodeCanonical(checkpoint.state))
+  visit(decodeVerified(checkpoint.state))
   return digests
 }
 

@@ -1,6 +1,6 @@
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeVerified } from '../../lib/decode-verified.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { assertFoldVersion } from '../../../actors/vocabulary/fold-version.ts'
 import { type Deadline, storedRecord } from './actor-record.ts'
@@ -29,7 +29,7 @@ type StoredActor = readonly [Address, string, CborValue, CborValue, boolean, Rec
  * `KONOR_KERNEL_FOLD_VERSION` if a newer build wrote them.
  */
 export function decodeState(bytes: Uint8Array, statecharts: StatechartRegistry): KernelState {
-  const stored = decodeCanonical(bytes) as unknown as {
+  const stored = decodeVerified(bytes) as unknown as {
     position: Position
     actors: StoredActor[]
     effects: Effect[]

@@ -1,5 +1,5 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeVerified } from '../../lib/decode-verified.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { inWrittenOrder, withWrittenOrder } from '../../../actors/vocabulary/canonical/written-order.ts'
@@ -55,7 +55,7 @@ export function rememberForm(map: CanonicalMap, form: CanonicalForm): void {
 
 /** Decodes canonical bytes and restores the written order of values. */
 export function decodeEntries(bytes: Uint8Array): CanonicalMap {
-  return inWrittenOrder(decodeCanonical(bytes) as CanonicalMap)
+  return inWrittenOrder(decodeVerified(bytes) as CanonicalMap)
 }
 
 /** Decodes the map in a blob, with an LRU cache. */
