@@ -2,9 +2,11 @@ import type { Bench } from './bench.ts'
 import { changeBench } from './benches/change.ts'
 import { crowdBench } from './benches/crowd.ts'
 import { dataSizeBench, sharedSetBench } from './benches/data-size.ts'
+import { decodeBench } from './benches/decode.ts'
 import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
 import { fleetBench, linksBench, timelineBench } from './benches/fleet.ts'
+import { footprintBench } from './benches/footprint.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
 import { growthBench, wideChangeBench } from './benches/growth.ts'
@@ -27,6 +29,8 @@ export const allBenches: readonly Bench[] = [
   kernelBench,
   readsBench,
   startBench,
+  footprintBench,
+  decodeBench,
   writesBench,
   logBench,
   changeBench,

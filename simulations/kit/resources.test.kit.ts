@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 
 /** Linux counts CPU time in hundredths of a second. */
 const TICK_MS = 10
@@ -7,6 +7,21 @@ const TICK_MS = 10
 export async function residentBytes(pid: number): Promise<number | undefined> {
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(await procFile(pid, 'status'))?.[1]
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1_024
+}
+
+/** Returns the resident bytes that belong to no file, which other processes cannot share. NaN without `/proc`. */
+export async function privateBytes(pid: number): Promise<number> {
+  return Number(/^RssAnon:\s+(\d+) kB$/m.exec(await procFile(pid, 'status'))?.[1]) * 1_024
+}
+
+/** Returns how often the threads of a process have slept and woken. NaN without `/proc`. */
+export async function wakeUps(pid: number): Promise<number> {
+  let count = 0
+  for (const thread of await readdir(`/proc/${pid}/task`).catch(() => ['missing'])) {
+    const status = await procFile(pid, `task/${thread}/status`)
+    count += Number(/^voluntary_ctxt_switches:\s+(\d+)$/m.exec(status)?.[1])
+  }
+  return count
 }
 
 /** Returns the total CPU time of these processes across all threads. NaN if one is missing from `/proc`. */

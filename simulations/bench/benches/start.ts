@@ -6,7 +6,7 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { openAgentConnection } from '../../../agent/sdk/agent-connection.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import type { Bench, BenchContext } from '../bench.ts'
-import { restartAgentProgram, startAgentProgram } from '../programs/agent.ts'
+import { PLAIN_NODE, restartAgentProgram, startAgentProgram } from '../programs/agent.ts'
 import {
   applyManifests,
   createToken,
@@ -20,10 +20,6 @@ const STARTS = 15
 const GROUP = 'start'
 /** Poll interval for the agent, which shares the CPUs with this benchmark. */
 const POLL_INTERVAL_MS = 2
-/**
- * Node processes these variables before any script. They would add the same time to both sides and flatter the ratio.
- */
-const PLAIN_NODE = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined }
 
 export const startBench: Bench = {
   name: 'start',

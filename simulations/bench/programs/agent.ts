@@ -4,6 +4,9 @@ import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 
+/** Node processes these variables before any script. They would add the same cost to both sides and flatter a ratio. */
+export const PLAIN_NODE = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined }
+
 export interface AgentProgram {
   readonly program: ChildProgram
   readonly socketPath: string
