@@ -1,5 +1,6 @@
-// Repeats the tests of `decodeVerified` as on a platform for which `cbor-x` has no prebuilt addon.
+// Runs as on a platform for which `cbor-x` has no prebuilt addon.
 import process from 'node:process'
+import { testDecodeVerified } from './decode-verified.test.kit.ts'
 
 process.env['CBOR_NATIVE_ACCELERATION_DISABLED'] = 'true'
-await import('./decode-verified.test.ts')
+testDecodeVerified()
