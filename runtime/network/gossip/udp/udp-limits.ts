@@ -4,8 +4,8 @@ export const RECEIVE_BUFFER_BYTES = 2 * 1024 * 1024
 export const DRAIN_TURNS_MIN = 2
 /** Turns after which a deadline fires even if datagrams still arrive, so that a flood cannot block detection. */
 export const DRAIN_TURNS_MAX = 64
-/** Maximum timer interval. Each timer's lateness is a sample of the event loop lag. */
-export const LAG_SAMPLE_MS = 250
+/** Maximum timer interval. Each timer's lateness is a sample of the event loop lag, and each one wakes an idle node. */
+export const LAG_SAMPLE_MS = 500
 /** Wall time gained over monotonic time that indicates a suspend. */
 export const SUSPEND_DRIFT_MS = 1_000
 /** Send rate and burst size, far above what any preset needs. */
