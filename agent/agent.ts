@@ -173,6 +173,7 @@ class Agent implements RunningAgent {
       clock,
       faults,
       logger,
+      rebuild: (digest, readBase) => this.#central.deltas.rebuild(digest, readBase),
       fetchBundle: (group, generation) =>
         this.#peers.fetch({ group, generation }, this.#central.fetchBundle(generation), () =>
           this.#central.forgetBundle(generation.digest),

@@ -7,6 +7,7 @@ import type { Generation } from '../actors/vocabulary/revision.ts'
 import { encodeToken } from '../actors/vocabulary/token.ts'
 import { createCommittedSigner } from '../runtime/network/links/committed-proof.ts'
 import { createBlobServer } from '../runtime/network/links/blob-transfer.ts'
+import { type BundleDelta, encodeSteps } from '../runtime/network/links/bundle-delta.ts'
 import { decodeAgentMessage, encodeCentralMessage } from '../runtime/network/links/link-codec.ts'
 import type { Link, LinkServer, LinkTransport } from '../runtime/network/links/link.ts'
 import type { AgentMessage, CentralMessage, GossipInvitation } from '../runtime/network/links/protocol.ts'
@@ -84,16 +85,23 @@ export class TestCentral {
     return { revision, digest, sizeBytes: bytes.length }
   }
 
+  delta({ digest: base }: Generation, { digest: target }: Generation): BundleDelta {
+    const [before, after] = [this.#blobs.get(base), this.#blobs.get(target)]
+    const steps = before && after && encodeSteps(before, after)
+    if (steps === undefined) throw new Error('these bundles have no small delta')
+    return { base, target, steps }
+  }
+
   candidate(of: Generation, activate: boolean): Candidate {
     return { ...of, activate, prepareTimeoutMs: 20_000, applyTimeoutMs: 20_000 }
   }
 
-  desire(group: string, fields: Partial<DesiredState>): void {
+  desire(group: string, fields: Partial<DesiredState>, deltas: readonly BundleDelta[] = []): void {
     const order = { timeline: this.timeline, epoch: this.epoch }
     const nothing = { committed: null, candidate: null, retry: 0, removed: false }
     const desire = { group, ...order, ...nothing, ...fields }
     this.#desires.set(group, desire)
-    for (const link of this.#links) this.#sendDesiredState(link, desire)
+    for (const link of this.#links) this.#sendDesiredState(link, desire, deltas)
   }
 
   /** Updates the invitation. Connected agents receive it now, and others with their next welcome. */
@@ -167,12 +175,13 @@ export class TestCentral {
     }
   }
 
-  #sendDesiredState(link: Link, desire: DesiredState): void {
+  #sendDesiredState(link: Link, desire: DesiredState, deltas: readonly BundleDelta[] = []): void {
+    const message = { t: 'desire', desire, ...(deltas.length > 0 && { deltas }) } as const
     const { group, timeline, epoch, committed } = desire
-    if (committed === null) return this.#send(link, { t: 'desire', desire })
+    if (committed === null) return this.#send(link, message)
     const { revision, digest, sizeBytes } = committed
     const statement = { cluster: 'c1', group, timeline, epoch, revision, digest, sizeBytes }
-    this.#send(link, { t: 'desire', desire, proof: this.#sign(statement) })
+    this.#send(link, { ...message, proof: this.#sign(statement) })
   }
 
   #send(link: Link, message: CentralMessage): void {

@@ -2,6 +2,7 @@ import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { type BlobFetcher, createBlobFetcher } from '../../runtime/network/links/blob-transfer.ts'
+import { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
 import { type KeptLink, keepLinked } from '../../runtime/network/links/keep-linked.ts'
 import type { Link, LinkHandler } from '../../runtime/network/links/link.ts'
 import { LINK_VALUE_KEYS_MAX } from '../../runtime/network/links/message-bounds.ts'
@@ -34,6 +35,7 @@ export class CentralLink {
   readonly #reporter: Reporter
   readonly #outages: OutageLog
   readonly #keyRequests: ValueKeyRequests
+  readonly deltas = new ReceivedDeltas()
   readonly history: FollowedHistory
   readonly admission: Admission
   #kept: KeptLink | undefined
@@ -146,6 +148,7 @@ export class CentralLink {
       link,
       address,
       fetcher: this.#fetcher,
+      deltas: this.deltas,
       reporter: this.#reporter,
       keyRequests: this.#keyRequests,
       history: this.history,

@@ -6,6 +6,7 @@ import {
   type BlobServer,
   createBlobServer,
 } from '../../runtime/network/links/blob-transfer.ts'
+import type { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
 import { clipApps, clipReason } from '../../runtime/network/links/clip-text.ts'
 import { createHeartbeat, type Heartbeat } from '../../runtime/network/links/heartbeat.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../runtime/network/links/link-codec.ts'
@@ -43,6 +44,7 @@ export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transpo
   /** The address at which central was reached. */
   readonly address: string
   readonly fetcher: BlobFetcher
+  readonly deltas: ReceivedDeltas
   readonly reporter: Reporter
   readonly keyRequests: ValueKeyRequests
   readonly history: FollowedHistory
@@ -233,19 +235,14 @@ export class CentralSession implements LinkHandler {
     this.#options.logger.info({ addresses }, 'stored the addresses of central')
   }
 
-  async #onDesiredState({ desire, traceparent, proof, history, bundle }: DesiredStateMessage): Promise<void> {
+  async #onDesiredState(message: DesiredStateMessage): Promise<void> {
+    const { desire, traceparent, proof, history, bundle, deltas = [] } = message
+    this.#options.deltas.add(deltas)
     if (bundle !== undefined) this.#options.fetcher.offer(bundle)
     if (this.#isWelcomed) this.#options.history.advance(history)
     const { group, timeline, epoch, retry, committed, candidate, removed } = desire
-    const candidateRevision = candidate?.revision
-    const fields = {
-      group,
-      timeline,
-      epoch,
-      retry,
-      committed: committed?.revision,
-      candidate: candidateRevision,
-    }
+    const revisions = { committed: committed?.revision, candidate: candidate?.revision }
+    const fields = { group, timeline, epoch, retry, ...revisions }
     this.#options.logger.debug({ ...fields, activate: candidate?.activate, traceparent }, 'desired state')
     await this.#fenced(() => this.#options.groups.desired(desire, traceparent, proof))
     if (removed && !this.#ended) this.#options.membership.removedFrom(group)
@@ -350,6 +347,7 @@ export class CentralSession implements LinkHandler {
       version,
       opens: true,
       regroups: true,
+      deltas: true,
       ...(chosenName !== undefined && { chosenName }),
       run: this.#options.run,
       ...this.#options.history.inHello,

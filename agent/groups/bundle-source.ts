@@ -1,13 +1,15 @@
-// Loads bundles from the local store, or else from central or a peer. `openBundles` then decrypts their sealed values.
+// Loads bundles from the local store, a delta, central or a peer. `openBundles` then decrypts their sealed values.
 
-import { decodeCanonical, decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import type { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
 import type { AgentStore } from '../store/agent-store.ts'
+import { digestOfBundle } from '../store/sealed-files.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import {
   type Entries,
@@ -37,6 +39,8 @@ export interface BundleSource {
 
 export interface BundleSourceOptions {
   readonly store: AgentStore
+  /** Builds a bundle from the deltas that central sent. */
+  readonly rebuild?: ReceivedDeltas['rebuild']
   /** Waits until central or a peer supplies the bundle. Rejects with a coded error if central does not have it. */
   readonly fetchBundle: (group: string, generation: Generation) => Promise<Uint8Array>
   readonly clock: Clock
@@ -57,6 +61,9 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   const { store, clock, faults, logger } = options
   // Serializes writes and garbage collection, so that a bundle is not collected while it is being stored.
   const withLock = createMutex()
+
+  /** Each group's last bundle in its stored form. It is the likely base of the next delta. */
+  const latest = new Map<string, HeldBundle>()
 
   let cancelFlush: CancelTimer = () => {}
   let isStopped = false
@@ -79,6 +86,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   let nextCollection: Promise<void> | undefined
   async function collect(isNeeded: (digest: Digest) => boolean): Promise<void> {
     nextCollection = undefined
+    for (const [group, { digest }] of latest) if (!isNeeded(digest)) latest.delete(group)
     try {
       const removed = await store.collect(isNeeded)
       if (removed.length > 0) logger.debug({ removed }, 'removed unused bundles')
@@ -100,7 +108,8 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   }
 
   async function fetchAndStore(group: string, generation: Generation): Promise<Uint8Array> {
-    const bytes = await options.fetchBundle(group, generation)
+    const rebuilt = await fromDeltas(options, generation, latest.get(group))
+    const bytes = rebuilt ?? (await options.fetchBundle(group, generation))
     verify(generation, bytes)
     faults.hit('agent.before-store')
     const { digest } = generation
@@ -115,9 +124,11 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
       try {
         const stored = await readStored(generation.digest)
         if (store.generations.isCarried(generation.digest)) scheduleFlush()
-        if (stored !== undefined) return stored
-        if (localOnly) return { kind: 'offline', reason: 'cannot read it from the local store' }
-        return await fetchAndStore(group, generation)
+        if (stored === undefined && localOnly)
+          return { kind: 'offline', reason: 'cannot read it from the local store' }
+        const bytes = stored ?? (await fetchAndStore(group, generation))
+        latest.set(group, { digest: generation.digest, bytes })
+        return bytes
       } catch (error) {
         const { digest, revision } = generation
         logger.warn({ err: error, digest, revision }, 'cannot fetch a bundle')
@@ -135,13 +146,37 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   }
 }
 
-/** Throws unless the bytes are a canonical CBOR map with the revision's digest and size. */
+interface HeldBundle {
+  readonly digest: Digest
+  readonly bytes: Uint8Array
+}
+
+/** Returns the verified bundle that central's deltas produce, or undefined if the whole bundle must be fetched. */
+async function fromDeltas(
+  { rebuild, store, logger }: BundleSourceOptions,
+  generation: Generation,
+  held: HeldBundle | undefined,
+): Promise<Uint8Array | undefined> {
+  const { digest, revision } = generation
+  try {
+    const bytes = await rebuild?.(digest, async base =>
+      base === held?.digest ? held.bytes : store.generations.get(base),
+    )
+    if (bytes !== undefined) verify(generation, bytes)
+    return bytes
+  } catch (error) {
+    logger.warn({ err: error, digest, revision }, 'cannot apply a delta; fetching the whole bundle')
+    return undefined
+  }
+}
+
+const CBOR_MAP = 5
+
+/** Throws unless the bytes are a map with the revision's digest and size. The digest proves that central encoded it. */
 function verify(generation: Generation, bytes: Uint8Array): void {
   const { digest, revision } = generation
-  const isNamed = bytes.length === generation.sizeBytes && digestOfBytes(bytes) === digest
-  const value = isNamed ? decodeCanonical(bytes) : undefined
-  if (typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array))
-    return
+  const isMap = (bytes[0] ?? 0) >> 5 === CBOR_MAP
+  if (isMap && bytes.length === generation.sizeBytes && digestOfBundle(bytes) === digest) return
   throw new KonorError(
     'KONOR_AGENT_BAD_BUNDLE',
     `the bundle fetched for revision ${revision} does not match its digest`,
@@ -151,11 +186,7 @@ function verify(generation: Generation, bytes: Uint8Array): void {
   )
 }
 
-const INVALID_BUNDLE_CODES = [
-  'KONOR_AGENT_BAD_BUNDLE',
-  'KONOR_CBOR_MALFORMED',
-  'KONOR_LINK_BLOB_DAMAGED',
-] as const
+const INVALID_BUNDLE_CODES = ['KONOR_AGENT_BAD_BUNDLE', 'KONOR_LINK_BLOB_DAMAGED'] as const
 
 function failureOf(error: unknown): ObtainFailure {
   const reason = isKonorError(error) ? error.code : String(error)

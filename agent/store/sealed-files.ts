@@ -141,6 +141,15 @@ export const BUNDLE_BYTES_MAX = 17 * 1024 * 1024
 
 const WITH_SEALED = ' with sealed values'
 
+const digests = new WeakMap<Uint8Array, Digest>()
+
+/** Hashes a bundle once, although several layers verify it. The bytes must never be modified. */
+export function digestOfBundle(bytes: Uint8Array): Digest {
+  const digest = digests.get(bytes) ?? digestOfBytes(bytes)
+  digests.set(bytes, digest)
+  return digest
+}
+
 /** Content-addressed bundle files. Each is encrypted, named by the digest of its plaintext, and bound to that name. */
 export interface GenerationFiles {
   /** Durable when it resolves. Rejects with `KONOR_AGENT_BAD_BUNDLE` if the bytes do not match the digest. */
@@ -164,7 +173,7 @@ export function createGenerationFiles(
   const unconfirmed = new Map<Digest, Promise<void>>()
   return {
     async put(digest, bytes) {
-      if (bytes.length > BUNDLE_BYTES_MAX || digestOfBytes(bytes) !== digest)
+      if (bytes.length > BUNDLE_BYTES_MAX || digestOfBundle(bytes) !== digest)
         throw new KonorError('KONOR_AGENT_BAD_BUNDLE', `the fetched bundle does not match digest ${digest}`)
       const sealed = seal(sealKey, associatedDataOf(digest, bytes), bytes, random)
       const writing = disk.writeFileAtomic(join(directory, digest), sealed, 0o600)

@@ -22,6 +22,7 @@ export interface ModelledLinkOptions {
  */
 export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
   readonly groups: DesiredStateReceiver['groups'] = new Map()
+  readonly accepts = {}
   readonly link: Link
   readonly #options: ModelledLinkOptions
   readonly #underWay: (() => void)[] = []

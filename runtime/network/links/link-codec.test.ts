@@ -89,6 +89,7 @@ const agentMessage = fc.oneof(
     platform: texts,
     version: text,
     opens: fc.boolean(),
+    deltas: fc.boolean(),
     run: text,
   }),
   fc.record(
@@ -155,7 +156,14 @@ const centralMessage = fc.oneof(
   fc.record({ t: fc.constant('gossip'), gossip: invitation }),
   fc.record({ t: fc.constant('centrals'), addresses: fc.array(text, { maxLength: 8 }) }),
   fc.record(
-    { t: fc.constant('desire'), desire, proof: bytes(64), bundle: bytes(20), traceparent: trace },
+    {
+      t: fc.constant('desire'),
+      desire,
+      proof: bytes(64),
+      bundle: bytes(20),
+      deltas: fc.array(fc.record({ base: digest, target: digest, steps: bytes(20) }), { maxLength: 2 }),
+      traceparent: trace,
+    },
     { requiredKeys: ['t', 'desire'] },
   ),
   fc.record({ t: fc.constant('recorded'), seq: count }),

@@ -5,11 +5,14 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isMetricName, METRIC_NAME_LENGTH_MAX } from '../../../actors/vocabulary/measurement.ts'
 import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import { VALUE_KEY_BYTES } from '../../lib/sealing/value-key.ts'
+import type { BundleDelta } from './bundle-delta.ts'
 import { clipReason } from './clip-text.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
 import {
   LINK_BLOB_BYTES_MAX,
   LINK_CENTRALS_MAX,
+  LINK_DELTA_BYTES_MAX,
+  LINK_DELTAS_MAX,
   LINK_GOSSIP_KEYS_MAX,
   LINK_GOSSIP_SEEDS_MAX,
   LINK_GROUPS_MAX,
@@ -104,6 +107,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     version: fields.text('version', LINK_TEXT_LENGTH_MAX),
     ...(fields.has('opens') ? { opens: fields.boolean('opens') } : {}),
     ...(fields.has('regroups') ? { regroups: fields.boolean('regroups') } : {}),
+    ...(fields.has('deltas') ? { deltas: fields.boolean('deltas') } : {}),
     ...(fields.has('chosenName') ? { chosenName: fields.name('chosenName') } : {}),
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
     ...decodeFollowed(fields),
@@ -190,6 +194,7 @@ const centralDecoders: Decoders<CentralMessage> = {
     desire: fields.map('desire', decodeDesiredState),
     ...(fields.has('proof') ? { proof: fields.bytes('proof', LINK_PROOF_BYTES_MAX) } : {}),
     ...(fields.has('bundle') ? { bundle: fields.bytes('bundle', LINK_INLINE_BUNDLE_BYTES_MAX) } : {}),
+    ...(fields.has('deltas') ? { deltas: fields.list('deltas', LINK_DELTAS_MAX, decodeDelta) } : {}),
     ...decodeHistory(fields),
     ...decodeTrace(fields),
   }),
@@ -278,6 +283,12 @@ function decodeGroups(fields: MessageFields, name: string): string[] {
   return fields.list(name, LINK_GROUPS_MAX, (item, path) =>
     new MessageFields({ name: item }, path).name('name'),
   )
+}
+
+function decodeDelta(item: CborValue, path: string): BundleDelta {
+  const fields = new MessageFields(item, path)
+  const steps = fields.bytes('steps', LINK_DELTA_BYTES_MAX)
+  return { base: fields.digest('base'), target: fields.digest('target'), steps }
 }
 
 function decodeMetric(fields: MessageFields): string {

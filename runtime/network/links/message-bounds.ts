@@ -37,5 +37,8 @@ export const LINK_VALUE_KEYS_MAX = 4_096
 export const LINK_PROOF_BYTES_MAX = 64
 /** Largest bundle that is sent inline with a desired state. */
 export const LINK_INLINE_BUNDLE_BYTES_MAX = 8 * 1024
+/** Deltas in one desired state, for its committed revision and its candidate, and the size of each. */
+export const LINK_DELTAS_MAX = 2
+export const LINK_DELTA_BYTES_MAX = 16 * 1024
 /** Largest transferable blob: a 16 MiB bundle plus encoding overhead. */
 export const LINK_BLOB_BYTES_MAX = 17 * 1024 * 1024

@@ -4,6 +4,7 @@ import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
 import type { GroupReport } from '../../../actors/vocabulary/report.ts'
 import type { Generation, Revision } from '../../../actors/vocabulary/revision.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
+import type { BundleDelta } from './bundle-delta.ts'
 
 /**
  * The protocol between agents and central. Each message is one CBOR map whose `t` is its type. `hello` negotiates the
@@ -38,6 +39,8 @@ export interface AgentHello {
    * instead.
    */
   readonly regroups?: boolean
+  /** The agent accepts `deltas` in a desired state. */
+  readonly deltas?: boolean
   /** The agent's `--name`, if any. Central shows it if the node has a different name. */
   readonly chosenName?: string
   /** Unique per agent start. Two concurrent values reveal two agents with one key. Older agents omit it. */
@@ -302,6 +305,8 @@ export interface DesiredStateMessage {
    * it.
    */
   readonly bundle?: Uint8Array
+  /** Deltas to the bundles that are new on this link. An agent that cannot use one fetches the bundle. */
+  readonly deltas?: readonly BundleDelta[]
   readonly history?: HistoryMark
   readonly traceparent?: string
 }

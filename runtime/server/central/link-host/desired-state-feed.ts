@@ -7,11 +7,13 @@ import { joinedVia, rekeyedOf } from '../../../core/leader/selection.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
 import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../network/links/message-bounds.ts'
+import type { DesiredStateMessage } from '../../../network/links/protocol.ts'
 import { maySeal } from '../../../lib/sealing/sealed-value.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { historyField } from '../../../core/leader/own-history.ts'
 import type { CommittedProofs } from './committed-proofs.ts'
+import { DeltaCache } from './delta-cache.ts'
 import {
   desiredStateFrom,
   type GroupDesiredState,
@@ -26,7 +28,10 @@ interface Offer {
   /** Identifies the offer. Excludes the epoch. */
   readonly key: string
   readonly share: NodeShare
+  readonly message: DesiredStateMessage
   readonly bytes: Uint8Array
+  /** The same message with deltas, by their bases and targets. */
+  readonly withDeltas: Map<string, Uint8Array>
   /** The same message with the newest generation's bundle inlined, if that is small and cached. */
   readonly withBundle: { readonly digest: Digest; readonly bytes: Uint8Array } | undefined
 }
@@ -56,7 +61,7 @@ export interface DesiredStateReceiver {
   readonly node: string
   readonly groups: Map<string, GroupOnLink>
   /** As in `hello`. */
-  readonly regroups?: boolean
+  readonly accepts: { readonly [Feature in 'opens' | 'regroups' | 'deltas']?: boolean | undefined }
 }
 
 export interface DesiredStateFeedOptions {
@@ -82,6 +87,7 @@ export class DesiredStateFeed {
   readonly #faults: Faults
   readonly #logger: Logger
   readonly #sendGroups: DesiredStateFeedOptions['sendGroups']
+  readonly #deltas = new DeltaCache(digest => this.#leader.cachedBlob?.(digest))
   readonly #nodes = new Map<string, DesiredStateReceiver>()
   readonly #members = new Map<string, Set<DesiredStateReceiver>>()
   readonly #current = new Map<string, Current>()
@@ -231,11 +237,26 @@ export class DesiredStateFeed {
     if (current.groupState.isHeld && !known.reported && !share.removed) return
     const offer = this.#offerOf(current, share)
     if (known.sent?.key === offer.key) return
-    if (!this.#send(receiver, group, bytesAfter(known.sent, offer))) return
+    if (!this.#send(receiver, group, this.#bytesAfter(known.sent, offer, receiver))) return
     known.sent = offer
     const { candidate } = share
     known.sentCandidate = candidate && { candidate, whileHeld: current.groupState.isHeld }
     if (share.removed) this.#leave(receiver, group)
+  }
+
+  /** Adds what saves a fetch. The first message inlines no bundle, because a reconnecting agent has its bundles. */
+  #bytesAfter(sent: Offer | undefined, offer: Offer, { accepts }: DesiredStateReceiver): Uint8Array {
+    const { share, message, bytes, withBundle, withDeltas } = offer
+    if (withBundle !== undefined)
+      return sent === undefined || isNamed(sent, withBundle.digest) ? bytes : withBundle.bytes
+    // A delta may contain sealed values.
+    if (accepts.deltas !== true || accepts.opens !== true) return bytes
+    const deltas = this.#deltas.between(sent?.share, share)
+    if (deltas.length === 0) return bytes
+    const key = deltas.map(({ base, target }) => base + target).join()
+    const encoded = withDeltas.get(key) ?? encodeCentralMessage({ ...message, deltas })
+    withDeltas.set(key, encoded)
+    return encoded
   }
 
   #send(receiver: DesiredStateReceiver, group: string, bytes: Uint8Array): boolean {
@@ -290,7 +311,8 @@ export class DesiredStateFeed {
       digest: small.digest,
       bytes: encodeCentralMessage({ ...message, bundle: small.bundle }),
     }
-    const offer: Offer = { key, share, bytes: encodeCentralMessage(message), withBundle }
+    const bytes = encodeCentralMessage(message)
+    const offer: Offer = { key, share, message, bytes, withBundle, withDeltas: new Map() }
     offers.set(key, offer)
     return offer
   }
@@ -339,15 +361,6 @@ export class DesiredStateFeed {
 
 function isNamed({ share }: Offer, digest: Digest): boolean {
   return share.committed?.digest === digest || share.candidate?.digest === digest
-}
-
-/**
- * Inlines a bundle that is new on a link, except in the first message, because a reconnecting agent has its bundles.
- */
-function bytesAfter(sent: Offer | undefined, { bytes, withBundle }: Offer): Uint8Array {
-  return withBundle === undefined || sent === undefined || isNamed(sent, withBundle.digest)
-    ? bytes
-    : withBundle.bytes
 }
 
 /** A cohort only grows, so its size identifies its members. */

@@ -131,7 +131,7 @@ export function welcomeOf(
  */
 export function sendGroups(
   { leader, membership }: Pick<SessionHost<unknown>, 'leader' | 'membership'>,
-  { link, node, regroups }: DesiredStateReceiver,
+  { link, node, accepts: { regroups } }: DesiredStateReceiver,
 ): boolean {
   const { timeline, epoch } = leader.position
   const groups = groupsOf(leader.view, node)

@@ -51,10 +51,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   /** Newest gossip key stage that the agent has acknowledged. */
   keyStage = 0
   /** Copied from `hello`. */
-  regroups = false
+  accepts: DesiredStateReceiver['accepts'] = {}
   #isEnded = false
-  /** Whether the agent can decrypt sealed values. */
-  #opens = false
   #survey: Survey | undefined
   /** Set only for runners. */
   #long: LongMessages | undefined
@@ -269,8 +267,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has already seen a newer leader')
     if (this.#identity() !== node) return this.#refuseUnknown()
     if (!this.#host.admit(this, node)) return
-    this.#opens = hello.opens === true
-    this.regroups = hello.regroups === true
+    this.accepts = { opens: hello.opens, regroups: hello.regroups, deltas: hello.deltas }
     const welcome = welcomeOf(this.#host, node, keeps)
     this.#sendOrClose(welcome)
     if (this.#host.membership !== undefined) this.send({ t: 'ping', n: this.#host.membership.keyStage })
@@ -324,7 +321,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many concurrent downloads')
     this.#fetches++
     chunks
-      .serve(this.link, message, this.#opens ? undefined : withholdSealed)
+      .serve(this.link, message, this.accepts.opens === true ? undefined : withholdSealed)
       .catch((thrown: unknown) => this.#fail(thrown))
       .finally(() => this.#fetches--)
   }

@@ -1,0 +1,70 @@
+// Bundle deltas on a link: first how central encodes one, then how an agent rebuilds a bundle from them.
+import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
+import { mapDelta } from '../../../actors/vocabulary/canonical/canonical-map.ts'
+import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { LINK_DELTA_BYTES_MAX } from './message-bounds.ts'
+
+/** Turns the bundle `base` into the bundle `target`. */
+export interface BundleDelta {
+  readonly base: Digest
+  readonly target: Digest
+  /** An encoded `Delta` of at most `LINK_DELTA_BYTES_MAX`. */
+  readonly steps: Uint8Array
+}
+
+/** Returns the steps between two bundles, or undefined if they exceed the limit or half of the target's size. */
+export function encodeSteps(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {
+  const bytesMax = Math.min(LINK_DELTA_BYTES_MAX, target.length / 2)
+  const delta = mapDelta(base, target)
+  // This lower bound avoids encoding a delta that is as large as its bundle.
+  if (delta.reduce<number>((sum, one) => sum + (typeof one === 'number' ? 1 : one.length), 0) > bytesMax)
+    return undefined
+  const steps = encodeCanonical(delta)
+  return steps.length > bytesMax ? undefined : steps
+}
+
+/** Maximum deltas that an agent retains. The oldest is evicted first. */
+export const DELTAS_RETAINED_MAX = 64
+/** Maximum deltas that are applied to build one bundle. */
+export const DELTA_CHAIN_MAX = 8
+
+export type ReadBase = (digest: Digest) => Promise<Uint8Array | undefined>
+
+/** The deltas that an agent received last. They form chains, so an agent that skips a revision needs no fetch. */
+export class ReceivedDeltas {
+  readonly #byTarget = new Map<Digest, BundleDelta>()
+
+  add(deltas: readonly BundleDelta[]): void {
+    for (const delta of deltas) {
+      this.#byTarget.delete(delta.target)
+      // Copy, to avoid retaining the buffer of the whole message.
+      this.#byTarget.set(delta.target, { ...delta, steps: new Uint8Array(delta.steps) })
+      const [oldest] = this.#byTarget.keys()
+      if (oldest !== undefined && this.#byTarget.size > DELTAS_RETAINED_MAX) this.#byTarget.delete(oldest)
+    }
+  }
+
+  /**
+   * Builds a bundle from the nearest base that `readBase` has, or returns undefined without one. The caller must verify
+   * the result's digest. Rejects if a delta is malformed.
+   */
+  async rebuild(target: Digest, readBase: ReadBase): Promise<Uint8Array | undefined> {
+    const chain: BundleDelta[] = []
+    let delta = this.#byTarget.get(target)
+    while (delta !== undefined && chain.length < DELTA_CHAIN_MAX) {
+      chain.unshift(delta)
+      const base = await readBase(delta.base)
+      if (base !== undefined) return chain.reduce(applySteps, base)
+      delta = this.#byTarget.get(delta.base)
+    }
+    return undefined
+  }
+}
+
+function applySteps(base: Uint8Array, { steps }: BundleDelta): Uint8Array {
+  const delta = decodeCbor(steps)
+  if (!Array.isArray(delta)) throw new RangeError('a delta must be a list of steps')
+  return applyDelta(base, delta as Delta)
+}
