@@ -1,8 +1,10 @@
 import test from 'ava'
+import fc from 'fast-check'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { withWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
@@ -16,7 +18,7 @@ const KEY = valueKeyOf(new Uint8Array(32), '/shop')
 const BUNDLE = encodeCanonical({ limit: 1, password: sealValue(KEY, 'password', 'of the shop') as CborValue })
 const GENERATION = { revision: 1, digest: digestOfBytes(BUNDLE), sizeBytes: BUNDLE.length }
 
-function setup() {
+function setup(bundle = BUNDLE) {
   let state: NodeState = emptyNodeState
   const given: { keys: ValueKey[] | undefined; asked: number } = { keys: [KEY], asked: 0 }
   const store = {
@@ -25,7 +27,7 @@ function setup() {
     },
     update: async (change: (state: NodeState) => NodeState) => void (state = change(state)),
   } as unknown as AgentStore
-  const source = { obtain: async () => BUNDLE, collect: async () => {}, stop: async () => {} }
+  const source = { obtain: async () => bundle, collect: async () => {}, stop: async () => {} }
   const askValueKeys = async () => {
     given.asked++
     return given.keys
@@ -46,6 +48,24 @@ test('a bundle is decrypted with persisted keys and reports its new digest and s
   given.keys = []
   t.true((await bundles.obtain('shop', GENERATION, true)) instanceof Uint8Array, 'without central, too')
   t.is(given.asked, 1)
+})
+
+test('a decrypted bundle has the bytes of the same bundle without sealing', async t => {
+  const value = fc.constantFrom<CborValue>(1, 'a $sealed text', { b: 1, a: 2 }, [{ z: 1, y: { d: 1, c: 2 } }])
+  const key = fc.constantFrom('a', 'b', 'long key', 'not $sealed', '__proto__')
+  const rows = fc.uniqueArray(fc.tuple(key, value, fc.boolean()), { selector: ([name]) => name })
+  const law = fc.asyncProperty(rows, async all => {
+    const bundleOf = (seals: boolean) => {
+      const entries = all.map(([name, one, isSecret]) => [
+        name,
+        seals && isSecret ? sealValue(KEY, name, one) : one,
+      ])
+      return encodeCanonical(withWrittenOrder(Object.fromEntries(entries)))
+    }
+    const bytes = await setup(bundleOf(true)).bundles.obtain('shop', GENERATION, false)
+    return bytes instanceof Uint8Array && Buffer.compare(bytes, bundleOf(false)) === 0
+  })
+  await t.notThrowsAsync(fc.assert(law, { numRuns: 200, seed: 1 }))
 })
 
 test('without a key the bundle is unavailable, and ciphertext is never served as a value', async t => {

@@ -1,5 +1,11 @@
 // Loads bundles from the local store, a delta, central or a peer. `openBundles` then decrypts their sealed values.
 
+import {
+  entriesContaining,
+  mapOfEntry,
+  overlayMaps,
+  valueInMap,
+} from '../../actors/vocabulary/canonical/canonical-map.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
@@ -11,13 +17,15 @@ import type { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts
 import type { AgentStore } from '../store/agent-store.ts'
 import { digestOfBundle } from '../store/sealed-files.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import {
-  type Entries,
-  inWrittenOrder,
-  withWrittenOrder,
-} from '../../actors/vocabulary/canonical/written-order.ts'
+import { type Entries, ORDER_KEY, withWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { isSealed, maySeal, partsOf } from '../../runtime/lib/sealing/sealed-value.ts'
+import {
+  isSealed,
+  maySeal,
+  partsOf,
+  SEALED_KEY,
+  type SealedValue,
+} from '../../runtime/lib/sealing/sealed-value.ts'
 import { openValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { ObtainFailure } from './group-input.ts'
 import { textsOf } from './without-secrets.ts'
@@ -245,14 +253,14 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
     bytes: Uint8Array,
     localOnly: boolean,
   ): Promise<Uint8Array | ObtainFailure> {
-    const entries = inWrittenOrder(decodeCbor(bytes) as Entries)
+    const entries = sealedIn(bytes)
     const missing = missingIn(entries, keysOf(group))
     const isUnreachable = localOnly || (missing.length > 0 && !(await fetchKeys(group, missing)))
     const keys = new Map(keysOf(group).map(key => [key.id, key]))
     const plain = Object.create(null) as Record<string, CborValue>
-    for (const [entry, value] of Object.entries(entries)) {
-      const key = isSealed(value) ? keys.get(partsOf(value).keyId) : undefined
-      const found = isSealed(value) ? key && openValue(key, entry, value) : value
+    for (const [entry, value] of entries) {
+      const key = keys.get(partsOf(value).keyId)
+      const found = key && openValue(key, entry, value)
       if (found === undefined) {
         const { revision } = generation
         logger.warn({ group, revision, entry, hasKey: key !== undefined }, 'cannot decrypt a sealed value')
@@ -263,8 +271,8 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
       }
       plain[entry] = found
     }
-    const form = encodeCanonical(withWrittenOrder(plain))
-    const sealed = Object.keys(entries).filter(entry => isSealed(entries[entry] ?? null))
+    const form = withEntries(bytes, plain)
+    const sealed = Object.keys(plain)
     opened.set(form, { digest: digestOfBytes(form), sizeBytes: form.length, sealed })
     return form
   }
@@ -301,8 +309,24 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
   }
 }
 
-function missingIn(entries: Entries, keys: readonly ValueKey[]): readonly string[] {
+type SealedEntries = readonly (readonly [string, SealedValue])[]
+
+/** Decodes only the entries that may be sealed. */
+function sealedIn(bundle: Uint8Array): SealedEntries {
+  const entries = Object.entries(decodeCbor(entriesContaining(bundle, SEALED_KEY)) as Entries)
+  return entries.flatMap(([entry, value]) => (isSealed(value) ? [[entry, value] as const] : []))
+}
+
+/** Replaces sealed entries, which have no written order, and adds the order of their new values to the bundle's. */
+function withEntries(bundle: Uint8Array, entries: Entries): Uint8Array {
+  const over = encodeCanonical(withWrittenOrder(entries))
+  const [order, added] = [valueInMap(bundle, ORDER_KEY), valueInMap(over, ORDER_KEY)]
+  if (order === undefined || added === undefined) return overlayMaps(bundle, over)
+  return overlayMaps(bundle, overlayMaps(over, mapOfEntry(ORDER_KEY, overlayMaps(order, added))))
+}
+
+function missingIn(entries: SealedEntries, keys: readonly ValueKey[]): readonly string[] {
   const known = new Set(keys.map(({ id }) => id))
-  const named = Object.values(entries).flatMap(value => (isSealed(value) ? [partsOf(value).keyId] : []))
+  const named = entries.map(([, value]) => partsOf(value).keyId)
   return [...new Set(named)].filter(id => !known.has(id))
 }

@@ -29,6 +29,19 @@ export function valueInMap(map: Uint8Array, key: string): Uint8Array | undefined
   return undefined
 }
 
+/** Returns the map of those entries whose encoding contains `text`, which must not be empty. */
+export function entriesContaining(map: Uint8Array, text: string): Uint8Array {
+  const index = indexOf(map)
+  const runs: Uint8Array[] = []
+  for (let entry = 0; entry < index.size; entry++) {
+    const found = index.bytes.indexOf(text, offsetOf(index, entry))
+    if (found < 0) break
+    while (offsetOf(index, entry + 1) <= found) entry++
+    runs.push(runOf(index, entry, entry + 1))
+  }
+  return joined(runs.length, runs)
+}
+
 /** Returns the map with one key, whose value is already encoded. */
 export function mapOfEntry(key: string, value: Uint8Array): Uint8Array {
   return joined(1, [encodeCanonical(key), value])
