@@ -203,8 +203,7 @@ class Agent implements RunningAgent {
       onProbed: (reached, roundTripMs) => this.#vitals?.probed(reached, roundTripMs),
       ...(startGossip === undefined ? {} : { startHost: startGossip }),
     })
-    const { groups } = this
-    const membership = this.#membership
+    const [groups, membership] = [this.groups, this.#membership]
     membership.onHost(host => host.serve(PEER_REQUEST, payload => this.#peers.answer(payload)))
     this.#missedKeys = new MissedKeys({ membership, clock, logger })
     this.#peers = new PeerLastGood({

@@ -104,17 +104,6 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     }
   }
 
-  async function readStored(digest: Digest): Promise<Uint8Array | undefined> {
-    try {
-      return await store.generations.get(digest)
-    } catch (error) {
-      logger.error({ err: error, digest }, 'cannot read a stored bundle; ignoring it')
-      // Remove the corrupt file so that the bundle is fetched again.
-      if (isKonorError(error, 'KONOR_AGENT_GENERATION_CORRUPT')) await store.generations.remove(digest)
-      return undefined
-    }
-  }
-
   async function fetchAndStore(group: string, generation: Generation): Promise<Uint8Array> {
     const rebuilt = await fromDeltas(options, generation, latest.get(group))
     const bytes = rebuilt ?? (await options.fetchBundle(group, generation))
@@ -130,7 +119,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   return {
     async obtain(group, generation, localOnly) {
       try {
-        const stored = await readStored(generation.digest)
+        const stored = await readStored(options, generation.digest)
         if (store.generations.isCarried(generation.digest)) scheduleFlush()
         if (stored === undefined && localOnly)
           return { kind: 'offline', reason: 'cannot read it from the local store' }
@@ -151,6 +140,20 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
       cancelFlush()
       return fileCarried()
     },
+  }
+}
+
+async function readStored(
+  { store, logger }: BundleSourceOptions,
+  digest: Digest,
+): Promise<Uint8Array | undefined> {
+  try {
+    return await store.generations.get(digest)
+  } catch (error) {
+    logger.error({ err: error, digest }, 'cannot read a stored bundle; ignoring it')
+    // Remove the corrupt file so that the bundle is fetched again.
+    if (isKonorError(error, 'KONOR_AGENT_GENERATION_CORRUPT')) await store.generations.remove(digest)
+    return undefined
   }
 }
 
