@@ -24,10 +24,7 @@ async function running(t: ExecutionContext) {
   async function fetches(n: number, ...deltas: readonly BundleDelta[]): Promise<boolean> {
     const committed = at(n)
     central.desire('web', { committed }, deltas)
-    await pollUntil(`revision ${n} is applied`, () => {
-      const report = central.reports.get('web')
-      return report?.active === n && report.progress?.phase === 'applied'
-    })
+    await pollUntil(`revision ${n} is served`, () => agent.groups.state('web')?.revision === n)
     t.is(agent.groups.values('web')?.get('n'), n)
     return central.received.some(one => one.t === 'fetch' && one.digest === committed.digest)
   }
