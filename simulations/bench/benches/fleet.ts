@@ -13,6 +13,7 @@ const VIEWED_AGENTS = 5_000
 const FLEET_AGENTS = Number(process.env['KONOR_BENCH_AGENTS'] ?? 10_000)
 /** Lets the compilation and garbage collection that follow a burst of work finish. */
 const SETTLE_MS = 20_000
+const QUIET_MS = 5_000
 const GOSSIP = { assumesGossip: true }
 
 interface Spent {
@@ -57,11 +58,14 @@ export const timelineBench: Bench = {
     const fleet = await SimulatedFleet.start(context, 'timed-central.js', GOSSIP)
     await fleet.join(VIEWED_AGENTS)
     await fleet.rollOut()
+    // Both views are measured without agents and after a pause, so that other work is not counted.
+    await fleet.killAgents()
+    await pause(QUIET_MS)
     await spent(fleet)
     const live = await fleet.timeline()
     const { totalMs } = await spent(fleet)
-    await fleet.killAgents()
     await fleet.restart(GOSSIP)
+    await pause(QUIET_MS)
     await spent(fleet)
     const replayed = await fleet.timeline()
     const replay = await spent(fleet)
