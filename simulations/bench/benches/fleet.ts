@@ -45,7 +45,7 @@ export const linksBench: Bench = {
         ours: { value: await idleMsPerMinute(fleet) },
         beside: { name: 'agents without gossip', value: unwatchedMs },
         goals: [{ of: 'ratio', atMost: 0.2 }],
-        note: 'central is told that gossip has the nodes as alive, so gossip traffic is not included',
+        note: 'the benchmark reports the nodes as alive in gossip, so gossip traffic is not included',
       },
     ]
   },
