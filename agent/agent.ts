@@ -201,6 +201,7 @@ class Agent implements RunningAgent {
       ...(options.gossip === undefined ? {} : { bind: options.gossip }),
       ...(heartbeat === undefined ? {} : { heartbeat }),
       onProbed: (reached, roundTripMs) => this.#vitals?.probed(reached, roundTripMs),
+      onSuspected: member => this.#central.onSuspected(member),
       ...(startGossip === undefined ? {} : { startHost: startGossip }),
     })
     const [groups, membership] = [this.groups, this.#membership]

@@ -12,6 +12,7 @@ import type { Backoff } from '../../runtime/lib/ports/backoff.ts'
 import { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
 import { centralAddresses, explainLinkError, whyUnserved } from './joining.ts'
+import { memberIdOf } from '../../runtime/network/gossip/wire/member-identity.ts'
 import { CentralSession } from './central-session.ts'
 import { FollowedHistory } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
@@ -132,6 +133,12 @@ export class CentralLink {
   /** Sends process metrics. Returns false while central is unreachable. */
   sendMeasured(message: MeasuredMessage): boolean {
     return this.#session?.sendMeasured(message) ?? false
+  }
+
+  /** Called when gossip suspects a member. If it is central, the link is checked without waiting for the next ping. */
+  onSuspected(member: string): void {
+    const { cluster } = this.#options.store.state
+    if (cluster && member === memberIdOf(cluster.key)) this.#session?.pingNow()
   }
 
   /** Sends `leave` if possible, and closes the link. */

@@ -122,6 +122,10 @@ export class CentralSession implements LinkHandler {
     if (this.#isWelcomed && !this.#ended) this.#send({ t: 'leave' })
   }
 
+  pingNow(): void {
+    this.#heartbeat.wake()
+  }
+
   end(): void {
     this.#ended = true
     this.#heartbeat.stop()

@@ -108,3 +108,17 @@ test('a rest delays one ping and the detection of silence by its length, up to t
     t.deepEqual(silent, [delayMs + 5 * INTERVAL_MS])
   }
 })
+
+test('waking ends a rest, so a silent peer is detected within the usual timeout', t => {
+  const clock = new VirtualClock()
+  const { heartbeat, silent, pings } = watched(clock)
+  clock.advanceBy(INTERVAL_MS)
+  heartbeat.markAlive()
+  heartbeat.pong(1, REST_MS_MAX)
+  clock.advanceBy(10 * INTERVAL_MS)
+  heartbeat.wake()
+  heartbeat.wake()
+  t.deepEqual(pings, [1, 2])
+  clock.advanceBy(3 * INTERVAL_MS)
+  t.is(silent.length, 1)
+})

@@ -22,6 +22,8 @@ export interface Heartbeat {
    * capped at `REST_MS_MAX`.
    */
   pong(n: number, restMs?: number): void
+  /** Ends a rest and pings at once. Call when there is other evidence that the peer has failed. */
+  wake(): void
   /** The latest round-trip time, or undefined before the first pong. */
   readonly roundTripMs: number | undefined
   stop(): void
@@ -86,6 +88,14 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
       restsUntilMs = clock.monotonicMs() + cappedMs
       cancel()
       wait(cappedMs + intervalMs)
+    },
+    wake() {
+      const nowMs = clock.monotonicMs()
+      if (stopped || nowMs >= restsUntilMs + intervalMs) return
+      // Continue as if the rest had ended one interval ago.
+      restsUntilMs = nowMs - intervalMs
+      cancel()
+      tick(0)
     },
     get roundTripMs() {
       return roundTripMs
