@@ -4,8 +4,11 @@ const LINK_UNFINISHED_BYTES_MAX = 64 * 1024 * 1024
 const LINK_FRAME_TIMEOUT_MS = 30_000
 /** Maximum concurrent handshakes. Beyond it, the oldest is evicted. */
 export const LINK_HANDSHAKES_MAX = 1_024
-/** The kernel's accept backlog. The kernel may apply a lower limit. */
-export const LINK_BACKLOG = 4_096
+/**
+ * The kernel's accept backlog. A longer queue makes an overloaded server spend its time on connections that the dialer
+ * has already abandoned. With a short one, the kernel drops new connections at no cost, and the dialers retry.
+ */
+export const LINK_BACKLOG = 256
 
 /** TCP link limits that a caller may lower. The constants are the defaults. */
 export interface TcpLimits {
