@@ -191,7 +191,8 @@ class Agent implements RunningAgent {
     const platform = { ...options.host.platform(), ...options.platform }
     const gauge = options.heartbeat === undefined ? options.host.startGauge?.() : undefined
     const processes = (): number => this.groups.processes
-    this.#vitals = gauge && createVitals({ gauge, clock, version, platform, processes })
+    const onStrained = (): void => this.#central.pingNow()
+    this.#vitals = gauge && createVitals({ gauge, clock, version, platform, processes, onStrained })
     const heartbeat = options.heartbeat ?? this.#vitals?.heartbeat
     this.#membership = new Membership({
       store,

@@ -138,7 +138,12 @@ export class CentralLink {
   /** Called when gossip suspects a member. If it is central, the link is checked without waiting for the next ping. */
   onSuspected(member: string): void {
     const { cluster } = this.#options.store.state
-    if (cluster && member === memberIdOf(cluster.key)) this.#session?.pingNow()
+    if (cluster && member === memberIdOf(cluster.key)) this.pingNow()
+  }
+
+  /** Pings at once if central has let this agent delay its next ping. */
+  pingNow(): void {
+    this.#session?.pingNow()
   }
 
   /** Sends `leave` if possible, and closes the link. */

@@ -73,3 +73,25 @@ test('a blocked event loop shows as lag', async t => {
   t.deepEqual(next, { p99Ms: 0, maxMs: 0 })
   t.true(gauge.memory().rssBytes > 0 && gauge.cpuMs() > 0)
 })
+
+test('only a sample with a stall or high CPU use asks for an early report', t => {
+  const clock = new VirtualClock()
+  const now = { lagMs: 5, cpuMs: 0, strained: 0 }
+  const gauge = {
+    takeLoopLag: () => ({ p99Ms: now.lagMs, maxMs: now.lagMs }),
+    cpuMs: () => now.cpuMs,
+    load1: () => 0,
+    memory: () => ({ rssBytes: 1, freeBytes: 1, totalBytes: 1 }),
+    stop() {},
+  }
+  const onStrained = () => void now.strained++
+  const vitals = createVitals({ gauge, clock, version: '1', platform: {}, processes: () => 0, onStrained })
+  const counts = [{}, { lagMs: 800 }, { lagMs: 5 }, { cpuMs: 5_000 }].map(change => {
+    Object.assign(now, change)
+    clock.advanceBy(5_000)
+    vitals.heartbeat()
+    clock.advanceBy(1)
+    return now.strained
+  })
+  t.deepEqual(counts, [0, 1, 1, 2])
+})

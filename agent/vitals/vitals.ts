@@ -8,6 +8,9 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 /** Statistics are cached for this long, so that gossip and the link share one sample. */
 export const VITALS_FRESH_MS = 4_000
 
+const STRAINED_LAG_MS = 100
+const STRAINED_CPU_SHARE = 0.25
+
 export interface VitalsOptions {
   readonly gauge: Gauge
   readonly clock: Clock
@@ -16,6 +19,8 @@ export interface VitalsOptions {
   readonly platform: Readonly<Record<string, string>>
   /** Returns the number of registrations of local processes. */
   readonly processes: () => number
+  /** Called after a sample that shows a stall or high CPU use, which central should get before the next replaces it. */
+  readonly onStrained?: () => void
 }
 
 /** The statistics that this agent reports about itself. */
@@ -42,6 +47,9 @@ export function createVitals(options: VitalsOptions): Vitals {
     const passedMs = nowMs - lastSample.atMs
     const cpuShare = passedMs > 0 ? (cpuMs - lastSample.cpuMs) / passedMs : 0
     lastSample = { atMs: nowMs, cpuMs }
+    // Deferred, so that the caller has stored the sample by then.
+    if (options.onStrained && (lag.maxMs >= STRAINED_LAG_MS || cpuShare >= STRAINED_CPU_SHARE))
+      clock.startTimer(0, options.onStrained)
     return encodeStatistics({
       loopLagP99Ms: lag.p99Ms,
       loopLagMaxMs: lag.maxMs,

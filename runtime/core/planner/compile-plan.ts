@@ -34,7 +34,7 @@ import type { HeldPin } from './plan.ts'
  * gets a new revision if and only if its pin vector (the order and versions of its ConfigSets) changes. This holds
  * even if the bundle is identical, because the next job starts from the pins. Otherwise the group is listed as
  * unchanged. A policy change causes no revision and applies to the next rollout. Before a group's first commit, all
- * its ConfigSets are pinned at their heads.
+ * its ConfigSets are pinned at their heads, or at the running version if a head was rolled back.
  *
  * Throws `KONOR_PLAN_SET_UNKNOWN`, `KONOR_PLAN_POLICY_UNKNOWN`, `KONOR_BUNDLE_KEYS`, `KONOR_BUNDLE_BYTES` or
  * `KONOR_PLAN_ENTRIES_MISSING`.
