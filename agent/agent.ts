@@ -168,22 +168,7 @@ class Agent implements RunningAgent {
     this.#release = release
     this.socketPath = options.socketPath
     this.ended = new Promise(end => (this.#end = end))
-    const stored = createBundleSource({
-      store,
-      clock,
-      faults,
-      logger,
-      rebuild: (digest, readBase) => this.#central.deltas.rebuild(digest, readBase),
-      fetchBundle: (group, generation) =>
-        this.#peers.fetch({ group, generation }, this.#central.fetchBundle(generation), () =>
-          this.#central.forgetBundle(generation.digest),
-        ),
-    })
-    const bundles = openBundles(stored, {
-      store,
-      logger,
-      requestValueKeys: (group, ids) => this.#central.requestValueKeys(group, ids),
-    })
+    const bundles = this.#createBundles()
     const onReport = (group: string, news: UpdateKind): void => this.#central.changed(group, news)
     this.groups = new GroupHost({ store, bundles, name, onReport, clock, logger, faults })
     const backoff = options.backoff === undefined ? {} : { backoff: options.backoff }
@@ -232,6 +217,27 @@ class Agent implements RunningAgent {
       onDown: () => this.#linkDown(),
     })
     this.#measurements = new Measurements({ clock, send: message => this.#central.sendMeasured(message) })
+  }
+
+  #createBundles(): ReturnType<typeof openBundles> {
+    const { clock, logger, faults } = this.#options
+    const store = this.#store
+    const stored = createBundleSource({
+      store,
+      clock,
+      faults,
+      logger,
+      rebuild: (digest, readBase) => this.#central.deltas.rebuild(digest, readBase),
+      fetchBundle: (group, generation) =>
+        this.#peers.fetch({ group, generation }, this.#central.fetchBundle(generation), () =>
+          this.#central.forgetBundle(generation.digest),
+        ),
+    })
+    return openBundles(stored, {
+      store,
+      logger,
+      requestValueKeys: (group, ids) => this.#central.requestValueKeys(group, ids),
+    })
   }
 
   async #takeFromPeer(group: string, proof: CommittedProof): Promise<boolean> {

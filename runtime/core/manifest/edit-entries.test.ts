@@ -15,7 +15,7 @@ test('edited and merged entries have the bytes that encoding them whole gives', 
       const kept = Object.fromEntries(Object.entries(base).filter(([name]) => !remove.includes(name)))
       const whole = { ...kept, ...set }
       const edited = withEdit(base, set, remove)
-      t.deepEqual(Object.entries(edited).sort(), Object.entries(whole).sort())
+      t.deepEqual(new Map(Object.entries(edited)), new Map(Object.entries(whole)))
       t.deepEqual(canonicalBytes(edited), canonicalBytes(whole))
       t.is(countKeys(canonicalBytes(edited)), Object.keys(whole).length)
       t.deepEqual(mergedBytes(canonicalBytes(base), canonicalBytes(set)), canonicalBytes({ ...base, ...set }))
