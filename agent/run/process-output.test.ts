@@ -9,7 +9,7 @@ const CLOCK = new URL('../../runtime/lib/ports/node/node-clock.js', import.meta.
 async function ran(t: ExecutionContext, script: string) {
   const code = `import { RunningCommand } from '${MODULE}'; import { nodeClock } from '${CLOCK}'
     const command = await RunningCommand.start(['sh', '-c', process.env.SCRIPT], process.env, nodeClock)
-    const said = await command.lastOutput()
+    const said = await command.describeExit()
     process.stdout.write('\\nSAID ' + JSON.stringify(said))`
   const args = ['--input-type=module', '-e', code]
   const child = new ChildProgram(t, process.execPath, args, { env: { SCRIPT: script } })
