@@ -8,10 +8,13 @@ testInBrowser('a stale confirmation dialog does not promote a later wave', async
   const fleet = await startFleet(t, { nodes: 12, stepMs: 20, policy: { bake: '1s' } })
   await fleet.change(250)
   const person = await InspectorUser.signIn(await openBrowser(t, chromium), fleet)
+  // The page closes the dialog when it learns of the next wave, so freeze that list. The reload ends any request that
+  // was sent before the freeze.
+  const json = await fleet.request('GET', 'needs')
+  await person.page.route('**/api/v1/needs*', route => route.fulfill({ json }))
+  await person.goTo('/')
   await person.page.getByRole('button', { name: 'Promote', exact: true }).click()
   await person.sees('It has reached up to 1 node')
-  // The page closes the dialog when it learns of the next wave, so block that update.
-  await person.page.route('**/api/v1/needs*', () => undefined)
   const { rollout } = await fleet.promote()
   await person.page
     .getByRole('dialog')
