@@ -11,6 +11,9 @@ const FROM = 20_000
 const BELOW = 32_768
 const TRIES_MAX = 100
 
+/** A returned port stays free until its program binds it, so the probe alone could return it twice. */
+const issued = new Set<number>()
+
 /**
  * Returns a port on 127.0.0.1 that was free a moment ago. Prefer binding port 0. Use this only for programs that must
  * know their own or each other's ports before they start.
@@ -18,6 +21,8 @@ const TRIES_MAX = 100
 export async function freePort(protocol: 'tcp' | 'udp' = 'tcp'): Promise<number> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const port = randomInt(FROM, BELOW)
+    if (issued.has(port)) continue
+    issued.add(port)
     if (await (protocol === 'tcp' ? isFreeTcpPort(port) : isFreeUdpPort(port))) return port
   }
   throw new Error(`${TRIES_MAX} ports between ${FROM} and ${BELOW} were taken.`)
