@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 14
+export const FOLD_VERSION = 15
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -128,6 +128,8 @@ export const SINCE = {
   standardWording: 14,
   /** `alert.cleared` has the sequence number of the raise, which decides who may read the alert's text. */
   clearingNamesRaise: 14,
+
+  // Version 15: ordered rollouts (`after`), overrides by label and deep merges. Older records fold unchanged.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
