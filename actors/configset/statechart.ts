@@ -18,6 +18,9 @@ export interface VersionTime {
   readonly atMs: number
 }
 
+/** The ConfigSet version that values were promoted from. */
+export type Origin = { readonly path: string; readonly version: number }
+
 export interface VersionEntry extends Pin {
   /** Blob that maps each key to the version that last changed it. Per-key ETags come from this map. */
   readonly versions: Digest
@@ -29,6 +32,7 @@ export interface VersionEntry extends Pin {
   readonly job: string
   /** The job's `--message`, copied here because a version outlives its job. */
   readonly message?: string
+  readonly promotedFrom?: Origin
 }
 
 export interface ConfigSetContext {
@@ -51,6 +55,7 @@ interface Declared {
   readonly by: string
   readonly job: string
   readonly message?: string
+  readonly promotedFrom?: Origin
 }
 
 interface At {
@@ -110,11 +115,11 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>({
 
 function entryOf(
   version: number,
-  { digest, versions, keys, sizeBytes, by, job, message }: Declared,
+  { digest, versions, keys, sizeBytes, by, job, message, promotedFrom }: Declared,
   atMs: number,
 ): VersionEntry {
   const entry = { version, digest, versions, keys, sizeBytes, deleted: false, atMs, by, job }
-  return message === undefined ? entry : { ...entry, message }
+  return { ...entry, ...(message !== undefined && { message }), ...(promotedFrom && { promotedFrom }) }
 }
 
 function pushVersion(

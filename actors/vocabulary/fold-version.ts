@@ -130,6 +130,8 @@ export const SINCE = {
   clearingNamesRaise: 14,
 
   // Version 15: ordered rollouts (`after`), overrides by label and deep merges. Older records fold unchanged.
+  /** A promoted ConfigSet version and its audit entry name their origin. */
+  promotionNamesOrigin: 15,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

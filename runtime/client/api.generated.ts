@@ -625,6 +625,11 @@ export interface History {
   readonly job: string
   readonly changes?: ReadonlyArray<EntryDiff>
   readonly changed?: number
+  /** the ConfigSet version that the changes were promoted from */
+  readonly promotedFrom?: {
+    readonly path: string
+    readonly version: number
+  }
   /** the change message, available while the job is retained */
   readonly message?: string
   readonly outcome?: {
@@ -1136,6 +1141,28 @@ export interface Request {
   readonly affects?: ReadonlyArray<string>
   /** the manifests. List responses omit manifests over 1 MiB */
   readonly documents?: string
+  /** for a promotion, where its values ran. Editing the request removes it */
+  readonly evidence?: {
+    readonly from: {
+      readonly path: string
+      readonly version: number
+    }
+    /** when central collected the evidence */
+    readonly at: string
+    /** the keys that have the same evidence, and the groups in which their values were in effect */
+    readonly items: ReadonlyArray<{
+      readonly keys: ReadonlyArray<string>
+      readonly groups: ReadonlyArray<{
+        readonly group: string
+        /** the group has had these values committed since this time, or longer */
+        readonly since: string
+        /** running processes that acknowledged a revision with these values */
+        readonly processes: number
+        /** the nodes of those processes */
+        readonly nodes: number
+      }>
+    }>
+  }
   readonly reason?: string
   readonly job?: string
   readonly warnings?: ReadonlyArray<string>
@@ -1811,6 +1838,90 @@ export interface HistoryPage {
   readonly items: ReadonlyArray<History>
   /** the cursor for the next page */
   readonly next: string | null
+}
+
+export interface GetComparisonAnswer {
+  readonly sides: ReadonlyArray<string>
+  readonly differs: boolean
+  readonly items: ReadonlyArray<{
+    readonly key: string
+    readonly differs: boolean
+    /** one item per side, or null if the side lacks the key */
+    readonly values: ReadonlyArray<{
+      /** any JSON value */
+      readonly value: unknown
+      /** the ConfigSet that provides the value */
+      readonly from: string
+      /** the index of the first side that has the same value */
+      readonly match: number
+    } | null>
+  }>
+  readonly warnings?: ReadonlyArray<string>
+}
+
+export interface PostPromotionsPreviewBody {
+  /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
+  readonly from: string
+  /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
+  readonly to: string
+  readonly keys?: ReadonlyArray<string>
+  /** promote every key of `from`. Keys that only `to` has stay as they are */
+  readonly all?: boolean
+  /** promote the keys that this job set or removed in `from` */
+  readonly job?: string
+  /** the version of `to` to change, if its groups run different versions */
+  readonly base?: number
+  /** the digest of a preview. The promotion fails if its values differ */
+  readonly digest?: string
+}
+
+export interface PostPromotionsPreviewAnswer {
+  readonly to: string
+  readonly changes: ReadonlyArray<EntryDiff>
+  /** the number of selected keys that the target already has */
+  readonly unchanged: number
+  /** true if the promotion creates a change request instead of a job */
+  readonly needsRequest: boolean
+  readonly evidence: {
+    readonly from: {
+      readonly path: string
+      readonly version: number
+    }
+    /** when central collected the evidence */
+    readonly at: string
+    /** the keys that have the same evidence, and the groups in which their values were in effect */
+    readonly items: ReadonlyArray<{
+      readonly keys: ReadonlyArray<string>
+      readonly groups: ReadonlyArray<{
+        readonly group: string
+        /** the group has had these values committed since this time, or longer */
+        readonly since: string
+        /** running processes that acknowledged a revision with these values */
+        readonly processes: number
+        /** the nodes of those processes */
+        readonly nodes: number
+      }>
+    }>
+  }
+  /** SHA-256 */
+  readonly digest: string
+  readonly warnings?: ReadonlyArray<string>
+}
+
+export interface PostPromotionsBody {
+  /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
+  readonly from: string
+  /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
+  readonly to: string
+  readonly keys?: ReadonlyArray<string>
+  /** promote every key of `from`. Keys that only `to` has stay as they are */
+  readonly all?: boolean
+  /** promote the keys that this job set or removed in `from` */
+  readonly job?: string
+  /** the version of `to` to change, if its groups run different versions */
+  readonly base?: number
+  /** the digest of a preview. The promotion fails if its values differ */
+  readonly digest?: string
 }
 
 export interface GroupPage {
@@ -3134,6 +3245,35 @@ export interface GetHistoryPathParameters {
   readonly key?: string | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
+}
+
+export interface GetComparisonParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  /** up to 12 paths or `group/NAME`, separated by commas */
+  readonly sides: string
+  /** return only the keys that differ */
+  readonly differing?: boolean | undefined
+  /** return the state as of this journal sequence number, by replaying the journal */
+  readonly at?: number | undefined
+}
+
+export interface PostPromotionsPreviewParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly body: PostPromotionsPreviewBody
+}
+
+export interface PostPromotionsParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly body: PostPromotionsBody
 }
 
 export interface GetGroupsParameters {
@@ -4642,6 +4782,12 @@ export interface Operations {
   deleteConfigPathKey(parameters: DeleteConfigPathKeyParameters, options?: VersionedWriteOptions): Promise<Job>
   /** `GET /api/v1/history/{path}`: List the versions of a ConfigSet, newest first */
   getHistoryPath(parameters: GetHistoryPathParameters, options?: CallOptions): Promise<HistoryPage>
+  /** `GET /api/v1/comparison`: Compare the head versions of ConfigSets or the committed values of groups, key by key */
+  getComparison(parameters: GetComparisonParameters, options?: CallOptions): Promise<GetComparisonAnswer>
+  /** `POST /api/v1/promotions/preview`: Show what a promotion would change, and where its values ran */
+  postPromotionsPreview(parameters: PostPromotionsPreviewParameters, options?: WriteOptions): Promise<PostPromotionsPreviewAnswer>
+  /** `POST /api/v1/promotions`: Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required */
+  postPromotions(parameters: PostPromotionsParameters, options?: WriteOptions): Promise<Job | Request>
   /** `GET /api/v1/groups`: List groups */
   getGroups(parameters?: GetGroupsParameters, options?: CallOptions): Promise<GroupPage>
   /** `GET /api/v1/groups/{name}`: Get a group with its committed revision, rollout and held paths */
@@ -5013,6 +5159,9 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   putConfigPathKey: {"method":"PUT","path":"/api/v1/config/{path}/{key}"},
   deleteConfigPathKey: {"method":"DELETE","path":"/api/v1/config/{path}/{key}"},
   getHistoryPath: {"method":"GET","path":"/api/v1/history/{path}","takesIndex":true},
+  getComparison: {"method":"GET","path":"/api/v1/comparison","takesIndex":true},
+  postPromotionsPreview: {"method":"POST","path":"/api/v1/promotions/preview"},
+  postPromotions: {"method":"POST","path":"/api/v1/promotions"},
   getGroups: {"method":"GET","path":"/api/v1/groups","takesIndex":true},
   getGroupsName: {"method":"GET","path":"/api/v1/groups/{name}","takesIndex":true},
   deleteGroupsName: {"method":"DELETE","path":"/api/v1/groups/{name}"},

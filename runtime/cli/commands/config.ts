@@ -20,6 +20,7 @@ import type { Query } from '../../client/requester.ts'
 import { declareConfigFiles } from './config-files.ts'
 import { declareConfigUndo } from './config-undo.ts'
 import { namesText } from '../output/render-diff.ts'
+import { declareConfigEnvironments } from './config-environments.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -41,6 +42,7 @@ export function declareConfig(program: Command): void {
   declareRead(config)
   declareWrites(config)
   declareConfigUndo(config)
+  declareConfigEnvironments(config)
   declareConfigFiles(config)
   addExamples(config, {
     examples: [

@@ -4,10 +4,11 @@ import { setCompletionWords, type ProgramParts, addExamples } from '../command-h
 import { openSession } from '../session.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { sequence } from './journal.ts'
+import { showRequest } from './request.ts'
 
 export function declareDescribe(program: Command, parts: ProgramParts): void {
   const resources = supportedBy('describe', parts.resources)
-  const names = resources.map(({ singular }) => singular)
+  const names = [...resources.map(({ singular }) => singular), 'request']
   const subcommand = program
     .command('describe')
     .summary('show the details of a resource')
@@ -19,12 +20,13 @@ export function declareDescribe(program: Command, parts: ProgramParts): void {
     .option('--at <seq>', "show an actor's state after this journal record")
     .action(async (kindName: string, name: string, options: { readonly at?: string }, command: Command) => {
       const session = await openSession(command)
-      const resource = resourceTypeNamed(kindName, resources)
-      if (options.at !== undefined && resource.singular !== 'actor')
+      const resource = /^requests?$/.test(kindName) ? undefined : resourceTypeNamed(kindName, resources)
+      if (options.at !== undefined && resource?.singular !== 'actor')
         throw new KonorError(
           'KONOR_CLI_USAGE',
-          `--at applies only to an actor, not to kind ${resource.singular}`,
+          `--at applies only to an actor, not to kind ${resource?.singular ?? 'request'}`,
         )
+      if (resource === undefined) return showRequest(session, name)
       await session.print(await resource.describe(session.client(), name, sequence('--at', options.at)))
     })
   setCompletionWords(subcommand, names)
@@ -32,6 +34,7 @@ export function declareDescribe(program: Command, parts: ProgramParts): void {
     examples: [
       ['konor describe group payments-prod', "Show a group's nodes, revisions and held paths"],
       ['konor describe job 01J…', "Show a job's steps with their attempts and errors"],
+      ['konor describe request 01J…', 'Show a change request, and where promoted values ran'],
       ['konor describe catalog postgres', "Show an offer's form"],
       ['konor describe deployment /shop/orders-db', "Show a deployment's outputs and status"],
       ['konor describe actor group/payments-prod --at 4200', "Show an actor's state after record 4200"],

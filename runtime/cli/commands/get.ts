@@ -4,6 +4,7 @@ import { setCompletionWords, type ProgramParts, addExamples } from '../command-h
 import { openSession } from '../session.ts'
 import type { ResourceType } from '../resources/resource-type.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
+import { groupValues } from '../resources/group-values.ts'
 
 type Flags = Readonly<Record<string, string | true>>
 
@@ -16,7 +17,7 @@ const EMPTY_LIST_NOTES: Readonly<Record<string, string>> = {
 
 export function declareGet(program: Command, parts: ProgramParts): void {
   const resources = supportedBy('get', parts.resources)
-  const names = resources.map(({ plural }) => plural)
+  const names = [...resources.map(({ plural }) => plural), 'values']
   const subcommand = program
     .command('get')
     .summary('list resources, or show one')
@@ -26,7 +27,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .argument('<kind>', names.join(' | '))
     .argument(
       '[name]',
-      'resource name or actor address; a path for configsets, deployments, dependencies and quotas',
+      'resource name or actor address; a path for configsets, deployments, dependencies and quotas; a group for values',
     )
     .option('--state <states>', 'filter deployments by state, such as failed,unknown')
     .option('--uses <offer>', 'filter deployments by offer')
@@ -34,27 +35,36 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .option('--search <words>', 'search deployments by path, offer, state, groups and labels')
     .option('--behind', 'list deployments whose offer has a newer version')
     .option('--shared', 'list deployments that are shared with your teams')
+    .option('--node <name>', 'show the values that this node of the group receives')
     .option('--actor <caller>', 'filter the audit log by caller, such as key/ana')
     .option('--resource <address>', 'filter the audit log by resource, such as group/payments-prod')
     .option('--action <action>', 'filter the audit log by action, such as config.change')
     .option('--from <time>', 'start time for the audit log, such as 2026-01-31T12:00:00Z')
     .option('--to <time>', 'end time for the audit log')
-    .action(async (kindName: string, name: string | undefined, flags: Flags, command: Command) => {
-      const session = await openSession(command)
-      const resource = resourceTypeNamed(kindName, resources)
-      const filter = filterOf(flags, name === undefined ? resource : undefined, resources)
-      const client = session.client()
-      const found =
-        name === undefined
-          ? await (session.format === 'yaml' && resource.whole !== undefined
-              ? resource.whole(client)
-              : resource.list(client, session.format === 'wide', filter))
-          : await resource.one(client, name)
-      await session.print(found)
-      if (found.names.length > 0) return
-      if (Object.keys(filter).length > 0) return session.io.note('no matches found')
-      session.io.note(EMPTY_LIST_NOTES[resource.singular] ?? `no ${resource.plural} found`)
-    })
+    .action(
+      async (kindName: string, name: string | undefined, { node, ...flags }: Flags, command: Command) => {
+        const session = await openSession(command)
+        if (kindName === 'values') {
+          filterOf(flags, undefined, resources)
+          return session.print(await groupValues(session.client(), name, node?.toString()))
+        }
+        if (node !== undefined)
+          throw new KonorError('KONOR_CLI_USAGE', '--node applies only to konor get values GROUP')
+        const resource = resourceTypeNamed(kindName, resources)
+        const filter = filterOf(flags, name === undefined ? resource : undefined, resources)
+        const client = session.client()
+        const found =
+          name === undefined
+            ? await (session.format === 'yaml' && resource.whole !== undefined
+                ? resource.whole(client)
+                : resource.list(client, session.format === 'wide', filter))
+            : await resource.one(client, name)
+        await session.print(found)
+        if (found.names.length > 0) return
+        if (Object.keys(filter).length > 0) return session.io.note('no matches found')
+        session.io.note(EMPTY_LIST_NOTES[resource.singular] ?? `no ${resource.plural} found`)
+      },
+    )
   setCompletionWords(subcommand, names)
   addExamples(subcommand, {
     examples: [
@@ -62,6 +72,7 @@ export function declareGet(program: Command, parts: ProgramParts): void {
       ['konor get jobs', 'List changes and their authors'],
       ['konor get nodes -o wide', 'List nodes with their labels, platform and health'],
       ['konor get group payments-prod -o json', 'Print one group as JSON'],
+      ['konor get values payments-prod', "List a group's values, each with the path that it comes from"],
       ['konor get catalog', 'List the offers that your teams may deploy'],
       ['konor get deployments --below /shop --state failed,unknown', 'List deployments that need attention'],
       ['konor get dependencies /platform/network', "Show a deployment's dependencies and dependents"],

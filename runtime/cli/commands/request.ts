@@ -13,6 +13,7 @@ import { openSession, type Session } from '../session.ts'
 import { addExamples } from '../command-help.ts'
 import { printWarnings } from '../cli-io.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
+import { renderEvidence } from '../output/evidence-text.ts'
 
 interface CreateOptions {
   readonly file?: readonly string[]
@@ -143,21 +144,29 @@ function declareReads(request: Command): void {
     .command('show')
     .summary('show a change request with its approvals and diff')
     .argument('<id>', 'request ID')
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const client = session.client()
-      const found = await client.get<RequestView>(route(id))
-      const isOpen = found.plan.digest !== null && found.state !== 'published' && found.state !== 'withdrawn'
-      const diff = isOpen ? await diffOf(session, client, id) : undefined
-      const text = (isWide: boolean): string => renderRequest(session, found, diff, isWide)
-      await session.print({ data: { ...found, diff }, names: [`request/${id}`], text })
-      if (diff !== undefined) printWarnings(session.io, diff)
-      printNextStep(session, found)
-    })
+    .action(async (id: string, _options: object, command: Command) =>
+      showRequest(await openSession(command), id),
+    )
   addExamples(show, {
     examples: [['konor request show ID', 'Review a request before you approve it']],
     next: 'konor request approve ID.',
   })
+}
+
+export async function showRequest(session: Session, id: string): Promise<void> {
+  const client = session.client()
+  const found = await client.get<RequestView>(route(id))
+  const isOpen = found.plan.digest !== null && found.state !== 'published' && found.state !== 'withdrawn'
+  const diff = isOpen ? await diffOf(session, client, id) : undefined
+  const text = (isWide: boolean): string => renderRequest(session, found, diff, isWide)
+  await session.print({ data: { ...found, diff }, names: [`request/${id}`], text })
+  if (diff !== undefined) printWarnings(session.io, diff)
+  printNextStep(session, found)
+}
+
+export async function printRequest(session: Session, request: RequestView): Promise<void> {
+  await session.print(oneOf(request, columns, `request/${request.id}`))
+  printNextStep(session, request)
 }
 
 /**
@@ -191,6 +200,7 @@ function renderRequest(
     renderTable([found], columns, isWide),
     ...lines.map(line => `${line}\n`),
     diff === undefined ? '' : `\n${renderDiff(diff, io)}`,
+    found.evidence === undefined ? '' : `\n${renderEvidence(found.evidence, isWide)}`,
   ].join('')
 }
 
@@ -217,8 +227,7 @@ function declareSteps(request: Command): void {
         const seen = step === 'approve' ? await digestOf(client, id) : {}
         const body = jsonBody({ reason, ...seen })
         const found = await client.write<RequestView>('POST', `${route(id)}/${step}`, { body })
-        await session.print(oneOf(found, columns, `request/${id}`))
-        printNextStep(session, found)
+        await printRequest(session, found)
       })
     addExamples(subcommand, { examples: [[`konor request ${step} ID`, summary]], next: `${next}.` })
   }

@@ -153,7 +153,7 @@ export const entryColumns: readonly Column<EntryRow>[] = [
 ]
 
 /** Redacts values that look like secrets, because others may see the terminal. */
-export function redactedEntries(entries: readonly EntryRow[]): readonly EntryRow[] {
+export function redactedEntries<Row extends EntryRow>(entries: readonly Row[]): readonly Row[] {
   return entries.map(entry => ({ ...entry, isRedacted: isLikelySecret(entry.key, entry.value) }))
 }
 

@@ -18,6 +18,11 @@ const columns: readonly Column<Row>[] = [
   { title: 'CHANGE', cell: ({ line }) => line },
   { title: 'JOB', cell: ({ version }) => version.job },
   { title: 'OUTCOME', cell: ({ version }) => outcomeText(version) },
+  {
+    title: 'PROMOTED-FROM',
+    cell: ({ version: { promotedFrom: from } }) => from && `${from.path}@${from.version}`,
+    sparse: true,
+  },
   { title: 'DIGEST', cell: ({ version }) => version.digest, wide: true },
 ]
 

@@ -48,6 +48,15 @@ export function renderDiff(diff: DiffView, io: Io): string {
   return plans + (diff.changed ? 'only metadata differs\n' : 'no changes\n')
 }
 
+/** Renders the differences between two named sides. Returns an empty string if there are none. */
+export function renderChanges(
+  sides: readonly [string, string],
+  changes: readonly EntryDiff[],
+  io: Io,
+): string {
+  return section({ title: '', sides, changes, path: sides[1] }, io)
+}
+
 /** Maximum number of names in a sentence. JSON output has all of them. */
 const NAMES_MAX = 10
 

@@ -17,6 +17,7 @@ import {
 } from '../manifest/json-schema.ts'
 import type { EntryDiff } from './diff-views.ts'
 import type { GroupOutcome, JobState } from './job-views.ts'
+import { originSchema } from './promotion-views.ts'
 
 const running = { version: integer, groups: array(text()) }
 
@@ -88,6 +89,10 @@ export const historySchema = object(
     /** With `changes`, the first few of the `changed` keys. Absent if the previous version is no longer retained. */
     changes: array(ref<EntryDiff>('EntryDiff')),
     changed: integer,
+    promotedFrom: {
+      ...originSchema,
+      description: 'the ConfigSet version that the changes were promoted from',
+    },
     /** Set only with `changes`. */
     message: text('the change message, available while the job is retained'),
     /** With `changes`, the job's outcome while it is retained. */

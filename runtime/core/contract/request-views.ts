@@ -14,6 +14,7 @@ import {
   time,
 } from '../manifest/json-schema.ts'
 import { writeWarnings } from './job-views.ts'
+import { evidenceSchema } from './promotion-views.ts'
 
 /** The base version of a key edit. */
 export const startVersion = {
@@ -61,6 +62,10 @@ export const requestSchema = object(
       ),
     ),
     documents: text('the manifests. List responses omit manifests over 1 MiB'),
+    evidence: {
+      ...evidenceSchema,
+      description: 'for a promotion, where its values ran. Editing the request removes it',
+    },
     reason: text(),
     job: text(),
     /** Returned only to the author. */

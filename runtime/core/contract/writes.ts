@@ -13,6 +13,7 @@ import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
 import type { DiffView, DryRunView, JobView, NewToken, NodeView } from './views.ts'
 import type { OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
+import type { ComparedKey, PromotionView, EvidenceView } from './promotion-views.ts'
 
 export interface DeclarationWrites {
   apply(sources: readonly ManifestSource[], options: ApplyOptions, caller: Caller): Promise<JobView>
@@ -34,6 +35,37 @@ export interface DeclarationWrites {
     caller: Caller,
     options?: { readonly force?: boolean },
   ): Promise<JobView>
+}
+
+/** Compares environments and promotes values. Only the leader has the keys that open sealed values. */
+export interface PromotionWrites {
+  /** Compares values that the caller has already read. */
+  compare(sides: readonly ComparedSide[]): Promise<readonly ComparedKey[]>
+  /** Returns what `promote` would do now, or throws the same errors. Writes nothing. */
+  previewPromotion(promotion: Promotion, caller: Caller): Promise<PromotionView>
+  /** Creates a job, or a draft change request if the target requires approvals. */
+  promote(
+    promotion: Promotion,
+    caller: Caller,
+  ): Promise<{ readonly job: JobView } | { readonly request: RequestView }>
+}
+
+export interface ComparedSide {
+  readonly entries: Entries
+  /** The path of all values, or of each key's value. */
+  readonly from: string | Readonly<Record<string, string>>
+}
+
+/** Selects every key of `from` unless it has `keys` or `job`. */
+export interface Promotion {
+  readonly from: string
+  readonly to: string
+  readonly keys?: readonly string[]
+  readonly job?: string
+  /** As `from` in `EntryChange`, for the target. */
+  readonly base?: number
+  /** Throws `KONOR_ENGINE_PLAN_MOVED` unless the promotion still has the digest of its preview. */
+  readonly digest?: Digest
 }
 
 /** Controls rollouts and jobs in progress. */
@@ -168,7 +200,14 @@ export interface AccessWrites {
  * The operations that only the leader serves: writes, which resolve once durable, and plans against the newest state.
  */
 export interface ControlWrites
-  extends DeclarationWrites, ModuleWrites, RolloutWrites, RequestWrites, SealWrites, AccessWrites {
+  extends
+    DeclarationWrites,
+    ModuleWrites,
+    PromotionWrites,
+    RolloutWrites,
+    RequestWrites,
+    SealWrites,
+    AccessWrites {
   /** Submits the command behind a kind's action. See `KindAction`. */
   runAction(command: string, name: string, caller: Caller): Promise<void>
   drainNode(name: string, caller: Caller): Promise<NodeView>
@@ -229,6 +268,8 @@ export interface EntryChange {
 export interface RequestContent {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
   readonly sources: readonly ManifestSource[]
+  /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */
+  readonly evidence?: EvidenceView
 }
 
 /** The steps of a change request that create no job. */

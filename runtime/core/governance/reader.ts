@@ -41,8 +41,8 @@ const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schem
 /** Matches addresses that belong to an offer, and captures the offer's name. */
 const OF_OFFER = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
 
-/** Fields that name an author. A resource is never hidden because of its author. */
-const AUTHOR_FIELDS: ReadonlySet<string> = new Set(['actor', 'author', 'by'])
+/** Fields that name an author or the origin of a promotion. A resource is never hidden because of either. */
+const AUTHOR_FIELDS: ReadonlySet<string> = new Set(['actor', 'author', 'by', 'promotedFrom'])
 const IDENTITY_KINDS: ReadonlySet<string> = new Set(['key', 'person', 'team'])
 
 /**

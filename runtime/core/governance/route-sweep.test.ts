@@ -40,6 +40,7 @@ const UNSERVED_WRITES: Readonly<Record<string, number>> = {
 
 const changedSet = manifests(`ConfigSet ${BANK.set} { entries: { limit: 3 } }`)
 const change = { changes: [{ path: BANK.set, set: { limit: 3 } }] }
+const promotion = { from: BANK.set, to: '/shop/app', all: true }
 const order = { path: BANK.deployment, uses: BANK.offer }
 
 const BODIES: Readonly<Record<string, unknown>> = {
@@ -50,6 +51,8 @@ const BODIES: Readonly<Record<string, unknown>> = {
   'POST rehearsals': { manifests: [{ file: 'change.yaml', text: changedSet }] },
   'PATCH config/{path}/': { set: { limit: 3 } },
   'PUT config/{path}/{key}': { value: 3 },
+  'POST promotions': promotion,
+  'POST promotions/preview': promotion,
   'POST tokens': { group: BANK.group },
   'POST keys': { name: 'intruder', teams: [BANK.team] },
   'POST requests': change,
@@ -117,6 +120,7 @@ function queryValues({ name, schema }: Parameter, seqs: readonly string[]): read
     version: ['3'],
     search: ['zq', 'key'],
     key: ['limit'],
+    sides: [BANK.set, `group/${BANK.group}`],
     group: [BANK.group],
     node: [BANK.node],
     uses: [BANK.offer],
@@ -161,12 +165,16 @@ function urlsOf(
   }
   const query = parameters.filter(one => one.in === 'query')
   // `from=2&to=3` of a diff, and the whole history of the event stream.
-  const fixed = query.filter(one => one.required).map(({ name }, at) => `${name}=${at + 2}`)
+  const fixed = query
+    .filter(one => one.required)
+    .map((one, at) => `${one.name}=${queryValues(one, seqs)[0] ?? at + 2}`)
   if (query.some(({ name }) => name === 'since')) fixed.push('since=1h')
   const variants = query.flatMap(one =>
     queryValues(one, seqs).map(value => [`${one.name}=${encodeURIComponent(value)}`]),
   )
-  return urls.flatMap(url => [[], ...variants].map(variant => `${url}?${[...fixed, ...variant].join('&')}`))
+  const searchOf = (variant: readonly string[]) =>
+    new URLSearchParams(Object.fromEntries(new URLSearchParams([...fixed, ...variant].join('&'))))
+  return urls.flatMap(url => [[], ...variants].map(variant => `${url}?${searchOf(variant)}`))
 }
 
 /** The last event of the cluster, after which the sweep stops reading the event stream. */

@@ -11,6 +11,7 @@ import type { ApplyOptions } from '../contract/writes.ts'
 import type { ManifestSource, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { KeyEdit } from '../../../actors/job/context.ts'
 import type { PlacedOrder } from './commands/declare-body.ts'
+import type { Origin } from '../../../actors/configset/statechart.ts'
 
 /** An input and the blobs that it references. They become durable together with its record. */
 export interface Prepared {
@@ -51,6 +52,8 @@ export interface JobRequest {
   readonly options: ApplyOptions
   /** As in `CompileRequest`. */
   readonly skipsPolicyIfSame?: true
+  /** The origin of the ConfigSet version that a promotion declares. */
+  readonly promotedFrom?: Origin
 }
 
 /** Hooks that run on the leader before an apply is folded, in this order. They throw to reject the apply. */

@@ -45,6 +45,7 @@ import { authorizeCommand } from './commands/authorize.ts'
 import { pathsToRedeclare } from './redeclare.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
+import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 
 /** How each job action treats sealed values. */
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
@@ -119,7 +120,7 @@ export function prepareApply(
       ...(planned.length === 0 ? {} : { documents: planned }),
       ...namedIn(pathRequests),
     }),
-    sets: changes,
+    sets: withOrigin(preparation, request, changes),
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
@@ -196,6 +197,18 @@ function newVersions(
     blobs.push(...changed.blobs)
   }
   return { changes, blobs, unchanged, isRepeat }
+}
+
+function withOrigin(
+  { position }: Preparation,
+  { promotedFrom }: JobRequest,
+  changes: readonly SetChange[],
+): readonly SetChange[] {
+  if (promotedFrom === undefined || position.foldVersion < SINCE.promotionNamesOrigin) return changes
+  return changes.map(change => ({
+    ...change,
+    declare: change.declare && { ...change.declare, promotedFrom },
+  }))
 }
 
 /** Returns the job fields that record the keys and versions that the caller named. */

@@ -203,7 +203,8 @@ export function shownRequest(reader: Reader, request: RequestView): RequestView 
   const isShown = (path: string): boolean => !isPath(path) || reader.may('viewer', path)
   if (reader.seesAll || Object.keys(request.base).every(isShown)) return request
   // The manifests are one text, so they are omitted entirely. The diff shows the visible part.
-  const { documents: _, ...rest } = request
+  // Evidence names the keys of the request's only path.
+  const { documents: _, evidence: _evidence, ...rest } = request
   return { ...rest, changes: request.changes.filter(({ path }) => isShown(path)), problems: [] }
 }
 

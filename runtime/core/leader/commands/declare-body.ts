@@ -20,6 +20,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Reference } from '../../manifest/references.ts'
 import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
+import type { Origin } from '../../../../actors/configset/statechart.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
@@ -35,8 +36,13 @@ export interface SetChange {
     readonly keys: number
     readonly sizeBytes: number
     readonly labels: Readonly<Record<string, string>>
+    /** Since fold version 15. */
+    readonly promotedFrom?: Origin
   } | null
 }
+
+/** The action of a declaration that copies committed values from another path. */
+export const PROMOTE_ACTION = 'config.promote'
 
 /** The action of a declaration that restores an earlier version of a path. */
 export const ROLLBACK_ACTION = 'config.rollback'

@@ -105,6 +105,7 @@ function auditOf(body: DeclareBody): Audit {
         before: base,
         after: base + 1,
         digest: declare?.digest ?? null,
+        ...(declare?.promotedFrom && { promotedFrom: declare.promotedFrom }),
       })),
       groups: body.groups.map(({ name }) => name),
       policies: body.policies.map(({ name }) => name),

@@ -3647,6 +3647,29 @@ type GetCentralsAnswer struct {
 	Items []Central `json:"items"`
 }
 
+// GetComparisonAnswer defines model for GetComparisonAnswer.
+type GetComparisonAnswer struct {
+	Differs bool `json:"differs"`
+	Items   []struct {
+		Differs bool   `json:"differs"`
+		Key     string `json:"key"`
+
+		// Values one item per side, or null if the side lacks the key
+		Values []*struct {
+			// From the ConfigSet that provides the value
+			From string `json:"from"`
+
+			// Match the index of the first side that has the same value
+			Match int64 `json:"match"`
+
+			// Value any JSON value
+			Value json.RawMessage `json:"value"`
+		} `json:"values"`
+	} `json:"items"`
+	Sides    []string `json:"sides"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
 // GetEngineStatesPathAnswer defines model for GetEngineStatesPathAnswer.
 type GetEngineStatesPathAnswer struct {
 	Path string `json:"path"`
@@ -4430,9 +4453,15 @@ type History struct {
 		Reason *string           `json:"reason,omitempty"`
 		State  string            `json:"state"`
 	} `json:"outcome,omitempty"`
-	Path      string `json:"path"`
-	SizeBytes int64  `json:"sizeBytes"`
-	Version   int64  `json:"version"`
+	Path string `json:"path"`
+
+	// PromotedFrom the ConfigSet version that the changes were promoted from
+	PromotedFrom *struct {
+		Path    string `json:"path"`
+		Version int64  `json:"version"`
+	} `json:"promotedFrom,omitempty"`
+	SizeBytes int64 `json:"sizeBytes"`
+	Version   int64 `json:"version"`
 }
 
 // HistoryPage defines model for HistoryPage.
@@ -5586,6 +5615,91 @@ type PostNodesNameForgetBody struct {
 	Process string `json:"process"`
 }
 
+// PostPromotionsBody defines model for PostPromotionsBody.
+type PostPromotionsBody struct {
+	// All promote every key of `from`. Keys that only `to` has stay as they are
+	All *bool `json:"all,omitempty"`
+
+	// Base the version of `to` to change, if its groups run different versions
+	Base *int64 `json:"base,omitempty"`
+
+	// Digest the digest of a preview. The promotion fails if its values differ
+	Digest *string `json:"digest,omitempty"`
+
+	// From A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
+	From string `json:"from"`
+
+	// Job promote the keys that this job set or removed in `from`
+	Job  *string  `json:"job,omitempty"`
+	Keys []string `json:"keys,omitempty"`
+
+	// To A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
+	To string `json:"to"`
+}
+
+// PostPromotionsPreviewAnswer defines model for PostPromotionsPreviewAnswer.
+type PostPromotionsPreviewAnswer struct {
+	Changes []EntryDiff `json:"changes"`
+
+	// Digest SHA-256
+	Digest   string `json:"digest"`
+	Evidence struct {
+		// At when central collected the evidence
+		At   time.Time `json:"at"`
+		From struct {
+			Path    string `json:"path"`
+			Version int64  `json:"version"`
+		} `json:"from"`
+
+		// Items the keys that have the same evidence, and the groups in which their values were in effect
+		Items []struct {
+			Groups []struct {
+				Group string `json:"group"`
+
+				// Nodes the nodes of those processes
+				Nodes int64 `json:"nodes"`
+
+				// Processes running processes that acknowledged a revision with these values
+				Processes int64 `json:"processes"`
+
+				// Since the group has had these values committed since this time, or longer
+				Since time.Time `json:"since"`
+			} `json:"groups"`
+			Keys []string `json:"keys"`
+		} `json:"items"`
+	} `json:"evidence"`
+
+	// NeedsRequest true if the promotion creates a change request instead of a job
+	NeedsRequest bool   `json:"needsRequest"`
+	To           string `json:"to"`
+
+	// Unchanged the number of selected keys that the target already has
+	Unchanged int64    `json:"unchanged"`
+	Warnings  []string `json:"warnings,omitempty"`
+}
+
+// PostPromotionsPreviewBody defines model for PostPromotionsPreviewBody.
+type PostPromotionsPreviewBody struct {
+	// All promote every key of `from`. Keys that only `to` has stay as they are
+	All *bool `json:"all,omitempty"`
+
+	// Base the version of `to` to change, if its groups run different versions
+	Base *int64 `json:"base,omitempty"`
+
+	// Digest the digest of a preview. The promotion fails if its values differ
+	Digest *string `json:"digest,omitempty"`
+
+	// From A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
+	From string `json:"from"`
+
+	// Job promote the keys that this job set or removed in `from`
+	Job  *string  `json:"job,omitempty"`
+	Keys []string `json:"keys,omitempty"`
+
+	// To A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
+	To string `json:"to"`
+}
+
 // PostRehearsalsBody defines model for PostRehearsalsBody.
 type PostRehearsalsBody struct {
 	Faults *PostRehearsalsBodyFaults `json:"faults,omitempty"`
@@ -6059,10 +6173,37 @@ type Request struct {
 
 	// Documents the manifests. List responses omit manifests over 1 MiB
 	Documents *string `json:"documents,omitempty"`
-	ID        string  `json:"id"`
-	Job       *string `json:"job,omitempty"`
-	Needed    int64   `json:"needed"`
-	Plan      struct {
+
+	// Evidence for a promotion, where its values ran. Editing the request removes it
+	Evidence *struct {
+		// At when central collected the evidence
+		At   time.Time `json:"at"`
+		From struct {
+			Path    string `json:"path"`
+			Version int64  `json:"version"`
+		} `json:"from"`
+
+		// Items the keys that have the same evidence, and the groups in which their values were in effect
+		Items []struct {
+			Groups []struct {
+				Group string `json:"group"`
+
+				// Nodes the nodes of those processes
+				Nodes int64 `json:"nodes"`
+
+				// Processes running processes that acknowledged a revision with these values
+				Processes int64 `json:"processes"`
+
+				// Since the group has had these values committed since this time, or longer
+				Since time.Time `json:"since"`
+			} `json:"groups"`
+			Keys []string `json:"keys"`
+		} `json:"items"`
+	} `json:"evidence,omitempty"`
+	ID     string  `json:"id"`
+	Job    *string `json:"job,omitempty"`
+	Needed int64   `json:"needed"`
+	Plan   struct {
 		// Digest SHA-256
 		Digest *string `json:"digest"`
 	} `json:"plan"`
@@ -7215,6 +7356,24 @@ type GetChecksNameParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// At return the state as of this journal sequence number, by replaying the journal
+	At *int64 `form:"at,omitempty" json:"at,omitempty"`
+}
+
+// GetComparisonParams defines parameters for GetComparison.
+type GetComparisonParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Sides up to 12 paths or `group/NAME`, separated by commas
+	Sides string `form:"sides" json:"sides"`
+
+	// Differing return only the keys that differ
+	Differing *bool `form:"differing,omitempty" json:"differing,omitempty"`
 
 	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
@@ -8697,6 +8856,39 @@ type GetPoliciesNameParams struct {
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
+// PostPromotionsParams defines parameters for PostPromotions.
+type PostPromotionsParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
+// PostPromotionsPreviewParams defines parameters for PostPromotionsPreview.
+type PostPromotionsPreviewParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+}
+
 // GetQuotasParams defines parameters for GetQuotas.
 type GetQuotasParams struct {
 	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
@@ -9622,6 +9814,12 @@ func (t *PostPoliciesCheckJSONRequestBody) UnmarshalJSON(b []byte) error {
 
 // PostPoliciesCheckApplicationVndKonorSourcesPlusJSONRequestBody defines body for PostPoliciesCheck for application/vnd.konor.sources+json ContentType.
 type PostPoliciesCheckApplicationVndKonorSourcesPlusJSONRequestBody = ManifestSources
+
+// PostPromotionsJSONRequestBody defines body for PostPromotions for application/json ContentType.
+type PostPromotionsJSONRequestBody = PostPromotionsBody
+
+// PostPromotionsPreviewJSONRequestBody defines body for PostPromotionsPreview for application/json ContentType.
+type PostPromotionsPreviewJSONRequestBody = PostPromotionsPreviewBody
 
 // PostRehearsalsJSONRequestBody defines body for PostRehearsals for application/json ContentType.
 type PostRehearsalsJSONRequestBody = PostRehearsalsBody
@@ -11031,6 +11229,11 @@ type ClientInterface interface {
 	// Corresponds with GET /api/v1/checks/{name} (the `GetChecksName` operationId).
 	GetChecksName(ctx context.Context, name string, params *GetChecksNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetComparison Compare the head versions of ConfigSets or the committed values of groups, key by key
+	//
+	// Corresponds with GET /api/v1/comparison (the `GetComparison` operationId).
+	GetComparison(ctx context.Context, params *GetComparisonParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetConfig List ConfigSets
 	//
 	// Corresponds with GET /api/v1/config (the `GetConfig` operationId).
@@ -11645,6 +11848,34 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /api/v1/policies/{name} (the `GetPoliciesName` operationId).
 	GetPoliciesName(ctx context.Context, name string, params *GetPoliciesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostPromotionsWithBody Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+	PostPromotionsWithBody(ctx context.Context, params *PostPromotionsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostPromotions Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+	PostPromotions(ctx context.Context, params *PostPromotionsParams, body PostPromotionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostPromotionsPreviewWithBody Show what a promotion would change, and where its values ran
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+	PostPromotionsPreviewWithBody(ctx context.Context, params *PostPromotionsPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostPromotionsPreview Show what a promotion would change, and where its values ran
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+	PostPromotionsPreview(ctx context.Context, params *PostPromotionsPreviewParams, body PostPromotionsPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetQuotas List the Namespaces that have a quota, with their usage
 	//
@@ -12818,6 +13049,21 @@ func (c *Client) DeleteChecksName(ctx context.Context, name string, params *Dele
 // Corresponds with GET /api/v1/checks/{name} (the `GetChecksName` operationId).
 func (c *Client) GetChecksName(ctx context.Context, name string, params *GetChecksNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetChecksNameRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetComparison Compare the head versions of ConfigSets or the committed values of groups, key by key
+//
+// Corresponds with GET /api/v1/comparison (the `GetComparison` operationId).
+func (c *Client) GetComparison(ctx context.Context, params *GetComparisonParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetComparisonRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -14502,6 +14748,74 @@ func (c *Client) DeletePoliciesName(ctx context.Context, name string, params *De
 // Corresponds with GET /api/v1/policies/{name} (the `GetPoliciesName` operationId).
 func (c *Client) GetPoliciesName(ctx context.Context, name string, params *GetPoliciesNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetPoliciesNameRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostPromotionsWithBody Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+func (c *Client) PostPromotionsWithBody(ctx context.Context, params *PostPromotionsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostPromotionsRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostPromotions Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+func (c *Client) PostPromotions(ctx context.Context, params *PostPromotionsParams, body PostPromotionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostPromotionsRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostPromotionsPreviewWithBody Show what a promotion would change, and where its values ran
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+func (c *Client) PostPromotionsPreviewWithBody(ctx context.Context, params *PostPromotionsPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostPromotionsPreviewRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostPromotionsPreview Show what a promotion would change, and where its values ran
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+func (c *Client) PostPromotionsPreview(ctx context.Context, params *PostPromotionsPreviewParams, body PostPromotionsPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostPromotionsPreviewRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -19301,6 +19615,104 @@ func NewGetChecksNameRequest(server string, name string, params *GetChecksNamePa
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.At != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", *params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetComparisonRequest constructs an http.Request for the GetComparison method
+func NewGetComparisonRequest(server string, params *GetComparisonParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/comparison"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sides", params.Sides, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if params.Differing != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "differing", *params.Differing, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -28549,6 +28961,227 @@ func NewGetPoliciesNameRequest(server string, name string, params *GetPoliciesNa
 	return req, nil
 }
 
+// NewPostPromotionsRequest calls the generic PostPromotions builder with application/json body
+func NewPostPromotionsRequest(server string, params *PostPromotionsParams, body PostPromotionsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostPromotionsRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPostPromotionsRequestWithBody constructs an http.Request for the PostPromotions method, with any body, and a specified content type
+func NewPostPromotionsRequestWithBody(server string, params *PostPromotionsParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/promotions"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostPromotionsPreviewRequest calls the generic PostPromotionsPreview builder with application/json body
+func NewPostPromotionsPreviewRequest(server string, params *PostPromotionsPreviewParams, body PostPromotionsPreviewJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostPromotionsPreviewRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPostPromotionsPreviewRequestWithBody constructs an http.Request for the PostPromotionsPreview method, with any body, and a specified content type
+func NewPostPromotionsPreviewRequestWithBody(server string, params *PostPromotionsPreviewParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/promotions/preview"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewGetQuotasRequest constructs an http.Request for the GetQuotas method
 func NewGetQuotasRequest(server string, params *GetQuotasParams) (*http.Request, error) {
 	var err error
@@ -34290,6 +34923,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/checks/{name} (the `GetChecksName` operationId).
 	GetChecksNameWithResponse(ctx context.Context, name string, params *GetChecksNameParams, reqEditors ...RequestEditorFn) (*GetChecksNameResponse, error)
 
+	// GetComparisonWithResponse Compare the head versions of ConfigSets or the committed values of groups, key by key
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/comparison (the `GetComparison` operationId).
+	GetComparisonWithResponse(ctx context.Context, params *GetComparisonParams, reqEditors ...RequestEditorFn) (*GetComparisonResponse, error)
+
 	// GetConfigWithResponse List ConfigSets
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -35040,6 +35680,34 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /api/v1/policies/{name} (the `GetPoliciesName` operationId).
 	GetPoliciesNameWithResponse(ctx context.Context, name string, params *GetPoliciesNameParams, reqEditors ...RequestEditorFn) (*GetPoliciesNameResponse, error)
+
+	// PostPromotionsWithBodyWithResponse Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+	PostPromotionsWithBodyWithResponse(ctx context.Context, params *PostPromotionsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostPromotionsResponse, error)
+
+	// PostPromotionsWithResponse Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+	PostPromotionsWithResponse(ctx context.Context, params *PostPromotionsParams, body PostPromotionsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPromotionsResponse, error)
+
+	// PostPromotionsPreviewWithBodyWithResponse Show what a promotion would change, and where its values ran
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+	PostPromotionsPreviewWithBodyWithResponse(ctx context.Context, params *PostPromotionsPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostPromotionsPreviewResponse, error)
+
+	// PostPromotionsPreviewWithResponse Show what a promotion would change, and where its values ran
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+	PostPromotionsPreviewWithResponse(ctx context.Context, params *PostPromotionsPreviewParams, body PostPromotionsPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPromotionsPreviewResponse, error)
 
 	// GetQuotasWithResponse List the Namespaces that have a quota, with their usage
 	//
@@ -37005,6 +37673,46 @@ func (r GetChecksNameResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetChecksNameResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// GetComparisonResponse200Headers the declared response headers of an HTTP 200 response for GetComparison
+type GetComparisonResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetComparisonResponseDefaultHeaders the declared response headers of an HTTP default response for GetComparison
+type GetComparisonResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetComparisonResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GetComparisonAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetComparisonResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetComparisonResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetComparisonResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetComparisonResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -41065,6 +41773,121 @@ func (r GetPoliciesNameResponse) StatusCode() int {
 	return 0
 }
 
+// PostPromotionsResponse200Headers the declared response headers of an HTTP 200 response for PostPromotions
+type PostPromotionsResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostPromotionsResponse201Headers the declared response headers of an HTTP 201 response for PostPromotions
+type PostPromotionsResponse201Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostPromotionsResponse202Headers the declared response headers of an HTTP 202 response for PostPromotions
+type PostPromotionsResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostPromotionsResponse422Headers the declared response headers of an HTTP 422 response for PostPromotions
+type PostPromotionsResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostPromotionsResponseDefaultHeaders the declared response headers of an HTTP default response for PostPromotions
+type PostPromotionsResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostPromotionsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Job
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Request
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostPromotionsResponse200Headers
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *PostPromotionsResponse201Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PostPromotionsResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PostPromotionsResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostPromotionsResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostPromotionsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostPromotionsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostPromotionsPreviewResponse200Headers the declared response headers of an HTTP 200 response for PostPromotionsPreview
+type PostPromotionsPreviewResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostPromotionsPreviewResponseDefaultHeaders the declared response headers of an HTTP default response for PostPromotionsPreview
+type PostPromotionsPreviewResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostPromotionsPreviewResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *PostPromotionsPreviewAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostPromotionsPreviewResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostPromotionsPreviewResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostPromotionsPreviewResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostPromotionsPreviewResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // GetQuotasResponse200Headers the declared response headers of an HTTP 200 response for GetQuotas
 type GetQuotasResponse200Headers struct {
 	KonorIndex *string
@@ -44062,6 +44885,19 @@ func (c *ClientWithResponses) GetChecksNameWithResponse(ctx context.Context, nam
 	return ParseGetChecksNameResponse(rsp)
 }
 
+// GetComparisonWithResponse Compare the head versions of ConfigSets or the committed values of groups, key by key
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/comparison (the `GetComparison` operationId).
+func (c *ClientWithResponses) GetComparisonWithResponse(ctx context.Context, params *GetComparisonParams, reqEditors ...RequestEditorFn) (*GetComparisonResponse, error) {
+	rsp, err := c.GetComparison(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetComparisonResponse(rsp)
+}
+
 // GetConfigWithResponse List ConfigSets
 //
 // Returns a wrapper object for the known response body format(s).
@@ -45453,6 +46289,58 @@ func (c *ClientWithResponses) GetPoliciesNameWithResponse(ctx context.Context, n
 		return nil, err
 	}
 	return ParseGetPoliciesNameResponse(rsp)
+}
+
+// PostPromotionsWithBodyWithResponse Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+func (c *ClientWithResponses) PostPromotionsWithBodyWithResponse(ctx context.Context, params *PostPromotionsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostPromotionsResponse, error) {
+	rsp, err := c.PostPromotionsWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostPromotionsResponse(rsp)
+}
+
+// PostPromotionsWithResponse Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/promotions (the `PostPromotions` operationId).
+func (c *ClientWithResponses) PostPromotionsWithResponse(ctx context.Context, params *PostPromotionsParams, body PostPromotionsJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPromotionsResponse, error) {
+	rsp, err := c.PostPromotions(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostPromotionsResponse(rsp)
+}
+
+// PostPromotionsPreviewWithBodyWithResponse Show what a promotion would change, and where its values ran
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+func (c *ClientWithResponses) PostPromotionsPreviewWithBodyWithResponse(ctx context.Context, params *PostPromotionsPreviewParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostPromotionsPreviewResponse, error) {
+	rsp, err := c.PostPromotionsPreviewWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostPromotionsPreviewResponse(rsp)
+}
+
+// PostPromotionsPreviewWithResponse Show what a promotion would change, and where its values ran
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/promotions/preview (the `PostPromotionsPreview` operationId).
+func (c *ClientWithResponses) PostPromotionsPreviewWithResponse(ctx context.Context, params *PostPromotionsPreviewParams, body PostPromotionsPreviewJSONRequestBody, reqEditors ...RequestEditorFn) (*PostPromotionsPreviewResponse, error) {
+	rsp, err := c.PostPromotionsPreview(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostPromotionsPreviewResponse(rsp)
 }
 
 // GetQuotasWithResponse List the Namespaces that have a quota, with their usage
@@ -48791,6 +49679,69 @@ func ParseGetChecksNameResponse(rsp *http.Response) (*GetChecksNameResponse, err
 		response.Headers200 = &headers
 	case true:
 		var headers GetChecksNameResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetComparisonResponse parses an HTTP response from a GetComparisonWithResponse call
+func ParseGetComparisonResponse(rsp *http.Response) (*GetComparisonResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetComparisonResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GetComparisonAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetComparisonResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetComparisonResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -56178,6 +57129,239 @@ func ParseGetPoliciesNameResponse(rsp *http.Response) (*GetPoliciesNameResponse,
 		response.Headers200 = &headers
 	case true:
 		var headers GetPoliciesNameResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostPromotionsResponse parses an HTTP response from a PostPromotionsWithResponse call
+func ParsePostPromotionsResponse(rsp *http.Response) (*PostPromotionsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostPromotionsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Request
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostPromotionsResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 201:
+		var headers PostPromotionsResponse201Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers201 = &headers
+	case rsp.StatusCode == 202:
+		var headers PostPromotionsResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PostPromotionsResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PostPromotionsResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostPromotionsPreviewResponse parses an HTTP response from a PostPromotionsPreviewWithResponse call
+func ParsePostPromotionsPreviewResponse(rsp *http.Response) (*PostPromotionsPreviewResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostPromotionsPreviewResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest PostPromotionsPreviewAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostPromotionsPreviewResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostPromotionsPreviewResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -29,6 +29,7 @@ import { sealRoutes } from './seal.ts'
 import { sessionRoutes, sessionTicketRoutes } from './session.ts'
 import { gitHookRoute, sourceRoutes } from './sources.ts'
 import { upgradeRoutes } from './upgrades.ts'
+import { promotionRoutes } from './promotions.ts'
 
 /** Declares the routes of one resource, in their own scope. See `../route-facts.ts` for the `config` options. */
 export type DeclareRoutes = (app: FastifyInstance, context: ApiContext) => void
@@ -44,6 +45,7 @@ export const routes: readonly DeclareRoutes[] = [
   jobRoutes,
   configRoutes,
   historyRoutes,
+  promotionRoutes,
   kindRoutes,
   groupRoutes,
   rolloutRoutes,

@@ -1,4 +1,4 @@
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { RequestContext } from '../../../../actors/request/statechart.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
@@ -29,6 +29,7 @@ import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
 
 interface Body {
   readonly title?: string
@@ -87,20 +88,38 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post<{ Body: Body }>('/api/v1/requests', { schema: create, bodyLimit }, async (request, reply) => {
     const caller = callerOf(request)
     const made = await control.createRequest(contentOf(request.body), caller)
-    const { submit } = request.body
-    const asked = submit === true ? control.stepRequest(made.id, 'submit', {}, callerOfSecond(caller)) : made
-    const found = await Promise.resolve(asked).catch((thrown: unknown) => {
-      throw keptAsDraft(thrown, made.id)
-    })
-    const { warnings } = made
-    const answer = warnings === undefined ? found : { ...found, warnings }
-    return reply.status(201).header('Location', `/api/v1/requests/${made.id}`).send(answer)
+    return respondWithRequest(
+      reply,
+      made,
+      request.body.submit === true ? await submitDraft(control, made.id, caller) : made,
+    )
   })
 
   readRoutes(app, context)
   editRoute(app, context)
   stepRoutes(app, context)
   publishRoute(app, context)
+}
+
+/** Submits a draft that the same API call created. */
+export function submitDraft(
+  control: ApiContext['control'],
+  id: string,
+  caller: Caller,
+): Promise<RequestView> {
+  return control.stepRequest(id, 'submit', {}, callerOfSecond(caller)).catch((thrown: unknown) => {
+    throw keptAsDraft(thrown, id)
+  })
+}
+
+/** Responds with the current state of a new request, and the warnings from its creation. */
+export function respondWithRequest(
+  reply: FastifyReply,
+  { id, warnings }: RequestView,
+  current: RequestView,
+): FastifyReply {
+  const answer = warnings === undefined ? current : { ...current, warnings }
+  return reply.status(201).header('Location', `/api/v1/requests/${id}`).send(answer)
 }
 
 function readRoutes(app: FastifyInstance, context: ApiContext): void {

@@ -100,5 +100,6 @@ function refusing(leader: Leadership['leader'], refusal: KonorError): Parameters
 function readOnlyOperations(writes: ControlWrites): Partial<ControlWrites> {
   const { dryRun, preview, checkPolicies, requestDiff, undoTarget, sealStatus, reveal, meet, barrier } =
     writes
-  return { dryRun, preview, checkPolicies, requestDiff, undoTarget, sealStatus, reveal, meet, barrier }
+  const previews = { dryRun, preview, checkPolicies, requestDiff, undoTarget, compare: writes.compare }
+  return { ...previews, sealStatus, reveal, meet, barrier }
 }

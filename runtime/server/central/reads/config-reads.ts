@@ -208,6 +208,10 @@ function below({ view }: PositionedState, path: string): readonly ActorRecord<'c
 
 /** Newest first, tombstones included. */
 function historyOf({ path, versions }: ConfigSetContext, page: PageRequest): Page<HistoryView> {
+  // A queued job declares its version again if the base was rolled back. Only the first version has the origin.
+  const origins = new Map(
+    versions.flatMap(({ job, promotedFrom }) => (promotedFrom ? [[job, { promotedFrom }]] : [])),
+  )
   return pageOf(
     {
       items: versions,
@@ -224,6 +228,7 @@ function historyOf({ path, versions }: ConfigSetContext, page: PageRequest): Pag
         by,
         job,
         ...(message === undefined ? {} : { message }),
+        ...origins.get(job),
       }),
     },
     page,

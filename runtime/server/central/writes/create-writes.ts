@@ -10,16 +10,19 @@ import { tokenWrites } from './token-writes.ts'
 import { type WritesContext, submitPlain } from './writes-context.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { mergeParts } from '../merge-parts.ts'
+import { promotionWrites } from './promotion-writes.ts'
 
 /** Implements the write side of `Control`. Each method submits one input and resolves when its record is durable. */
 export function createWrites(context: WritesContext): ControlWrites {
+  const requests = requestWrites(context)
   return {
     ...declarationWrites(context),
     ...rolloutWrites(context),
     ...tokenWrites(context),
     ...keyWrites(context),
     ...personWrites(context),
-    ...requestWrites(context),
+    ...requests,
+    ...promotionWrites(context, requests),
     ...nodeWrites(context),
     ...sealWrites(context),
     ...mergeParts<ModuleWrites>(context.modules.map(module => module.writes?.(context))),

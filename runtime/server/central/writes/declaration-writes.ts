@@ -1,6 +1,5 @@
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
-import type { JobView } from '../../../core/contract/views.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import { declaredGroups } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
@@ -22,7 +21,13 @@ import { layerWarnings } from './layer-warnings.ts'
 import { refuseInvalidEntries, refuseUsed } from './refusals.ts'
 import { yieldToEventLoop, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { versionBefore } from './version-before.ts'
-import { plainSecretsLeft, rulesChanged, existingValueWarnings, moduleWarnings } from './warnings.ts'
+import {
+  plainSecretsLeft,
+  rulesChanged,
+  existingValueWarnings,
+  moduleWarnings,
+  withWarnings,
+} from './warnings.ts'
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
 import { type CheckSources, previewWrites } from './preview-writes.ts'
 import { withAttachedFiles } from './read-ahead.ts'
@@ -61,7 +66,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const broken = await existingValueWarnings(context, caller.principal, documents, rules)
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
-      return warned(job, [
+      return withWarnings(job, [
         ...mistakes,
         ...losses,
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
@@ -85,7 +90,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         prepared = prepareEntries(preparation, submission, { ...change, ...from })
         return prepared
       })
-      return warned(job, [
+      return withWarnings(job, [
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
       ])
@@ -118,10 +123,6 @@ export function prepareRemoval(
     refuseUsed(preparation.view, addressNamed(kind, name), registry.kinds, submission.caller.principal)
     return own === undefined ? prepare(preparation) : own(preparation, submission, name, ifVersion)
   }
-}
-
-function warned(job: JobView, warnings: readonly string[]): JobView {
-  return warnings.length === 0 ? job : { ...job, warnings }
 }
 
 /**

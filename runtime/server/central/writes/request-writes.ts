@@ -8,6 +8,7 @@ import { pathRequestOf } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { type RequestStepBody, whyNotPublishAs } from '../../../core/leader/commands/requests.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
@@ -22,11 +23,12 @@ import {
   type WritesContext,
 } from './writes-context.ts'
 import { personOf } from '../../../core/governance/person.ts'
-import { plainSecrets, withPlainSecrets } from './warnings.ts'
+import { plainSecrets, withPlainSecrets, withWarnings } from './warnings.ts'
 import { previewDiff, withBlobs } from './preview.ts'
 import { contentOf, documentsOf, refuseMovedRequest, requestNamed, compileDraft } from './request-content.ts'
 import { readAhead, type ReadSources } from './read-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 
 type RequestWrites = Pick<
   ControlWrites,
@@ -37,7 +39,7 @@ type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
 
 /** Writes for change requests. Each step recompiles the plan in the record that applies the step. */
 export function requestWrites(context: WritesContext): RequestWrites {
-  const { leader, clock, random, reads } = context
+  const { clock, random, reads } = context
   return {
     async createRequest({ title = '', ...content }, caller) {
       const create = { step: 'create', id: newId(clock, random), title } as const
@@ -95,14 +97,21 @@ export function requestWrites(context: WritesContext): RequestWrites {
       }
       return reads.request(id)
     },
-    async requestDiff(id) {
-      const read = await readStored(context, id)
-      const documents = await withBlobs(leader, preparation =>
-        documentsOf(preparation, read, contentOf(preparation, requestNamed(preparation, id))),
-      )
-      return withPlainSecrets(await previewDiff(leader, documents))
-    },
+    requestDiff: id => requestDiff(context, id),
   }
+}
+
+async function requestDiff(context: WritesContext, id: string): Promise<DiffView> {
+  const { leader } = context
+  const read = await readStored(context, id)
+  const { documents, outdated } = await withBlobs(leader, preparation => {
+    const content = contentOf(preparation, requestNamed(preparation, id))
+    return {
+      documents: documentsOf(preparation, read, content),
+      outdated: outdatedEvidenceWarnings(preparation, content),
+    }
+  })
+  return withWarnings(await withPlainSecrets(await previewDiff(leader, documents)), outdated)
 }
 
 const IN_MANIFESTS =
@@ -209,7 +218,7 @@ function preparePublish(
     const documents = documentsOf(preparation, read, content)
     return prepareApply(
       preparation,
-      { ...submission, options },
+      { ...submission, options, ...(content.evidence && { promotedFrom: content.evidence.from }) },
       documents,
       content.changes.map(pathRequestOf),
     )

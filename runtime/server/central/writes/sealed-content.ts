@@ -23,7 +23,7 @@ import type { Preparation } from '../../../core/leader/preparation.ts'
 export function sealedContent(
   preparation: Preparation,
   read: ReadSources,
-  { changes, sources }: RequestContent,
+  { changes, sources, evidence }: RequestContent,
 ): RequestContent {
   return {
     changes: changes.map(change => {
@@ -32,6 +32,7 @@ export function sealedContent(
       return { ...change, set: sealAt(preparation, path, given, { ...(unseal && { unseal }) }) }
     }),
     sources: sealedSources(preparation, read, sources),
+    ...(evidence && { evidence }),
   }
 }
 

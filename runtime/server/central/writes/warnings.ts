@@ -180,3 +180,10 @@ export function moduleWarnings(
 ): readonly string[] {
   return registry.applyHooks.flatMap(hook => hook.warnings?.(view, principal, documents) ?? [])
 }
+
+export function withWarnings<View extends { readonly warnings?: readonly string[] }>(
+  view: View,
+  more: readonly string[],
+): View {
+  return more.length === 0 ? view : { ...view, warnings: [...(view.warnings ?? []), ...more] }
+}

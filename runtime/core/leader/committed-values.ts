@@ -1,0 +1,111 @@
+import type { Entries } from '../manifest/manifest-document.ts'
+import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
+import type { Pin } from '../../../actors/vocabulary/revision.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import type { Reader } from '../governance/vocabulary.ts'
+import { contextAt, isIn } from '../kernel/actor-record.ts'
+import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { groupsLayering } from './state-queries.ts'
+import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { Seals } from '../../lib/sealing/seals.ts'
+import { samePlaintext } from '../governance/seal-entries.ts'
+import type { Preparation } from './preparation.ts'
+import { NO_ENTRIES_DIGEST, NO_ENTRIES } from '../planner/observed.ts'
+import { mapInBlob } from '../manifest/canonical-entries.ts'
+
+/** A group, and its newest revision whose rollout has finished. */
+export interface SourceGroup {
+  readonly group: GroupContext
+  readonly revision: GroupRevision
+  /** The version of the source path in that revision. */
+  readonly pin: Pin
+}
+
+/**
+ * Returns the groups that have finished a rollout of a path, newest version first. Throws `KONOR_ENGINE_NOT_POSSIBLE`
+ * if there is none, or if a node rejected what one of them committed.
+ */
+export function sourceGroups(view: StateView, path: string, reader: Reader): readonly SourceGroup[] {
+  if (contextAt(view, configSetAddress(path)) === undefined)
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
+  const users = groupsLayering(view, path)
+  if (users.length === 0)
+    throw cannotPromote(path, 'no group uses it, so its values have not run anywhere', {
+      help: 'Add the path to a group. To copy untested values, use `konor config export` and `konor config import`.',
+    })
+  const found = users.flatMap(group => {
+    const revision = finishedRevision(view, group)
+    const pin = revision?.pins[path]
+    if (revision === null || pin === undefined) return []
+    const flaw = flawOf(view, group, revision)
+    if (flaw !== undefined) throw cannotPromote(path, `${groupLabel(reader, group.name)} ${flaw}`)
+    return [{ group, revision, pin }]
+  })
+  if (found.length === 0) throw cannotPromote(path, 'no group has finished a rollout of it')
+  return found.sort((a, b) => b.pin.version - a.pin.version)
+}
+
+/** A policy can still roll a revision back between its commit and the end of its rollout. */
+function finishedRevision(view: StateView, group: GroupContext): GroupRevision | null {
+  const record = view.get(groupAddress(group.name))
+  const isUnfinished = record !== undefined && isIn(record, 'rolling') && group.candidate === null
+  return isUnfinished ? group.previous : group.committed
+}
+
+function flawOf(
+  view: StateView,
+  group: GroupContext,
+  { revision, adopted }: GroupRevision,
+): string | undefined {
+  if (adopted !== undefined) return 'runs a configuration that central adopted from its nodes'
+  const outcome = group.revisions.find(one => one.revision === revision)?.outcome ?? 'committed'
+  if (outcome !== 'committed') return 'has no revision that rolled out successfully'
+  const record = view.get(groupAddress(group.name))
+  // A degraded group leaves that state as soon as its next rollout starts.
+  const rejected = contextAt(view, rolloutAddress(group.name, revision))?.counts.rejected ?? 0
+  const isDegraded =
+    record !== undefined && (isIn(record, 'degraded') || (!isIn(record, 'steady') && rejected > 0))
+  return isDegraded ? 'is degraded, because a node rejected its committed revision' : undefined
+}
+
+export function groupLabel(reader: Reader, name: string): string {
+  return reader.sees(groupAddress(name)) ? `group ${name}` : 'a group that you cannot view'
+}
+
+export function cannotPromote(
+  path: string,
+  why: string,
+  {
+    help = '`konor config history PATH` shows the outcome of each version, and `konor get groups` the state of each group.',
+  } = {},
+): KonorError {
+  return new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot promote from ${path}: ${why}`, {
+    details: { path },
+    help,
+  })
+}
+
+export function valueIn(entries: Entries, key: string): CborValue | undefined {
+  return Object.hasOwn(entries, key) ? entries[key] : undefined
+}
+
+/** Returns a function that compares two values of a path by plaintext. Undefined stands for a missing key. */
+export function sameAt(seals: Seals, path: string) {
+  const isSame = samePlaintext(seals, path)
+  return (key: string, one: CborValue | undefined, other: CborValue | undefined): boolean =>
+    one === undefined || other === undefined ? one === other : isSame(key, one, other)
+}
+
+export function pinnedEntries({ blob }: Pick<Preparation, 'blob'>, { digest }: Pin): Entries {
+  return digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(digest))
+}
+
+/** Maximum keys named in one message. */
+const KEYS_NAMED_MAX = 5
+
+export function keysText(keys: readonly string[]): string {
+  const more = keys.length - KEYS_NAMED_MAX
+  return `${keys.slice(0, KEYS_NAMED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}

@@ -1,0 +1,127 @@
+import { readerOf } from '../../../core/governance/reader.ts'
+import { type WritesContext, jobRequest, submitJob, dryRunJob } from './writes-context.ts'
+import type { RequestWrites, PromotionWrites, Promotion } from '../../../core/contract/writes.ts'
+import { compareSides } from './compare-sides.ts'
+import { collectEvidence } from './promotion-evidence.ts'
+import { withWarnings } from './warnings.ts'
+import { PROMOTE_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { layerWarnings } from './layer-warnings.ts'
+import type { Preparation, JobRequest } from '../../../core/leader/preparation.ts'
+import { type PreparedApply, prepareApply, prepareEntries } from '../../../core/leader/prepare-apply.ts'
+import { type PromotionPlan, planPromotion } from '../../../core/leader/plan-promotion.ts'
+import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { idempotencyOf } from '../../../core/leader/input-of.ts'
+import { receiptOf } from '../../../core/leader/commands/idempotency.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
+
+const TITLE_LENGTH_MAX = 200
+
+/** Compares environments, and copies committed values from one to another. */
+export function promotionWrites(
+  context: WritesContext,
+  { createRequest }: Pick<RequestWrites, 'createRequest'>,
+): PromotionWrites {
+  const { leader } = context
+  return {
+    compare: async sides => compareSides(leader.seals, sides),
+    async previewPromotion(promotion, caller) {
+      const { plan, needsRequest } = await rehearse(context, promotion, caller)
+      const { evidence, warnings: omissions } = await collectEvidence(context, caller.principal, plan)
+      const { changes, unchanged, digest } = plan
+      const warnings = [...plan.warnings, ...omissions]
+      return {
+        to: promotion.to,
+        changes,
+        unchanged,
+        needsRequest,
+        evidence,
+        digest,
+        ...(warnings.length > 0 && { warnings }),
+      }
+    },
+    async promote(promotion, caller) {
+      // A retry gets the first result, even though the target or the approval rules have changed since.
+      const earlier = earlierResult(leader.view, caller)
+      if (earlier !== undefined && 'request' in earlier)
+        return { request: await createRequest({ changes: [], sources: [] }, caller) }
+      const { plan, needsRequest } = earlier === undefined ? await rehearse(context, promotion, caller) : {}
+      if (plan !== undefined && needsRequest === true) {
+        const { evidence } = await collectEvidence(context, caller.principal, plan)
+        const title = titleOf(plan, caller)
+        const request = await createRequest({ title, changes: [plan.change], sources: [], evidence }, caller)
+        return { request: withWarnings(request, plan.warnings) }
+      }
+      const submission = jobRequest(context, caller, PROMOTE_ACTION)
+      let warnings: readonly string[] = []
+      const job = await submitJob(context, submission, preparation => {
+        const prepared = preparePromotion(preparation, submission, promotion)
+        warnings = [
+          ...prepared.plan.warnings,
+          ...layerWarnings(prepared.from, readerOf(preparation.view, caller.principal)),
+        ]
+        return prepared
+      })
+      return { job: withWarnings(job, warnings) }
+    },
+  }
+}
+
+function preparePromotion(
+  preparation: Preparation,
+  submission: JobRequest,
+  promotion: Promotion,
+): PreparedApply & { readonly plan: PromotionPlan } {
+  const plan = planPromotion(preparation, submission.caller.principal, promotion)
+  if (promotion.digest !== undefined && promotion.digest !== plan.digest)
+    throw new KonorError(
+      'KONOR_ENGINE_PLAN_MOVED',
+      `the values of ${promotion.from} or ${promotion.to} changed after the preview`,
+      {
+        details: { expected: promotion.digest, found: plan.digest },
+        help: 'Review the promotion again, then repeat it.',
+      },
+    )
+  const request = { ...submission, promotedFrom: plan.origin }
+  // Even an empty edit would replace a head that was rolled back.
+  const prepared =
+    plan.changes.length === 0
+      ? prepareApply(preparation, request, [])
+      : prepareEntries(preparation, request, plan.change)
+  return { ...prepared, plan }
+}
+
+/** Folds the promotion as a job without recording it. The fold decides whether it needs approvals. */
+async function rehearse(
+  context: WritesContext,
+  promotion: Promotion,
+  { principal, scopes }: Caller,
+): Promise<{ readonly plan: PromotionPlan; readonly needsRequest: boolean }> {
+  const submission = jobRequest(context, { principal, scopes }, PROMOTE_ACTION)
+  let plan: PromotionPlan | undefined
+  try {
+    const made = await dryRunJob(context, submission, preparation => {
+      const prepared = preparePromotion(preparation, submission, promotion)
+      plan = prepared.plan
+      return prepared
+    })
+    return { plan: made.plan, needsRequest: false }
+  } catch (thrown) {
+    if (plan === undefined || !isKonorError(thrown, 'KONOR_REQUEST_NEEDED')) throw thrown
+    return { plan, needsRequest: true }
+  }
+}
+
+function earlierResult(view: StateView, caller: Caller): object | undefined {
+  const idempotency = idempotencyOf(caller)
+  const receipt = idempotency === null ? undefined : receiptOf(view, caller.principal, idempotency.key)
+  return receipt && contextOf(receipt).answer
+}
+
+function titleOf({ changes, origin, change }: PromotionPlan, { message }: Caller): string {
+  const keys = keysText(changes.map(({ key }) => key))
+  const [line = ''] = (message ?? `Promote ${keys} from ${origin.path} to ${change.path}`).split('\n')
+  return line.slice(0, TITLE_LENGTH_MAX).toWellFormed()
+}
