@@ -2,6 +2,7 @@ import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import type { CountedNode } from '../vocabulary/counts.ts'
 import type { Content, GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
+import type { Layering } from '../vocabulary/layering.ts'
 
 /**
  * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
@@ -57,7 +58,9 @@ export interface GroupContext {
   readonly name: string
   /** `metadata.namespace`: the Namespace that owns it. */
   readonly namespace?: string | undefined
+  /** `spec.sets`, followed by the ConfigSets of `spec.overrides`. */
   readonly sets: readonly string[]
+  readonly layering?: Layering | undefined
   /** Name of a declared or built-in policy. */
   readonly policy: string
   readonly labels: Readonly<Record<string, string>>
@@ -123,25 +126,28 @@ export interface GroupContext {
 
 export type GroupSpec = Pick<
   GroupContext,
-  'namespace' | 'sets' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector'
+  'namespace' | 'sets' | 'layering' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector'
 >
 
 /** Lists every field, so that a field that a new manifest omits is cleared. */
 export function specOf({
   namespace,
   sets,
+  layering,
   policy,
   labels,
   absentAfter,
   processes,
   selector,
 }: GroupSpec): GroupSpec {
-  return { namespace, sets, policy, labels, absentAfter, processes, selector }
+  return { namespace, sets, layering, policy, labels, absentAfter, processes, selector }
 }
 
 export type GroupEvent =
   | ({ readonly type: 'RESPEC' } & GroupSpec)
   | { readonly type: 'REKEY' }
+  /** A node's variant changed. An agent never accepts two bundles under one revision number. */
+  | { readonly type: 'REISSUE' }
   | { readonly type: 'CLAIM' }
   | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }
   | {

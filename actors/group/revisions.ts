@@ -3,6 +3,7 @@ import { SINCE } from '../vocabulary/fold-version.ts'
 import type { Content, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
+import { variantFields } from '../vocabulary/layering.ts'
 
 /** Maximum number of revisions that stay listed as rollback targets. Older ones remain only in the journal. */
 export const REVISIONS_KEPT_MAX = 100
@@ -19,6 +20,7 @@ export function startRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'
     sizeBytes: plan.sizeBytes,
     sets: plan.sets,
     pins: plan.pins,
+    ...variantFields(plan),
     atMs: event.at.wallMs,
     outcome: 'pending',
     ...decidedSeqField(event.at, event.at.seq),
@@ -94,6 +96,7 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
     sizeBytes: source.sizeBytes,
     sets: source.sets,
     pins: source.pins,
+    ...variantFields(source),
     atMs: event.at.wallMs,
     outcome: 'committed',
     ...(kind === 'adopted' ? {} : { restores: source.revision }),
@@ -146,4 +149,27 @@ function withRevision(revisions: readonly GroupRevision[], one: GroupRevision): 
   return [one, ...revisions.filter(other => other.revision !== one.revision)]
     .sort((a, b) => b.revision - a.revision)
     .slice(0, REVISIONS_KEPT_MAX)
+}
+
+/**
+ * Maximum amount by which an agent's report can raise a group's revision counter. It bounds the revisions that a
+ * restored backup can have missed.
+ */
+const REVISION_JUMP_MAX = 1_000_000
+
+type SubEvent = On<GroupEvent, 'SUB_CHANGED'>
+
+export function isAhead({ lastRevision }: GroupContext, event: SubEvent): boolean {
+  return isWithinJump(lastRevision, highestAt(event))
+}
+
+export function isWithinJump(lastRevision: number, highest: number): boolean {
+  return highest > lastRevision && highest - lastRevision <= REVISION_JUMP_MAX
+}
+
+/**
+ * Returns the highest revision that the node serves or has staged. The group never reuses a number that a node knows.
+ */
+export function highestAt({ after }: SubEvent): number {
+  return Math.max(after?.active ?? 0, after?.progress?.revision ?? 0)
 }

@@ -12,14 +12,17 @@ import {
   type GroupSpec,
   specOf,
 } from './context.ts'
-import { startRollout, commitCandidate, dropCandidate, restoreContent } from './revisions.ts'
+import {
+  startRollout,
+  commitCandidate,
+  dropCandidate,
+  restoreContent,
+  isAhead,
+  highestAt,
+  isWithinJump,
+} from './revisions.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
-
-/**
- * Maximum amount by which an agent's report can raise a group's revision counter. It bounds the revisions that a
- * restored backup can have missed.
- */
-const REVISION_JUMP_MAX = 1_000_000
+import { bundleDigests } from '../vocabulary/layering.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -83,6 +86,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
             { guard: 'isFirst', actions: 'tellFirst' },
             { target: 'restoring', actions: ['awaitRestore', 'restore'] },
           ],
+          REISSUE: { target: 'restoring', actions: 'restore' },
           ROLLOUT_SETTLED: { guard: 'isSettledRejected', target: 'degraded', actions: 'noteDegraded' },
           ROLLOUT_TRACKED: { guard: 'isTrackedRejected', target: 'degraded', actions: 'noteDegraded' },
           SUB_CHANGED: [
@@ -144,6 +148,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
             { guard: 'isFirst', actions: 'tellFirst' },
             { target: 'restoring', reenter: true, actions: ['awaitRestore', 'restore'] },
           ],
+          REISSUE: { target: 'restoring', reenter: true, actions: 'restore' },
           SUB_CHANGED: [
             {
               guard: 'isAhead',
@@ -164,6 +169,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
             { guard: 'isFirst', actions: 'tellFirst' },
             { target: 'restoring', actions: ['awaitRestore', 'restore'] },
           ],
+          REISSUE: { target: 'restoring', actions: 'restore' },
           ROLLOUT_TRACKED: { guard: 'isTrackedApplied', target: 'steady' },
           SUB_CHANGED: [
             { guard: 'isAheadOfCommitted', target: 'restoring', actions: ['countNodes', 'raise', 'restore'] },
@@ -255,6 +261,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
         group: name,
         revision: candidate?.revision ?? 0,
         digest: plan.digest,
+        ...(plan.variants && { bundles: bundleDigests(plan) }),
         kind,
         job,
         policy: plan.policy as unknown as CborValue,
@@ -270,6 +277,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
         group: name,
         revision: committed?.revision ?? 0,
         digest: committed?.digest ?? '',
+        ...(committed?.variants && { bundles: bundleDigests(committed) }),
         kind: 'restore',
         job: committed?.job ?? '',
         policy: null,
@@ -362,21 +370,6 @@ export const groupStatechart = defineStatechart<GroupContext>({
     ],
   },
 })
-
-function isAhead({ lastRevision }: GroupContext, event: SubEvent): boolean {
-  return isWithinJump(lastRevision, highestAt(event))
-}
-
-function isWithinJump(lastRevision: number, highest: number): boolean {
-  return highest > lastRevision && highest - lastRevision <= REVISION_JUMP_MAX
-}
-
-/**
- * Returns the highest revision that the node serves or has staged. The group never reuses a number that a node knows.
- */
-function highestAt({ after }: SubEvent): number {
-  return Math.max(after?.active ?? 0, after?.progress?.revision ?? 0)
-}
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
 function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {

@@ -8,6 +8,8 @@ export interface RolloutContext {
   readonly group: string
   readonly revision: Revision
   readonly digest: Digest
+  /** The digests that nodes report for a revision with overrides. */
+  readonly bundles?: readonly Digest[]
   readonly kind: string
   readonly job: string
   /** Null for restored content, which is committed from the start and needs no decision. */

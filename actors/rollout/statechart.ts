@@ -31,7 +31,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>({
   initialContext(input, at) {
     const { nodes, offline, programs, ...initial } = input as unknown as Pick<
       RolloutContext,
-      'group' | 'revision' | 'digest' | 'kind' | 'job' | 'policy'
+      'group' | 'revision' | 'digest' | 'bundles' | 'kind' | 'job' | 'policy'
     > & { readonly nodes: number; readonly offline: number; readonly programs?: object }
     const restored = initial.policy === null
     return {

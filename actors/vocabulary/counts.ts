@@ -99,6 +99,8 @@ export function processPresence(
 export interface RevisionRef {
   readonly revision: Revision
   readonly digest: Digest
+  /** The digests that nodes report for a revision with overrides. */
+  readonly bundles?: readonly Digest[]
 }
 
 /**
@@ -108,7 +110,10 @@ export interface RevisionRef {
 export function phaseFor(node: CountedNode, wanted: RevisionRef): ProgressPhase | 'pending' {
   const { active, digest, progress } = node
   if (progress === null || progress.revision !== wanted.revision) return 'pending'
-  const hasOtherContent = active === wanted.revision && digest !== null && digest !== wanted.digest
+  const hasOtherContent =
+    active === wanted.revision &&
+    digest !== null &&
+    !(wanted.bundles?.includes(digest) ?? digest === wanted.digest)
   if (hasOtherContent) return 'pending'
   return isMissing(node) ? 'activated' : progress.phase
 }

@@ -1,11 +1,10 @@
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { Digest } from './canonical/digest.ts'
 import type { Pins, Revision } from './revision.ts'
+import type { Bundled } from './layering.ts'
 
 /** The content of a revision, without its number. */
-export interface Content {
-  readonly digest: Digest
-  readonly sizeBytes: number
+export interface Content extends Bundled {
   /** The layered paths. Later paths override earlier ones, so a rollback also restores the order. */
   readonly sets: readonly string[]
   readonly pins: Pins

@@ -350,6 +350,7 @@ export class CentralSession implements LinkHandler {
       platform,
       version,
       opens: true,
+      variants: true,
       regroups: true,
       deltas: true,
       ...(chosenName !== undefined && { chosenName }),

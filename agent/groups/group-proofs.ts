@@ -44,8 +44,11 @@ function isSame(held: CommittedProof, proof: CommittedProof): boolean {
 /** Verifies a signed revision against this node's pinned key. Throws `KONOR_AGENT_BAD_PROOF`. */
 export function verifyProof(cluster: JoinedCluster | null, group: string, proof: CommittedProof): void {
   const { signature, ...signed } = proof
-  if (cluster !== null && verifyCommitted(cluster.key, { cluster: cluster.id, group, ...signed }, signature))
-    return
+  // Only nodes with the same variant share a peer key, so a variant from a peer is this node's own.
+  const isSigned = (isVariant: boolean): boolean =>
+    cluster !== null &&
+    verifyCommitted(cluster.key, { cluster: cluster.id, group, ...signed, isVariant }, signature)
+  if (isSigned(false) || isSigned(true)) return
   throw new KonorError(
     'KONOR_AGENT_BAD_PROOF',
     `revision ${proof.revision} of ${group} is not signed by the central of this cluster`,

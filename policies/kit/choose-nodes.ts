@@ -10,6 +10,8 @@ export interface EligibleNode {
   readonly offline: boolean
   /** Whether the processes that read the group are running. */
   readonly programs: ProcessPresence
+  /** In a group with overrides, whether the candidate changes this node's values. */
+  readonly isAffected?: boolean
   labels(): Readonly<Record<string, string>>
 }
 
@@ -21,6 +23,8 @@ export interface EligibleNode {
  * A count prefers nodes with running processes. A percentage applies separately to nodes with and without processes,
  * because 10% of all nodes could include every node that has one. `perLabel` repeats this for each label value and
  * never selects a node without the label.
+ *
+ * Affected nodes rank first. A wave without one would prove nothing, so it gains one, even from outside its reach.
  */
 export function chooseNodes(
   nodes: readonly EligibleNode[],
@@ -37,6 +41,9 @@ export function chooseNodes(
   const parts = poolsOf(to, lists).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
   const known = new Set(before)
   for (const part of parts) for (const { name } of addedOf(part, to, known)) known.add(name)
+  const affected = [...there.flat(), ...(lists[2] ?? [])].filter(one => one.isAffected === true && one.counts)
+  const witness = affected.find(({ name }) => known.has(name)) ?? affected.find(({ offline }) => !offline)
+  if (witness !== undefined) known.add(witness.name)
   return {
     members: [...known].sort(),
     controls: control === undefined ? [] : controlsOf(lists, control, known),
@@ -113,6 +120,10 @@ function orderOf(salt: string) {
   return (nodes: readonly EligibleNode[]): EligibleNode[] =>
     nodes
       .map(node => ({ node, place: digestOfBytes(Buffer.from(`${salt}/${node.name}`)) }))
-      .sort((a, b) => (a.place < b.place ? -1 : 1))
+      .sort(
+        (a, b) =>
+          Number(b.node.isAffected === true) - Number(a.node.isAffected === true) ||
+          (a.place < b.place ? -1 : 1),
+      )
       .map(({ node }) => node)
 }

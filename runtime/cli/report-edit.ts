@@ -143,7 +143,10 @@ function sealOf(before?: KeyView, after?: KeyView): { readonly resealed?: boolea
 async function isListed(client: Client, path: string): Promise<boolean> {
   const groups = await client.list<GroupView>('/api/v1/groups')
   // Central accepts paths without the leading slash.
-  return groups.some(({ sets }) => sets.includes(`/${path.replaceAll(/^\/+|\/+$/g, '')}`))
+  const full = `/${path.replaceAll(/^\/+|\/+$/g, '')}`
+  return groups.some(
+    ({ sets, overrides = [] }) => sets.includes(full) || overrides.some(({ set }) => set === full),
+  )
 }
 
 /**

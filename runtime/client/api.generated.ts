@@ -345,6 +345,8 @@ export interface Diff {
   readonly groups: ReadonlyArray<{
     readonly group: string
     readonly changes: ReadonlyArray<EntryDiff>
+    /** the token labels of the nodes that get these changes instead, such as `region=eu` */
+    readonly variant?: string
   }>
   readonly sets: ReadonlyArray<{
     readonly path: string
@@ -515,6 +517,11 @@ export interface Group {
   }
   /** the Namespace that owns the resource */
   readonly namespace?: string
+  readonly merge?: "replace" | "deep"
+  readonly overrides?: ReadonlyArray<{
+    readonly where: { readonly [key: string]: string }
+    readonly set: string
+  }>
   /** how long a node can be offline before rollouts stop waiting for it */
   readonly absentAfter?: string
   readonly processes?: ReadonlyArray<string>
@@ -3578,6 +3585,8 @@ export interface GetGroupsNameEffectiveParameters {
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
   readonly revision?: number | undefined
+  /** include the overrides that apply to this node of the group */
+  readonly node?: string | undefined
   /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
   readonly name: string

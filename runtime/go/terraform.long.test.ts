@@ -45,6 +45,28 @@ const database = (world: string, size = 'small') =>
   with = { world = "${world}", size = "${size}" }
 }`
 
+withTerraform('a group gains and loses overrides, and plans no changes in between', async t => {
+  const { folder, ask } = await startTerraform(t)
+  const tf = folder('own')
+  const group = (fields: string): string => `${configSet('entries = { a = 1 }')}
+resource "konorkestra_configset" "eu" {\npath = "/eu"\nentries = { a = 2 }\n}
+resource "konorkestra_group" "it" {
+  name   = "web"
+  sets   = [konorkestra_configset.it.path]
+  policy = "eventual"
+  ${fields}
+}`
+  tf.write(
+    group('merge = "deep"\noverrides = [{ where = { region = "eu" }, set = konorkestra_configset.eu.path }]'),
+  )
+  await tf.apply()
+  await tf.isAtRest()
+  t.like(await ask('GET', 'groups/web'), { merge: 'deep', overrides: [{ set: '/eu' }] })
+  tf.write(group(''))
+  t.regex(await tf.apply(), /0 added, 1 changed/)
+  await tf.isAtRest()
+})
+
 withTerraform(
   'all four resources are created, plan no changes, and are updated, imported and destroyed',
   async t => {

@@ -19,6 +19,7 @@ import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../runtime/platform/offers/
 import { PLAN_TIMEOUT_MS } from '../../runtime/network/links/runner-protocol.ts'
 import * as manifest from '../../runtime/core/manifest/manifest-bounds.ts'
 import { findProjectRoot } from './project-files.ts'
+import { OVERRIDES_MAX, VARIANTS_MAX } from '../../actors/vocabulary/layering.ts'
 
 const count = (value: number): string => value.toLocaleString('en')
 const mebibytes = (sizeBytes: number): string => `${sizeBytes / 2 ** 20} MiB`
@@ -34,6 +35,8 @@ const ROWS: Readonly<Record<string, string>> = {
   'Length of a name': count(NAME_LENGTH_MAX),
   'Length of a path': count(PATH_LENGTH_MAX),
   'ConfigSets per group': count(manifest.GROUP_SETS_MAX),
+  'Overrides per group': count(OVERRIDES_MAX),
+  'Variants per group': count(VARIANTS_MAX),
   'Groups per ConfigSet': count(SET_GROUPS_MAX),
   'Total size of the manifests in one job': mebibytes(manifest.MANIFEST_BYTES_MAX),
   'Documents per job': count(manifest.DOCUMENTS_MAX),

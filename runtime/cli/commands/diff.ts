@@ -46,7 +46,7 @@ export function declareDiff(program: Command): void {
         const names = [
           ...diff.sets.map(({ path }) => `configset${path}`),
           ...(diff.documents ?? []).map(({ address }) => address),
-          ...diff.groups.map(({ group }) => `group/${group}`),
+          ...new Set(diff.groups.map(({ group }) => `group/${group}`)),
           ...(diff.deployments ?? []).filter(mayChange).map(({ path }) => `deployment${path}`),
         ]
         await session.print({

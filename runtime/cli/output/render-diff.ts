@@ -37,7 +37,7 @@ export function renderDiff(diff: DiffView, io: Io): string {
       section({ title: address, changes, path: address }, io),
     ),
     ...nodeMoveLines(diff).map(line => `${line}\n`),
-    ...diff.groups.map(({ group, changes }) => groupSection(group, changes, reported, io)),
+    ...diff.groups.map(one => groupSection(one, reported, io)),
     ...(diff.hidden ?? []).map(
       group => `group/${group}: changes not shown, because the group includes paths that you cannot read\n`,
     ),
@@ -118,14 +118,14 @@ export function renderFleetDiff({ groups, look: recovery }: FleetDiffView, io: I
  * Renders a group's changes that were not already shown under a ConfigSet. Most changes reach processes as declared.
  */
 function groupSection(
-  group: string,
-  all: readonly EntryDiff[],
+  { group, variant, changes: all }: DiffView['groups'][number],
   reported: ReadonlySet<string>,
   io: Io,
 ): string {
   const changes = all.filter(change => !reported.has(fingerprint(change)))
   const same = all.length - changes.length
-  const title = `group/${group} (effective)`
+  const title = `group/${group} (effective${variant === undefined ? '' : ` where ${variant}`})`
+  if (variant !== undefined && all.length === 0) return `${io.paint('bold', title)}: no change\n`
   const others = section({ title, changes, isBrief: true }, io)
   if (same === 0) return others
   const keys = same === 1 ? '1 key changes' : `${same.toLocaleString('en')} keys change`

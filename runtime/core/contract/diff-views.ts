@@ -43,7 +43,14 @@ export const entriesDiff = array(ref<EntryDiff>('EntryDiff'))
 export const diffSchema = object(
   {
     changed: boolean,
-    groups: array(object({ group: text(), changes: entriesDiff })),
+    groups: array(
+      object(
+        { group: text(), changes: entriesDiff },
+        {
+          variant: text('the token labels of the nodes that get these changes instead, such as `region=eu`'),
+        },
+      ),
+    ),
     sets: array(object({ path: text(), changes: entriesDiff })),
   },
   {

@@ -138,6 +138,8 @@ export const groupSchema = object(
   },
   {
     namespace: owningNamespace,
+    merge: oneOf('replace', 'deep'),
+    overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
     processes: array(text('a process that every node must run')),
     /** `spec.nodes` and `spec.nodesOf`. */

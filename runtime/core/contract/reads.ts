@@ -81,7 +81,7 @@ export interface StateReads extends ModuleReads {
    * runs.
    */
   oddNodes(name: string): readonly GroupNodeView[]
-  effective(name: string, revision?: number): Promise<EffectiveView>
+  effective(name: string, revision?: number, node?: string): Promise<EffectiveView>
   node(name: string): NodeView
   nodes(page: PageRequest, keep?: Keep): Page<NodeView>
   nodeMap(query: NodeMapQuery, keep?: (address: string) => boolean): NodeMapView

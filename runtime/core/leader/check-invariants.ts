@@ -169,9 +169,9 @@ function checkCounters(state: KernelState): void {
  */
 function phaseIn(
   { active, digest, progress, programs }: SubscriptionContext,
-  { revision, digest: wanted }: RolloutContext,
+  { revision, digest: wanted, bundles = [wanted] }: RolloutContext,
 ): string | undefined {
-  const isForeign = active === revision && digest !== null && digest !== wanted
+  const isForeign = active === revision && digest !== null && !bundles.includes(digest)
   if (progress?.revision !== revision || isForeign) return undefined
   return progress.phase === 'applied' && programs === 'missing' ? 'activated' : progress.phase
 }

@@ -13,7 +13,7 @@ import type { Compiled } from '../planner/planning.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { ResolvedPolicy, GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { deltaHint } from './documents-to-changes.ts'
@@ -25,6 +25,7 @@ import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Preparation } from './preparation.ts'
+import { bundleFor } from '../../../actors/vocabulary/layering.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
 export interface CompiledJob {
@@ -91,9 +92,7 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
   refuseTooFar(view, compiled.groupPlans)
   refuseTooWide(view, declared, compiled.groupPlans)
   const planBytes = encodePlan(compiled.plan)
-  const before = new Map(
-    compiled.plan.groups.map(({ generation, base }) => [generation.digest, base?.digest]),
-  )
+  const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))
   const planBlob = { digest: digestOfBytes(planBytes), bytes: planBytes }
   return {
     compiled,
@@ -137,6 +136,16 @@ export function sharedOutcomes(
       },
     ]
   })
+}
+
+/** Pairs each planned bundle with the committed bundle that it probably resembles. */
+function predecessorsOf(view: StateView, plan: GroupPlan): readonly (readonly [Digest, Digest])[] {
+  const committed = groupNamed(view, plan.group)?.committed
+  if (!committed) return []
+  return Object.entries(plan.variants ?? { '': plan }).map(([name, { digest }]) => [
+    digest,
+    (committed.variants?.[name] ?? bundleFor(committed)).digest,
+  ])
 }
 
 function keepsEveryBundle({ plan }: Compiled): boolean {
@@ -267,15 +276,17 @@ export function policyNamed(
   return resolvePolicy(declared(name) ?? { name, uses: name, with: {} }, declared)
 }
 
-function observedGroup({ sets, policy, committed, lastRevision }: GroupContext): ObservedGroup {
+function observedGroup({ sets, layering, policy, committed, lastRevision }: GroupContext): ObservedGroup {
   return {
     sets,
+    layering,
     policy,
     committed: committed && {
       revision: committed.revision,
       digest: committed.digest,
       sets: committed.sets,
       pins: committed.pins,
+      layering: committed.layering,
       ...(committed.adopted && { isAdopted: true as const }),
     },
     lastRevision,

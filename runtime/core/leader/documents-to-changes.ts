@@ -309,6 +309,7 @@ export function declaredGroups(documents: readonly ManifestDocument[]): DeclareB
     name,
     ...ownerField(spec),
     sets,
+    ...(spec.layering && { layering: spec.layering }),
     policy,
     labels,
     ...(absentAfter === undefined ? {} : { absentAfter }),

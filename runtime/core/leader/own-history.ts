@@ -15,6 +15,7 @@ import type { PositionedState } from './leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { AgentHello } from '../../network/links/protocol.ts'
+import { bundleDigests } from '../../../actors/vocabulary/layering.ts'
 
 /** The explanation for each recovery mode reason. */
 const RECOVERY_REASONS: Readonly<Record<RecoveryReason, string>> = {
@@ -59,7 +60,7 @@ export function lacksRevision(view: StateView, group: string, { revision, digest
   const revisions = groupNamed(view, group)?.revisions ?? []
   if (revision < (revisions.at(-1)?.revision ?? Infinity)) return false
   return !revisions.some(
-    one => one.revision === revision && one.digest === digest && one.outcome !== 'pending',
+    one => one.revision === revision && bundleDigests(one).includes(digest) && one.outcome !== 'pending',
   )
 }
 

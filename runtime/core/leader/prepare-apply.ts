@@ -46,6 +46,7 @@ import { pathsToRedeclare } from './redeclare.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
+import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
 
 /** How each job action treats sealed values. */
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
@@ -360,10 +361,8 @@ export function jobOf(
 function relayeredBy({ view }: Preparation, documents: readonly ManifestDocument[]): string[] {
   return documents.flatMap(document => {
     if (document.kind !== 'Group') return []
-    const before = groupNamed(view, document.name)?.sets
-    const same =
-      before?.length === document.sets.length && document.sets.every((path, index) => path === before[index])
-    return same ? [] : [document.name]
+    const before = groupNamed(view, document.name)
+    return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
   })
 }
 

@@ -1,7 +1,7 @@
 import { type Calendar, calendarAt } from '../../lib/calendar/calendar-at.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
 import { jobAddress, nodeAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { contextOf, isDone, isIn, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -25,6 +25,7 @@ import { changeOf, declaredSet } from './documents-to-changes.ts'
 import { packPlan } from './commands/declare-body.ts'
 import { baselineOf } from './baseline.ts'
 import type { Preparation } from './preparation.ts'
+import { bundleFor } from '../../../actors/vocabulary/layering.ts'
 
 /**
  * Evaluates a policy's calendar. Time zone rules vary between machines and over time, so they stay outside the fold,
@@ -168,10 +169,18 @@ function selectCohort(view: StateView, group: string, revision: number): CohortS
     .listBelow(`sub/${group}/`)
     .filter(one => isIn(one, 'following'))
     .map(one => contextOf(one))
-  return chooseFor(contextOf(record), nodes, node => {
-    const known = view.get(nodeAddress(node))
-    return known === undefined ? {} : contextOf(known).labels
-  })
+  const labelsOf = (node: string) => contextAt(view, nodeAddress(node))?.labels ?? {}
+  return chooseFor(contextOf(record), nodes, labelsOf, affectedTest(view, group))
+}
+
+/** Returns a test for nodes whose bundle the candidate changes. Without overrides, all nodes are alike. */
+function affectedTest(view: StateView, group: string): ((node: string) => boolean) | undefined {
+  const { committed, candidate } = groupNamed(view, group) ?? {}
+  if (!committed || !candidate || (committed.variants ?? candidate.variants) === undefined) return undefined
+  return node => {
+    const bound = contextAt(view, nodeAddress(node))?.bound
+    return bundleFor(committed, bound).digest !== bundleFor(candidate, bound).digest
+  }
 }
 
 /**
@@ -182,6 +191,7 @@ export function chooseFor(
   rollout: RolloutContext,
   nodes: readonly { readonly node: string; readonly told: CountedNode }[],
   labelsOf: (node: string) => Readonly<Record<string, string>>,
+  isAffected?: (node: string) => boolean,
 ): CohortSelection | undefined {
   if (rollout.cohort === undefined) return undefined
   const candidates = nodes.map(({ node, told: status }) => ({
@@ -190,6 +200,7 @@ export function chooseFor(
     // A node that has not reported yet may have processes.
     programs: status.programs ?? 'running',
     counts: !status.offline || phaseFor(status, rollout) !== 'pending',
+    isAffected: isAffected?.(node) === true,
     labels: () => labelsOf(node),
   }))
   const chosen = chooseNodes(candidates, rollout.cohort)

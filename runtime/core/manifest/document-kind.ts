@@ -24,6 +24,8 @@ export interface DocumentKind {
 export interface DocumentText<Spec = Readonly<Record<string, CborValue>>> {
   /** The name or path. */
   readonly name: string
+  /** `metadata.namespace`. */
+  readonly namespace?: string
   readonly labels: Labels
   readonly spec: Spec
   readonly origin: DocumentOrigin

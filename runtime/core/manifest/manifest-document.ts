@@ -5,6 +5,7 @@ import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts
 import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { YamlWarning } from './read-document.ts'
 import type { ReferenceRule } from './references.ts'
+import type { Layering } from '../../../actors/vocabulary/layering.ts'
 
 /** The entries of one ConfigSet. Values are JSON, and `{ $secret: "…" }` anywhere in a value is an opaque reference. */
 export type Entries = Readonly<Record<string, CborValue>>
@@ -37,7 +38,10 @@ export interface GroupDocument {
   /** The owning Namespace, from `metadata.namespace`. */
   readonly namespace?: string
   readonly labels: Labels
+  /** `spec.sets`, followed by the ConfigSets of `spec.overrides`. */
   readonly sets: readonly string[]
+  /** `spec.merge` and `spec.overrides`. */
+  readonly layering?: Layering
   readonly policy: string
   /** How long a node may be offline before it counts as absent. */
   readonly absentAfter?: string

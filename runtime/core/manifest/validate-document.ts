@@ -59,9 +59,10 @@ export function validateDocument(
   if (problems.length > 0) return { problems }
   const { metadata, spec } = value as RawDocument
   const name = metadata[kind.namedBy] ?? ''
-  const text = { name, labels: metadata.labels ?? {}, spec, origin }
   const { namespace } = metadata
-  const document = { ...kind.read(text), ...(namespace !== undefined && { namespace }) }
+  const owner = namespace === undefined ? {} : { namespace }
+  const text = { name, ...owner, labels: metadata.labels ?? {}, spec, origin }
+  const document = { ...kind.read(text), ...owner }
   const kindProblems = kind.check?.(document, { ...CHECKS, ...replaced }, text) ?? []
   return kindProblems.length > 0 ? { problems: kindProblems } : { document, kind, name }
 }

@@ -25,6 +25,13 @@ import {
 import { type Compiled, finishPlan, type GroupMove } from './planning.ts'
 import { compareText } from './compare-text.ts'
 import type { HeldPin } from './plan.ts'
+import {
+  type Layering,
+  type Override,
+  layeringField,
+  isSameLayering,
+} from '../../../actors/vocabulary/layering.ts'
+import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 
 /**
  * Compiles a job into a plan. It is a pure function of its arguments, and the order of documents, paths and keys does
@@ -83,6 +90,7 @@ function moveOf(
   const advanced = advancePins({
     group,
     declared: declared?.sets ?? observed?.sets ?? [],
+    layering: (declared ?? observed)?.layering,
     relayered: committed === null || declared?.relayered === true,
     current: committed ?? EMPTY_VECTOR,
     touched: heads.touched,
@@ -116,6 +124,7 @@ export function planRetry(
   const advanced = advancePins({
     group,
     declared: sets,
+    layering: found.layering,
     // A full retry resets the list and order to the declaration, including ConfigSets that a rollback added or
     // removed.
     relayered: isAll,
@@ -157,7 +166,8 @@ interface PinAdvance {
   readonly group: string
   /** The declared ConfigSets after this job. */
   readonly declared: readonly string[]
-  /** Whether this job creates the group or changes its ConfigSet list. */
+  readonly layering: Layering | undefined
+  /** Whether this job creates the group or changes its layers. */
   readonly relayered: boolean
   /** The group's committed vector. */
   readonly current: PinVector
@@ -193,7 +203,8 @@ function advancePins(advance: PinAdvance): AdvancedPins {
   const involved = [...new Set([...declared, ...current.sets])].sort(compareText)
   const isFree = (path: string): boolean =>
     touched.has(path) || (relayered && Object.hasOwn(pins, path) !== Object.hasOwn(current.pins, path))
-  return { sets, pins, touched: involved.filter(isFree), held: heldOf(advance, involved, pins) }
+  const layering = relayered ? advance.layering : presentLayering(advance)
+  return { sets, layering, pins, touched: involved.filter(isFree), held: heldOf(advance, involved, pins) }
 }
 
 /** Returns the running order, with each newly touched ConfigSet inserted at its declared position. */
@@ -205,6 +216,20 @@ function presentOrder({ declared, current, touched }: PinAdvance): string[] {
     order.splice(nearest === undefined ? 0 : order.indexOf(nearest) + 1, 0, path)
   }
   return order
+}
+
+/**
+ * Returns the running rules, except that a touched path applies to the nodes that it is declared for. After a
+ * rollback, an edit of an override must not reach all nodes.
+ */
+function presentLayering({ layering, current, touched }: PinAdvance): Layering | undefined {
+  const [declared, running] = [layering?.overrides ?? [], current.layering?.overrides ?? []]
+  const of = (all: readonly Override[], path: string): Digest =>
+    digestOf(all.filter(({ set }) => set === path))
+  const moves = ({ set }: Override): boolean => touched.has(set) && of(declared, set) !== of(running, set)
+  const overrides = [...running.filter(one => !moves(one)), ...declared.filter(moves)]
+  const labelsOf = (running.length > 0 ? current.layering : layering)?.labelsOf
+  return layeringField({ merge: current.layering?.merge, overrides, labelsOf }).layering
 }
 
 function newPin({ group, current, baseVersionOf }: PinAdvance, path: string): Pin {
@@ -235,10 +260,10 @@ function heldOf(
 }
 
 function sameVector(left: PinVector, right: PinVector): boolean {
-  if (left.sets.length !== right.sets.length) return false
-  return left.sets.every((path, index) => {
+  if (!isSameLayering(left, right)) return false
+  return left.sets.every(path => {
     const a = left.pins[path]
     const b = right.pins[path]
-    return path === right.sets[index] && a?.version === b?.version && a?.digest === b?.digest
+    return a?.version === b?.version && a?.digest === b?.digest
   })
 }

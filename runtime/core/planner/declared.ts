@@ -13,6 +13,7 @@ import {
   type PinVector,
 } from './observed.ts'
 import type { PlannedHead } from './plan.ts'
+import { type Layered, isSameLayering } from '../../../actors/vocabulary/layering.ts'
 
 /** The heads after the job's ConfigSets are declared. */
 export interface DeclaredHeads {
@@ -75,10 +76,9 @@ function plannedHeads(
 }
 
 /** A group as the job declares it. */
-export interface DeclaredGroup {
-  readonly sets: readonly string[]
+export interface DeclaredGroup extends Layered {
   readonly policy: string
-  /** Whether the job creates the group or changes its ConfigSet list. */
+  /** Whether the job creates the group or changes its layers. */
   readonly relayered: boolean
 }
 
@@ -87,14 +87,14 @@ export function declareGroups(desired: Desired, observed: Observed): Map<string,
   const groups = new Map<string, DeclaredGroup>()
   for (const name of desired.relayered) {
     const group = observedIn(observed, name)
-    if (group !== undefined) groups.set(name, { sets: group.sets, policy: group.policy, relayered: true })
+    if (group !== undefined) groups.set(name, { ...group, relayered: true })
   }
   for (const document of desired.documents) {
     if (document.kind !== 'Group') continue
-    const { name, sets, policy } = document
-    const before = observedIn(observed, name)?.sets
-    const relayered = groups.has(name) || before === undefined || !sameOrder(before, sets)
-    groups.set(name, { sets, policy, relayered })
+    const { name, sets, layering, policy } = document
+    const before = observedIn(observed, name)
+    const relayered = groups.has(name) || before === undefined || !isSameLayering(before, document)
+    groups.set(name, { sets, layering, policy, relayered })
   }
   return groups
 }
@@ -113,10 +113,6 @@ export function affectedGroups(
       names.add(name)
   }
   return [...names].sort(compareText)
-}
-
-function sameOrder(left: readonly string[], right: readonly string[]): boolean {
-  return left.length === right.length && left.every((path, index) => path === right[index])
 }
 
 /**

@@ -4,6 +4,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import type { Pins, Revision } from '../../../actors/vocabulary/revision.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
+import type { Layered, Layering } from '../../../actors/vocabulary/layering.ts'
 
 /** The newest declared version of a path: the digest of its entries, or a tombstone. */
 export type Head =
@@ -14,8 +15,7 @@ export type Head =
  * The inputs of a group's bundle: the layered paths and the version of each. Later paths override earlier ones, so a
  * rollback restores the order too.
  */
-export interface PinVector {
-  readonly sets: readonly string[]
+export interface PinVector extends Layered {
   readonly pins: Pins
 }
 
@@ -33,6 +33,7 @@ export interface Committed extends PinVector {
 export interface ObservedGroup {
   /** The declared ConfigSets, in order. After a rollback, they may differ from those in `committed`. */
   readonly sets: readonly string[]
+  readonly layering?: Layering | undefined
   /** A key of `Observed.policies`. */
   readonly policy: string
   /** The base of the next change. Null before the first commit. A rolled-back candidate does not affect it. */
@@ -60,7 +61,7 @@ export interface Desired {
   /** Paths that the job has already declared or deleted, including redeclarations without a change. */
   readonly touched: readonly string[]
   /**
-   * Groups that the job has already created, or whose ConfigSet list it has changed. A policy change does not count.
+   * Groups that the job has already created, or whose layers it has changed. A policy change does not count.
    */
   readonly relayered: readonly string[]
   /** Paths that the job removes and whose tombstone is not yet the head. */

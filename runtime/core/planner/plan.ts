@@ -3,12 +3,14 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { Generation, Pins, Revision } from '../../../actors/vocabulary/revision.ts'
+import { type Layering, type Layered, variantsOf } from '../../../actors/vocabulary/layering.ts'
 
 export const PLAN_VERSION = 1
 
 /** Plan bytes per group and per ConfigSet, excluding names. They are mostly digests. */
 const GROUP_BYTES = 680
 const LAYER_BYTES = 100
+const VARIANT_BYTES = 100
 
 /** A rollback has no plan. The group restores earlier content directly (`actors/group/revisions.ts`). */
 export type PlanKind = 'apply' | 'retry'
@@ -58,6 +60,8 @@ export interface PlannedGroup {
   /** Layered paths in order, and the version of each. */
   readonly sets: readonly string[]
   readonly pins: Pins
+  /** The merge mode and the overrides. Absent for a group with neither. */
+  readonly layering?: Layering
   /** Paths whose pin the job was allowed to advance, add or remove, sorted. */
   readonly touched: readonly string[]
   readonly policy: { readonly name: string; readonly digest: Digest }
@@ -119,14 +123,11 @@ export function encodePlan(plan: Plan): Uint8Array {
 /**
  * Estimates, on the high side, the bytes that a group and its step add to a plan that changes one of its ConfigSets.
  */
-export function planBytesOf({
-  name,
-  sets,
-}: {
-  readonly name: string
-  readonly sets: readonly string[]
-}): number {
-  return sets.reduce((sum, path) => sum + LAYER_BYTES + 2 * path.length, GROUP_BYTES + 3 * name.length)
+export function planBytesOf({ name, sets, layering }: Layered & { readonly name: string }): number {
+  const variants = layering === undefined ? [] : [...variantsOf(layering).keys()]
+  const rules = layering === undefined ? 0 : JSON.stringify(layering).length
+  const own = variants.reduce((sum, one) => sum + VARIANT_BYTES + one.length, GROUP_BYTES + rules)
+  return sets.reduce((sum, path) => sum + LAYER_BYTES + 2 * path.length, own + 3 * name.length)
 }
 
 // Every plan field is JSON, but interfaces have no index signature, so the cast is required.

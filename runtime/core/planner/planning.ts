@@ -3,14 +3,7 @@ import type { JobDocument } from '../../../actors/job/context.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
-import {
-  ADOPTED_LAYER,
-  type Bundle,
-  type EntryDiff,
-  type Layer,
-  resolveBundle,
-  diffLayers,
-} from './resolve-bundle.ts'
+import { ADOPTED_LAYER, type Bundle, type EntryDiff, type Layer } from './resolve-bundle.ts'
 import {
   type Committed,
   type EntriesOf,
@@ -28,6 +21,8 @@ import {
   type StepBody,
   sealPlan,
 } from './plan.ts'
+import { type VariantDiff, type ResolvedVariants, resolveVariants, diffVariants } from './resolve-variants.ts'
+import type { Layering } from '../../../actors/vocabulary/layering.ts'
 
 /** A plan, with the bundles to store and the details that a reviewer needs. */
 export interface Compiled {
@@ -42,10 +37,13 @@ export interface Compiled {
 
 export interface GroupExplanation {
   readonly group: string
+  /** The changes for nodes that no override applies to, and for each variant with other changes. */
   readonly diff: readonly EntryDiff[]
-  /** The group's committed layers and its planned layers. */
+  readonly variants: readonly VariantDiff[]
+  /** The group's committed layers and its planned layers, including overrides. */
   readonly before: readonly Layer[]
   readonly after: readonly Layer[]
+  readonly layering: Layering | undefined
 }
 
 /** A group whose vector changes, before its bundle is resolved. */
@@ -65,21 +63,23 @@ export interface Planning {
 
 /** Resolves the bundles of the changed groups and seals the plan. Groups with the same layers share one bundle. */
 export function finishPlan(planning: Planning): Compiled {
-  const bundles = new Map<string, Bundle>()
+  const bundles = new Map<string, ResolvedVariants>()
   const groups: PlannedGroup[] = []
   const explanations: GroupExplanation[] = []
   const groupPlans: GroupPlan[] = []
   for (const move of planning.moves.toSorted((a, b) => compareText(a.group, b.group))) {
-    const key = move.sets.map(path => `${path} ${move.pins[path]?.digest ?? ''}`).join('\n')
+    const { layering } = move
+    const key = JSON.stringify([layering, move.sets.map(path => [path, move.pins[path]?.digest])])
     const after = layersOf(move, planning.entriesOf)
-    const bundle = bundles.get(key) ?? resolveBundle(move.group, after)
+    const bundle = bundles.get(key) ?? resolveVariants(move.group, { layers: after, layering })
     bundles.set(key, bundle)
     const committed = move.observed?.committed
     const before = committed ? layersBefore(committed, planning.entriesOf) : []
-    const diff = diffLayers(before, after)
-    groups.push(planGroup(move, bundle, diff))
+    const diffs = diffVariants({ layers: before, layering: committed?.layering }, { layers: after, layering })
+    const [{ changes: diff }, ...variants] = diffs
+    groups.push(planGroup(move, bundle, variants.length === 0 ? diff : oncePerKey(diffs)))
     groupPlans.push(groupPlanOf(move, bundle))
-    explanations.push({ group: move.group, diff, before, after })
+    explanations.push({ group: move.group, diff, variants, before, after, layering })
   }
   const { documents = [] } = planning
   const plan = sealPlan({
@@ -91,11 +91,17 @@ export function finishPlan(planning: Planning): Compiled {
     unchanged: planning.unchanged,
     steps: groups.map(rolloutStep),
   })
-  const byDigest = new Map([...bundles.values()].map(bundle => [bundle.digest, bundle]))
+  const byDigest = new Map(
+    [...bundles.values()].flatMap(one => one.bundles).map(bundle => [bundle.digest, bundle]),
+  )
   return { plan, bundles: [...byDigest.values()], explanations, groupPlans }
 }
 
-function planGroup(move: GroupMove, bundle: Bundle, diff: readonly EntryDiff[]): PlannedGroup {
+function oncePerKey(diffs: readonly VariantDiff[]): readonly EntryDiff[] {
+  return [...new Map(diffs.flatMap(({ changes }) => changes.map(one => [one.key, one] as const))).values()]
+}
+
+function planGroup(move: GroupMove, bundle: ResolvedVariants, diff: readonly EntryDiff[]): PlannedGroup {
   const { group, observed, sets, pins, touched, held } = move
   const base = observed?.committed ?? null
   const count = (op: EntryDiff['op']): number =>
@@ -112,6 +118,7 @@ function planGroup(move: GroupMove, bundle: Bundle, diff: readonly EntryDiff[]):
     restores: null,
     sets,
     pins,
+    ...(move.layering && { layering: move.layering }),
     touched,
     policy: { name: move.policy.name, digest: move.policy.digest },
     changes: { added: count('added'), changed: count('changed'), removed: count('removed') },
@@ -120,10 +127,20 @@ function planGroup(move: GroupMove, bundle: Bundle, diff: readonly EntryDiff[]):
 }
 
 function groupPlanOf(
-  { group, observed, sets, pins, policy }: GroupMove,
-  { digest, sizeBytes }: Bundle,
+  { group, observed, sets, pins, layering, policy }: GroupMove,
+  { digest, sizeBytes, variants }: ResolvedVariants,
 ): GroupPlan {
-  return { group, base: observed?.committed?.revision ?? null, digest, sizeBytes, sets, pins, policy }
+  const varying = { ...(layering && { layering }), ...(variants && { variants }) }
+  return {
+    group,
+    base: observed?.committed?.revision ?? null,
+    digest,
+    sizeBytes,
+    sets,
+    pins,
+    ...varying,
+    policy,
+  }
 }
 
 /** Each group rolls out independently, so the steps have no dependencies. */

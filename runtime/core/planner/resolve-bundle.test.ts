@@ -93,3 +93,16 @@ test('accepts a bundle exactly at the key and size limits and rejects a larger o
   }))
   t.is(resolveBundle('web', layers).digest, digestOf({ k: 'x'.repeat(fits - 4) }))
 })
+
+test('a deep merge combines maps, and replaces lists and marker maps', t => {
+  const flag = { $flag: { state: 'ENABLED', variants: { on: true } } }
+  const below = { db: { host: 'a', pool: { min: 1, max: 2 }, tags: [1, 2] }, flag, secret: { plain: 1 } }
+  const above = {
+    db: { pool: { max: 9 }, tags: [3] },
+    flag: { $flag: {} },
+    secret: { $secret: 'vault://a/b#c' },
+  }
+  const layers = [below, above].map((entries, index) => ({ path: `/${index}`, entries, isDeep: true }))
+  const merged = { ...above, db: { host: 'a', pool: { min: 1, max: 9 }, tags: [3] } }
+  t.is(resolveBundle('g', layers).digest, resolveBundle('g', [{ path: '/all', entries: merged }]).digest)
+})

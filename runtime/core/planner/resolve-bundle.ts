@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { canonicalForm, canonicalBytes } from '../manifest/canonical-entries.ts'
@@ -12,6 +12,8 @@ import { mergedBytes, countKeys, changedKeys } from '../manifest/edit-entries.ts
 export interface Layer {
   readonly path: string
   readonly entries: Entries
+  /** Its maps merge into those of earlier layers instead of replacing them. */
+  readonly isDeep?: boolean
 }
 
 /** The placeholder path for an adopted bundle, whose values have no known origin. */
@@ -39,11 +41,34 @@ const NO_LAYERS = encodeCanonical({})
 /** Merges ordered layers, or only their entries with `keys`. A later layer overrides an earlier one. */
 export function layerEntries(layers: readonly Layer[], keys?: ReadonlySet<string>): EffectiveEntries {
   const effective = new Map<string, Effective>()
-  for (const { path, entries } of layers) {
-    for (const key of keys ?? Object.keys(entries))
-      if (Object.hasOwn(entries, key)) effective.set(key, { value: entries[key] ?? null, path })
+  for (const { path, entries, isDeep } of layers) {
+    for (const key of keys ?? Object.keys(entries)) {
+      if (!Object.hasOwn(entries, key)) continue
+      const below = isDeep === true ? effective.get(key)?.value : undefined
+      effective.set(key, { value: mergedValue(below, entries[key] ?? null), path })
+    }
   }
   return effective
+}
+
+/** A map with one of these keys stands for a single value. */
+const MARKER_KEYS = ['$sealed', '$secret', '$flag']
+
+function isMergeable(value: CborValue | undefined): value is Entries {
+  return isCborMap(value) && !MARKER_KEYS.some(key => Object.hasOwn(value, key))
+}
+
+/** Merges two maps key by key. Existing keys keep their position. Any other value replaces the one below it. */
+function mergedValue(below: CborValue | undefined, above: CborValue): CborValue {
+  if (!isMergeable(below) || !isMergeable(above)) return above
+  const merged = new Map(Object.entries(below))
+  for (const [key, value] of Object.entries(above)) merged.set(key, mergedValue(merged.get(key), value))
+  return Object.fromEntries(merged)
+}
+
+/** Returns the effective values as one map. */
+export function valuesOf(effective: EffectiveEntries): Entries {
+  return Object.fromEntries([...effective].map(([key, { value }]) => [key, value]))
 }
 
 /**
@@ -52,7 +77,9 @@ export function layerEntries(layers: readonly Layer[], keys?: ReadonlySet<string
  */
 export function resolveBundle(group: string, layers: readonly Layer[]): Bundle {
   const [only] = layers
-  const bytes = layers.reduce((below, { entries }) => mergedBytes(below, canonicalBytes(entries)), NO_LAYERS)
+  const bytes = layers.slice(1).some(({ isDeep }) => isDeep)
+    ? canonicalBytes(valuesOf(layerEntries(layers)))
+    : layers.reduce((below, { entries }) => mergedBytes(below, canonicalBytes(entries)), NO_LAYERS)
   const keys = countKeys(bytes)
   if (keys > BUNDLE_KEYS_MAX) {
     const details = { group, bound: BUNDLE_KEYS_MAX, found: keys }
@@ -82,13 +109,14 @@ export interface EntryDiff {
   readonly from?: string
 }
 
-/** Returns the keys that changed in any layer, or undefined if the layers have other paths or another order. */
+/** Returns the keys that changed in any layer, or undefined if the paths, their order or the merge mode differ. */
 export function changedInLayers(
   before: readonly Layer[],
   after: readonly Layer[],
 ): ReadonlySet<string> | undefined {
-  if (before.length !== after.length || before.some(({ path }, at) => path !== after[at]?.path))
-    return undefined
+  const isSame = ({ path, isDeep = false }: Layer, at: number): boolean =>
+    path === after[at]?.path && isDeep === (after[at].isDeep ?? false)
+  if (before.length !== after.length || !before.every(isSame)) return undefined
   return new Set(after.flatMap(({ entries }, at) => [...changedKeys(before[at]?.entries ?? {}, entries)]))
 }
 

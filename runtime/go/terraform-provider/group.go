@@ -17,6 +17,8 @@ var groupKind = kind{
 	attributes: []attribute{
 		nameAttribute("name", "Name of the group, such as shop."),
 		{name: "sets", shape: aTextList, isRequired: true, about: "Paths of the ConfigSets. Later sets override earlier ones."},
+		{name: "merge", fallback: "replace", about: "With \"deep\", maps merge key by key. Otherwise a later set replaces them."},
+		{name: "overrides", shape: anyList, fallback: noItems, about: "List of { where, set }: a ConfigSet for the nodes that have these token labels."},
 		{name: "policy", isRequired: true, about: "Name of a built-in or declared policy."},
 		{name: "absent_after", fallback: "1h", about: "How long a node may be offline before rollouts stop waiting for it."},
 		{name: "processes", shape: aTextList, fallback: noItems, about: "Processes that each node is expected to run."},
@@ -30,10 +32,15 @@ var groupKind = kind{
 	route: groupRoute,
 	look:  lookAtGroup,
 	write: func(ctx context.Context, c *cluster, wanted record, _ *sight) (*api.Job, error) {
-		return c.declare(ctx, "Group", wanted.text("name"), wanted.object("labels"), wanted.said(map[string]string{
+		spec := wanted.said(map[string]string{
 			"sets": "sets", "policy": "policy", "absentAfter": "absent_after",
-			"processes": "processes", "nodes": "nodes", "nodesOf": "nodes_of",
-		}))
+			"processes": "processes", "nodes": "nodes", "nodesOf": "nodes_of", "overrides": "overrides",
+		})
+		// An older central rejects the field, so the default is omitted.
+		if merge := wanted.text("merge"); merge != "replace" {
+			spec["merge"] = merge
+		}
+		return c.declare(ctx, "Group", wanted.text("name"), wanted.object("labels"), spec)
 	},
 }
 
@@ -52,6 +59,8 @@ func lookAtGroup(ctx context.Context, c *cluster, known record) (*sight, error) 
 	}
 	found := &sight{record: record{
 		"sets":          plain(sets),
+		"merge":         plain(group.Merge),
+		"overrides":     plain(group.Overrides),
 		"policy":        group.Policy,
 		"absent_after":  plain(group.AbsentAfter),
 		"processes":     plain(group.Processes),
@@ -93,13 +102,17 @@ func unlayered(group *api.Group, sets []string) (path, why string) {
 	if group.Committed == nil {
 		return "", "it has no committed revision yet"
 	}
-	for _, path := range sets {
+	var overrides []string
+	for _, override := range group.Overrides {
+		overrides = append(overrides, override.Set)
+	}
+	for _, path := range slices.Concat(sets, overrides) {
 		if _, runs := group.Committed.Pins[path]; !runs {
 			return path, fmt.Sprintf("it runs without %s", path)
 		}
 	}
 	for path := range group.Committed.Pins {
-		if !slices.Contains(group.Sets, path) {
+		if !slices.Contains(group.Sets, path) && !slices.Contains(overrides, path) {
 			return path, "it still runs a ConfigSet that was removed"
 		}
 	}

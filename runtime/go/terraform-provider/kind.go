@@ -77,6 +77,7 @@ const (
 	aTextMap
 	aNumberMap
 	anyObject
+	anyList
 )
 
 type role int
@@ -141,7 +142,7 @@ func (a attribute) schema() schema.Attribute {
 		}
 	case aNumberMap:
 		return schema.MapAttribute{ElementType: types.Int64Type, Computed: computed, Description: a.about}
-	case anyObject:
+	case anyObject, anyList:
 		return schema.DynamicAttribute{Optional: optional, Computed: computed, Description: a.about}
 	}
 	return schema.StringAttribute{Required: required, Optional: optional, Computed: computed, Description: a.about}

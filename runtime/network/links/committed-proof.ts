@@ -12,6 +12,8 @@ export interface CommittedStatement extends Generation {
   readonly group: string
   readonly timeline: number
   readonly epoch: number
+  /** The bundle is for only some of the group's nodes. Older programs reject such a signature. */
+  readonly isVariant?: boolean
 }
 
 /**
@@ -42,6 +44,11 @@ export function verifyCommitted(
 function bytesOf(statement: CommittedStatement): Uint8Array {
   const { cluster, group, timeline, epoch, revision, digest, sizeBytes } = statement
   const order = { timeline, epoch }
-  const header = { v: STATEMENT_VERSION, kind: 'committed', cluster, group }
+  const header = {
+    v: STATEMENT_VERSION,
+    kind: statement.isVariant === true ? 'variant' : 'committed',
+    cluster,
+    group,
+  }
   return encodeCanonical({ ...header, ...order, revision, digest, sizeBytes })
 }

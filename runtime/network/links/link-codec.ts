@@ -105,6 +105,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     labels: fields.texts('labels', LINK_TEXT_LENGTH_MAX),
     platform: fields.texts('platform', LINK_TEXT_LENGTH_MAX),
     version: fields.text('version', LINK_TEXT_LENGTH_MAX),
+    ...(fields.has('variants') ? { variants: fields.boolean('variants') } : {}),
     ...(fields.has('opens') ? { opens: fields.boolean('opens') } : {}),
     ...(fields.has('regroups') ? { regroups: fields.boolean('regroups') } : {}),
     ...(fields.has('deltas') ? { deltas: fields.boolean('deltas') } : {}),

@@ -34,6 +34,8 @@ export interface AgentHello {
   readonly version: string
   /** The agent can decrypt sealed values. An older agent cannot, and gets no bundle that contains any. */
   readonly opens?: boolean
+  /** The agent can verify the signature of a variant. An older agent gets its variant only from central. */
+  readonly variants?: boolean
   /**
    * The agent accepts `groups`. An older agent learns its groups only from a welcome, so central closes its link
    * instead.

@@ -187,7 +187,11 @@ export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff
     .map(({ group }) => group)
   if (hidden.length === 0) return diff
   const groups = diff.groups.filter(({ group }) => !hidden.includes(group))
-  return { ...diff, groups, hidden: hidden.filter(group => !reader.mentionsHidden(groupAddress(group))) }
+  return {
+    ...diff,
+    groups,
+    hidden: [...new Set(hidden)].filter(group => !reader.mentionsHidden(groupAddress(group))),
+  }
 }
 
 /** Omits hidden paths from a change request's diff, for a reviewer who has access to only some of its paths. */

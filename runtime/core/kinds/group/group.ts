@@ -3,7 +3,7 @@ import { duration } from '../../../../policies/kit/option-schemas.ts'
 import type { GroupView } from '../../contract/views.ts'
 import { groupNodeSchema, groupSchema, revisionSchema, rolloutSchema } from '../../contract/group-views.ts'
 import type { DocumentText } from '../../manifest/document-kind.ts'
-import { closed } from '../../manifest/json-schema.ts'
+import { closed, oneOf } from '../../manifest/json-schema.ts'
 import { pointerOf } from '../../manifest/json-pointer.ts'
 import {
   GROUP_PROCESSES_MAX,
@@ -17,8 +17,21 @@ import { defineKind } from '../kind.ts'
 import { tableBelow, tableOf } from '../part.ts'
 import { namespaceColumn } from '../plain-kind.ts'
 import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
+import {
+  type Override,
+  OVERRIDES_MAX,
+  layeringField,
+  variantsOf,
+  VARIANTS_MAX,
+} from '../../../../actors/vocabulary/layering.ts'
 
-type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'>
+type GroupSpec = Pick<
+  GroupDocument,
+  'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'
+> & {
+  readonly merge?: 'replace' | 'deep'
+  readonly overrides?: readonly Override[]
+}
 
 const ABSENT_AFTER = `how long a node can be offline before rollouts stop waiting for it, such as \`90m\` (default: ${ABSENT_AFTER_DEFAULT})`
 
@@ -35,6 +48,17 @@ export const group = defineKind<GroupView>({
       policy: nameSchema,
     },
     {
+      merge: {
+        ...oneOf('replace', 'deep'),
+        description: 'whether a later ConfigSet replaces a map (default) or merges into it key by key',
+      },
+      overrides: {
+        type: 'array',
+        maxItems: OVERRIDES_MAX,
+        items: closed({ where: nodeLabelsSchema, set: pathSchema }),
+        description:
+          'ConfigSets that are layered over `sets`, in order, on nodes with all of the token labels in `where`',
+      },
       absentAfter: { ...duration, description: ABSENT_AFTER },
       nodes: {
         ...nodeLabelsSchema,
@@ -55,14 +79,26 @@ export const group = defineKind<GroupView>({
       },
     },
   ),
-  read: ({ name, labels, spec, origin }: DocumentText<GroupSpec>) => ({
+  read: ({
+    name,
+    namespace,
+    labels,
+    spec: { merge, overrides = [], ...spec },
+    origin,
+  }: DocumentText<GroupSpec>) => ({
     kind: 'Group',
     name,
     labels,
     ...spec,
+    sets: [...spec.sets, ...new Set(overrides.map(({ set }) => set))],
+    ...layeringField({ merge, overrides, labelsOf: spec.nodesOf ?? namespace }),
     origin,
   }),
-  check: (document: GroupDocument) => [...repeatedSets(document.sets), ...nodesOfWithoutNodes(document)],
+  check: (document: GroupDocument) => [
+    ...repeatedSets(document),
+    ...tooManyVariants(document),
+    ...nodesOfWithoutNodes(document),
+  ],
   components: {
     Group: groupSchema,
     GroupNode: groupNodeSchema,
@@ -88,17 +124,24 @@ export const group = defineKind<GroupView>({
   ],
 })
 
-function repeatedSets(sets: readonly string[]): readonly Problem[] {
-  return sets.flatMap((path, index) =>
-    sets.indexOf(path) === index
-      ? []
-      : [
-          {
-            pointer: pointerOf(['spec', 'sets', index]),
-            message: 'duplicate path: list each path only once',
-          },
-        ],
-  )
+function repeatedSets({ sets, layering }: GroupDocument): readonly Problem[] {
+  const overrides = layering?.overrides?.map(({ set }) => set) ?? []
+  const listed = sets.length - new Set(overrides).size
+  return sets.flatMap((path, index) => {
+    if (sets.indexOf(path) === index) return []
+    return index < listed
+      ? { pointer: pointerOf(['spec', 'sets', index]), message: 'duplicate path: list each path only once' }
+      : {
+          pointer: pointerOf(['spec', 'overrides', overrides.indexOf(path), 'set']),
+          message: 'this path is also in spec.sets, which applies to every node: list it in only one of them',
+        }
+  })
+}
+
+function tooManyVariants({ layering }: GroupDocument): readonly Problem[] {
+  if (variantsOf(layering).size <= VARIANTS_MAX) return []
+  const message = `these labels can combine into more than ${VARIANTS_MAX} variants: use fewer label names, or split the group`
+  return [{ pointer: '/spec/overrides', message }]
 }
 
 function nodesOfWithoutNodes({ nodes, nodesOf }: GroupDocument): readonly Problem[] {

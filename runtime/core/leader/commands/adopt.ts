@@ -10,6 +10,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import { lacksRevision } from '../own-history.ts'
 import { acceptJob } from './declare.ts'
+import { bundleFor, bundleDigests } from '../../../../actors/vocabulary/layering.ts'
 
 /** A generation that a central of this cluster signed as committed. */
 export interface Signed extends Generation {
@@ -45,8 +46,9 @@ export const adoptCommand: CommandHandler = (view, input) => {
   // it rolled back.
   if (job === undefined || !isFromLostHistory(view, group, signed))
     return { reply: false, instructions: [send(address, { type: 'SHOWN', shown, highest: 0 })] }
-  const adopted = { ...shown, instead: committed.adopted?.instead ?? committed.digest }
-  const to = { revision, digest, sizeBytes, sets: committed.sets, pins: committed.pins, adopted }
+  const adopted = { ...shown, instead: committed.adopted?.instead ?? bundleFor(committed).digest }
+  const { sets, pins, layering } = committed
+  const to = { revision, digest, sizeBytes, sets, pins, ...(layering && { layering }), adopted }
   return {
     audit: { action: 'group.adopt', resource: address, detail: { job: job.id, node, revision, digest } },
     reply: true,
@@ -77,7 +79,7 @@ export function isFromLostHistory(view: StateView, group: string, signed: Signed
   const { committed, shown } = groupNamed(view, group) ?? {}
   return (
     !!committed &&
-    committed.digest !== signed.digest &&
+    !bundleDigests(committed).includes(signed.digest) &&
     isLater(signed, shown) &&
     lacksRevision(view, group, signed)
   )

@@ -21,6 +21,7 @@ import type { Reference } from '../../manifest/references.ts'
 import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 import type { Origin } from '../../../../actors/configset/statechart.ts'
+import { type Layering, variantFields } from '../../../../actors/vocabulary/layering.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
@@ -69,6 +70,7 @@ export type GroupChange = {
   readonly name: string
   readonly namespace?: string
   readonly sets: readonly string[]
+  readonly layering?: Layering
   readonly policy: string
   readonly labels: Readonly<Record<string, string>>
   readonly absentAfter?: string
@@ -170,6 +172,7 @@ type Row = readonly [
   sizeBytes: number,
   policy: number,
   layers: readonly number[],
+  varying?: Pick<GroupPlan, 'layering' | 'variants'>,
 ]
 
 interface Packed {
@@ -191,12 +194,13 @@ export function packPlan(plan: JobPlan): RecordedPlan {
   if (plan.groups.length < WIDE_PLAN_GROUPS) return plan
   const policies = new InternTable<ResolvedPolicy>()
   const layers = new InternTable<Packed['layers'][number]>()
-  const rows = plan.groups.map(({ group, base, digest, sizeBytes, policy, sets, pins }): Row => {
+  const rows = plan.groups.map(({ group, base, digest, sizeBytes, policy, sets, pins, ...rest }): Row => {
     const places = sets.map(path => {
       const pin = required(pins[path])
       return layers.intern(`${pin.version} ${path}`, [path, pin])
     })
-    return [group, base, digest, sizeBytes, policies.intern(policy.name, policy), places]
+    const row = [group, base, digest, sizeBytes, policies.intern(policy.name, policy), places] as const
+    return rest.layering === undefined ? row : [...row, variantFields(rest)]
   })
   return { ...plan, groups: [], packed: { policies: policies.items, layers: layers.items, rows } }
 }
@@ -204,10 +208,19 @@ export function packPlan(plan: JobPlan): RecordedPlan {
 /** Reverses `packPlan`. Records before fold version 7 have no packed plans. */
 export function unpackPlan({ packed, ...plan }: RecordedPlan): JobPlan {
   if (packed === undefined) return plan
-  const groups = packed.rows.map(([group, base, digest, sizeBytes, policy, places]): GroupPlan => {
+  const groups = packed.rows.map(([group, base, digest, sizeBytes, policy, places, varying]): GroupPlan => {
     const layers = places.map(place => required(packed.layers[place]))
     const [sets, pins] = [layers.map(([path]) => path), Object.fromEntries(layers)]
-    return { group, base, digest, sizeBytes, sets, pins, policy: required(packed.policies[policy]) }
+    return {
+      group,
+      base,
+      digest,
+      sizeBytes,
+      sets,
+      pins,
+      ...varying,
+      policy: required(packed.policies[policy]),
+    }
   })
   return { ...plan, groups }
 }

@@ -6,6 +6,7 @@ import { isSameSelector } from '../../../../actors/vocabulary/node-labels.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { GroupChange } from './declare-body.ts'
+import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
 
 /** Every field except the labels affects what a group's nodes run or how a change reaches them. */
 export function changesWhatRuns(before: GroupContext | undefined, after: GroupChange): boolean {
@@ -20,7 +21,7 @@ export function changesWhatRuns(before: GroupContext | undefined, after: GroupCh
 }
 
 export function hasSameLayers(before: GroupContext, after: GroupChange): boolean {
-  return before.policy === after.policy && before.sets.join() === after.sets.join()
+  return before.policy === after.policy && isSameLayering(before, after)
 }
 
 /** `konor get` prints the default, so applying the default must not count as a change. */

@@ -16,6 +16,7 @@ import { acceptJob, checkOpenJobLimit } from './declare.ts'
 import { rollbackTarget } from './group-rights.ts'
 import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
+import { variantFields } from '../../../../actors/vocabulary/layering.ts'
 
 /**
  * Forwards pause, resume, promote and abort to the running policy, which rejects actions that its state does not
@@ -148,15 +149,10 @@ export const rollbackCommand: CommandHandler = (view, input, _, position) => {
   }
 }
 
-function contentOf({
-  revision,
-  digest,
-  sizeBytes,
-  sets,
-  pins,
-  adopted,
-}: NonNullable<GroupContext['committed']>): CborValue {
-  return { revision, digest, sizeBytes, sets, pins, ...(adopted && { adopted }) } as unknown as CborValue
+function contentOf(content: NonNullable<GroupContext['committed']>): CborValue {
+  const { revision, digest, sizeBytes, sets, pins, adopted } = content
+  const optional = { ...variantFields(content), ...(adopted && { adopted }) }
+  return { revision, digest, sizeBytes, sets, pins, ...optional } as unknown as CborValue
 }
 
 export const cancelCommand: CommandHandler = (view, input, _, position) => {

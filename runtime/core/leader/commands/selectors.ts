@@ -9,12 +9,15 @@ import {
   type NodeLabels,
 } from '../../../../actors/vocabulary/node-labels.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { contextOf, isDone, valueOf } from '../../kernel/actor-record.ts'
+import { contextOf, isDone, valueOf, isIn } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
 import { freezeOf, groupNamed } from '../state-queries.ts'
 import { groupsSelecting, joinedVia, type NodeMoves, nodesSelected, reselecting } from '../selection.ts'
 import type { DeclareBody } from './declare-body.ts'
+import { peerScopeOf } from '../peer-scope.ts'
+import type { Content } from '../../../../actors/vocabulary/group-plan.ts'
+import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
 
 /** Maximum number of group joins and leaves in one apply. In a larger fleet, the limit is the node count. */
 const NODE_MOVES_MAX = 5_000
@@ -114,13 +117,53 @@ export function bindLabels(
   const leaving = groupsSelecting(view, before).filter(
     group => group !== own && !selecting.includes(group) && joinedVia(view, group, node) === 'labels',
   )
+  const revarying = changeVariants(view, node, bound, leaving)
+  if ('code' in revarying) return revarying
   return (
     checkGroupLimit(view, node, joining.length - leaving.length + Number(own !== undefined)) ?? [
       send(nodeAddress(node), { type: 'BIND', bound }),
       ...joining.map(group => select(view, group, node)),
       ...leaving.map(group => send(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
+      ...revarying,
     ]
   )
+}
+
+/**
+ * Gives a node its new variant in the groups that it stays in. That needs a new revision number, which a group cannot
+ * issue during a rollout. The agent then redeems its token again later.
+ */
+function changeVariants(
+  view: StateView,
+  node: string,
+  bound: NodeLabels,
+  leaving: readonly string[],
+): InputRefusal | Instruction[] {
+  const known = liveNode(view, node)
+  // A node that has never connected has no bundle and no peer key.
+  if (known === undefined || known.version === '') return []
+  const instructions: Instruction[] = []
+  for (const name of Object.keys(known.groups).sort()) {
+    const record = view.get(groupAddress(name))
+    if (record === undefined || leaving.includes(name) || joinedVia(view, name, node) === undefined) continue
+    const group = contextOf(record)
+    if (peerScopeOf(group, known.bound) === peerScopeOf(group, bound)) continue
+    instructions.push(send(record.address, { type: 'REKEY' }))
+    const differs = (one: Content | null): boolean =>
+      one !== null && bundleFor(one, known.bound).digest !== bundleFor(one, bound).digest
+    if (!differs(group.committed) && !differs(group.candidate)) continue
+    const isFrozen = freezeOf(view) !== null
+    if (isFrozen || isIn(record, 'rolling')) {
+      const message = `this token changes the overrides of node ${node} in group ${name}, which must wait until the rollout or the freeze ends`
+      return {
+        code: isFrozen ? 'KONOR_ENGINE_FROZEN' : 'KONOR_LINK_BUSY',
+        message,
+        details: { group: name, node },
+      }
+    }
+    instructions.push(send(record.address, { type: 'REISSUE' }))
+  }
+  return instructions
 }
 
 /**

@@ -1234,6 +1234,24 @@ func (e GossipPreset) Valid() bool {
 	}
 }
 
+// Defines values for GroupMerge.
+const (
+	GroupMergeDeep    GroupMerge = "deep"
+	GroupMergeReplace GroupMerge = "replace"
+)
+
+// Valid indicates whether the value is a known member of the GroupMerge enum.
+func (e GroupMerge) Valid() bool {
+	switch e {
+	case GroupMergeDeep:
+		return true
+	case GroupMergeReplace:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GroupState.
 const (
 	GroupStateDegraded GroupState = "degraded"
@@ -3429,6 +3447,9 @@ type Diff struct {
 	Groups []struct {
 		Changes []EntryDiff `json:"changes"`
 		Group   string      `json:"group"`
+
+		// Variant the token labels of the nodes that get these changes instead, such as `region=eu`
+		Variant *string `json:"variant,omitempty"`
 	} `json:"groups"`
 	Hidden []string `json:"hidden,omitempty"`
 
@@ -4280,10 +4301,15 @@ type Group struct {
 		Pinned *int64  `json:"pinned"`
 	} `json:"held"`
 	Labels map[string]string `json:"labels"`
+	Merge  *GroupMerge       `json:"merge,omitempty"`
 	Name   string            `json:"name"`
 
 	// Namespace the Namespace that owns the resource
-	Namespace *string   `json:"namespace,omitempty"`
+	Namespace *string `json:"namespace,omitempty"`
+	Overrides []struct {
+		Set   string            `json:"set"`
+		Where map[string]string `json:"where"`
+	} `json:"overrides,omitempty"`
 	Policy    string    `json:"policy"`
 	Previous  *Revision `json:"previous,omitempty"`
 	Processes []string  `json:"processes,omitempty"`
@@ -4319,6 +4345,9 @@ type Group struct {
 		Revision *int64  `json:"revision,omitempty"`
 	} `json:"wentBack,omitempty"`
 }
+
+// GroupMerge defines model for Group.Merge.
+type GroupMerge string
 
 // GroupState defines model for Group.State.
 type GroupState string
@@ -8061,6 +8090,9 @@ type GetGroupsNameEffectiveParams struct {
 	// Fresh perform a linearizable read
 	Fresh    *bool  `form:"fresh,omitempty" json:"fresh,omitempty"`
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
+
+	// Node include the overrides that apply to this node of the group
+	Node *string `form:"node,omitempty" json:"node,omitempty"`
 
 	// At return the state as of this journal sequence number, by replaying the journal
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
@@ -23902,6 +23934,18 @@ func NewGetGroupsNameEffectiveRequest(server string, name string, params *GetGro
 		if params.Revision != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "revision", *params.Revision, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Node != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "node", *params.Node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

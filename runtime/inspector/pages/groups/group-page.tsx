@@ -20,6 +20,7 @@ import { Revisions } from './revisions.tsx'
 import { stateLabel } from './rollout-card.tsx'
 import { CurrentRollout } from './current-rollout.tsx'
 import { ConfigStatus } from './config-status.tsx'
+import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 
 export function GroupPage({ name }: { readonly name: string }) {
   const path = `/groups/${encodeURIComponent(name)}`
@@ -53,7 +54,13 @@ export function GroupPage({ name }: { readonly name: string }) {
                   <a href={pathHref(set)}>{set}</a>
                 </>
               ))}
-              . Policy: <a href={`/policies/${found.policy}`}>{found.policy}</a>.
+              {found.overrides?.map(({ where, set }) => (
+                <>
+                  , then <a href={pathHref(set)}>{set}</a> where {labelsText({ labels: where })}
+                </>
+              ))}
+              {found.merge === 'deep' && '. Maps merge key by key'}. Policy:{' '}
+              <a href={`/policies/${found.policy}`}>{found.policy}</a>.
             </p>
             <Revisions path={path} group={found} />
             <Effective path={path} />

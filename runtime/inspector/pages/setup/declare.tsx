@@ -93,10 +93,11 @@ function Review(props: DeclareProps & { readonly apiPath: string; readonly diff:
           {diff?.sets.map(
             ({ path, changes }) => changes.length > 0 && <EntryChanges key={path} changes={changes} />,
           )}
-          {diff?.groups.map(({ group, changes }) => (
-            <details key={group} open={JSON.stringify(changes).length <= FEW_CHARACTERS}>
+          {diff?.groups.map(({ group, variant, changes }) => (
+            <details key={`${group} ${variant}`} open={JSON.stringify(changes).length <= FEW_CHARACTERS}>
               <summary>
-                Nodes in {group} receive {plural(changes.length, 'value')}
+                Nodes in {group}
+                {variant === undefined ? '' : ` with ${variant}`} receive {plural(changes.length, 'value')}
               </summary>
               <EntryChanges changes={changes} />
             </details>

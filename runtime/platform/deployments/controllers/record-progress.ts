@@ -49,6 +49,7 @@ import { ownerField } from '../../../core/governance/access.ts'
 import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
 import { sealedCopy } from '../order-flags.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import { pathsFor } from '../../../../actors/vocabulary/layering.ts'
 
 /** The length of the digest prefix that the state stores for each output. */
 const MARK_LENGTH = 16
@@ -282,10 +283,13 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
     const group = groupNamed(view, name)
     if (group === undefined) continue
     const { policy, labels, absentAfter, processes } = group
+    const { layering } = group
+    // A path that the group lists as an override must not reach its other nodes.
+    if (layering?.overrides?.some(({ set }) => set === path) === true) continue
     const [has, wants] = [group.sets.includes(path), wanted.includes(name)]
     if (wants && (!has || outputs.layered.includes(name))) layered.push(name)
     const sets = wants ? [path, ...group.sets] : group.sets.filter(one => one !== path)
-    if (has === wants || sets.length === 0) continue
+    if (has === wants || pathsFor({ sets, layering }).length === 0) continue
     const traits = { ...(absentAfter !== undefined && { absentAfter }), ...(processes && { processes }) }
     groups.push({
       kind: 'Group',
@@ -293,6 +297,7 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
       ...ownerField(group),
       labels,
       sets,
+      ...(layering && { layering }),
       policy,
       ...traits,
       ...specOfSelector(group.selector),

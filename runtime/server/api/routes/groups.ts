@@ -6,7 +6,7 @@ import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
 import { pageOf } from '../schemas/components.ts'
 import { jobResponses, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import { boolean, closed, integer, nullable, object, ref } from '../../../core/manifest/json-schema.ts'
+import { boolean, closed, integer, nullable, object, ref, text } from '../../../core/manifest/json-schema.ts'
 import type { RolloutAction } from '../../../core/contract/writes.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import { callerOf } from '../authenticate.ts'
@@ -86,17 +86,21 @@ function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary:
       'Get the merged configuration of the committed revision or of `revision`, with the origin of each value',
-    query: query({ revision: integer, ...atQuery }),
+    query: query({
+      revision: integer,
+      node: text('include the overrides that apply to this node of the group'),
+      ...atQuery,
+    }),
     params,
     answers: { 200: ref('Effective') },
     produces: [JSON_TYPE, YAML_TYPE],
   })
-  app.get<ByName & { Querystring: { readonly revision?: number } }>(
+  app.get<ByName & { Querystring: { readonly revision?: number; readonly node?: string } }>(
     '/api/v1/groups/:name/effective',
     { schema: effective },
     async (request, reply) => {
       const reads = await readsAt(context, request, reply)
-      const view = await reads.effective(request.params.name, request.query.revision)
+      const view = await reads.effective(request.params.name, request.query.revision, request.query.node)
       return sendConfiguration(request, reply, view)
     },
   )

@@ -43,11 +43,15 @@ export interface AdoptionOptions extends Signer {
  * Returns the revision that a node reports as committed, only if a central signed it. An unverified claim from one
  * node must not reach the others.
  */
-export function signedOf({ clusterId, publicKey }: Signer, { group, proof }: GroupRun): Signed | undefined {
+export function signedOf(
+  { clusterId, publicKey }: Signer,
+  { group, proof }: GroupRun,
+  isVariant = false,
+): Signed | undefined {
   if (proof === undefined) return undefined
   const { signature, timeline, epoch, revision, digest, sizeBytes } = proof
   const signed = { timeline, revision, digest, sizeBytes }
-  return verifyCommitted(publicKey, { cluster: clusterId, group, epoch, ...signed }, signature)
+  return verifyCommitted(publicKey, { cluster: clusterId, group, epoch, isVariant, ...signed }, signature)
     ? signed
     : undefined
 }
@@ -85,7 +89,8 @@ export class Adoption {
     const { leader, clock, random, logger } = this.#options
     const { group, highest } = run
     if (run.proof === undefined || !isUnseenGeneration(leader.view, group, run.proof)) return
-    const signed = signedOf(this.#options, run)
+    const variant = signedOf(this.#options, run, true)
+    const signed = variant ?? signedOf(this.#options, run)
     if (signed === undefined)
       return logger.warn({ node, group }, 'a node reported a revision without a valid signature from central')
     const record = (job?: JobInput, blobs: Prepared['blobs'] = []) => {
@@ -93,6 +98,14 @@ export class Adoption {
       return leader.submit(() => ({ input: inputOf(SYSTEM, 'adopt', body), blobs }))
     }
     if (!isFromLostHistory(leader.view, group, signed)) return void (await record())
+    if (variant !== undefined) {
+      // One node's variant must not become the content of the whole group.
+      logger.warn(
+        { group, node, revision: signed.revision },
+        'nodes run a revision with overrides that the restored data lacks; they get the restored content without a rollout',
+      )
+      return void (await record())
+    }
     const bytes = await fetch(signed).catch((cause: unknown) => {
       if (!isKonorError(cause, 'KONOR_LINK_BLOB_REFUSED')) throw cause
       logger.warn(

@@ -13,6 +13,7 @@ import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, type EntryDiff, layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { DecodedBlobs } from '../reads/decoded-blobs.ts'
 import { type Signer, signedOf } from './adoption.ts'
+import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
 
 /**
  * Maximum total size of the bundles that recovery mode holds in memory. Further groups are reported as different,
@@ -80,10 +81,12 @@ export class FleetSurvey implements HistoryGuard {
     const lacksBytes =
       known?.digest === proof.digest && known.bytes === undefined && isFromLostHistory(view, group, known)
     if (!isLater(proof, known) && !lacksBytes) return
-    const signed = signedOf(this.#signer, run)
+    const variant = signedOf(this.#signer, run, true)
+    const signed = variant ?? signedOf(this.#signer, run)
     if (signed === undefined) return
     this.#newest.set(group, signed)
-    if (!isFromLostHistory(view, group, signed)) return
+    // One variant does not show what the other nodes run, so the group is reported without a diff.
+    if (variant !== undefined || !isFromLostHistory(view, group, signed)) return
     const heldBytes = [...this.#newest.values()].reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0)
     if (heldBytes + signed.sizeBytes > SURVEY_BYTES_MAX) return
     this.#fetching.add(group)
@@ -113,7 +116,8 @@ export async function fleetDiff(
   for (const record of leader.view.list('group')) {
     const { name: group, policy, committed } = contextOf(record)
     if (isDone(record) || committed === null) continue
-    const { adopted, digest } = committed
+    const { adopted } = committed
+    const { digest } = bundleFor(committed)
     const beyond = survey?.beyond(group)
     if (beyond !== undefined) {
       const changes =

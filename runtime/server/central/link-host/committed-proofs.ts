@@ -5,6 +5,7 @@ import { type CommittedStatement, createCommittedSigner } from '../../../network
 interface Order {
   readonly timeline: number
   readonly epoch: number
+  readonly isVariant?: boolean
 }
 
 /** Signatures of committed revisions, computed once for all nodes. */
@@ -19,8 +20,8 @@ export function createCommittedProofs(clusterId: string, secretKey: Uint8Array):
   const sign = createCommittedSigner(secretKey)
   const newest = new Map<string, { readonly statement: CommittedStatement; readonly proof: Uint8Array }>()
   return {
-    of(group, { timeline, epoch }, { revision, digest, sizeBytes }) {
-      const statement = { cluster: clusterId, group, timeline, epoch, revision, digest, sizeBytes }
+    of(group, order, { revision, digest, sizeBytes }) {
+      const statement = { cluster: clusterId, group, ...order, revision, digest, sizeBytes }
       const known = newest.get(group)
       if (known !== undefined && isSame(known.statement, statement)) return known.proof
       const proof = sign(statement)

@@ -3,7 +3,7 @@ import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { SentCandidate } from '../../../core/leader/candidate-for.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { joinedVia, rekeyedOf } from '../../../core/leader/selection.ts'
+import { joinedVia } from '../../../core/leader/selection.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
 import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../network/links/message-bounds.ts'
@@ -22,6 +22,8 @@ import {
   type NodeShare,
   shareOf,
 } from './desired-state.ts'
+import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { keyingOf, groupStateKey, desiredStateKey } from './desired-state-keys.ts'
 
 /** An outgoing desired state, encoded once and shared by all nodes that get the same one. */
 interface Offer {
@@ -51,8 +53,8 @@ interface GroupOnLink {
   sentCandidate: SentCandidate | null
   /** Whether the agent has reported its status on this link and the report is journaled. */
   reported: boolean
-  /** The generation of the group's peer key that was sent to the agent. */
-  rekeyed: number
+  /** Identifies the group's peer keys as of the last time that they were sent to the agent. */
+  keying: string
 }
 
 /** A link that receives desired states, with its per-group state. */
@@ -61,7 +63,9 @@ export interface DesiredStateReceiver {
   readonly node: string
   readonly groups: Map<string, GroupOnLink>
   /** As in `hello`. */
-  readonly accepts: { readonly [Feature in 'opens' | 'regroups' | 'deltas']?: boolean | undefined }
+  readonly accepts: {
+    readonly [Feature in 'opens' | 'regroups' | 'deltas' | 'variants']?: boolean | undefined
+  }
 }
 
 export interface DesiredStateFeedOptions {
@@ -191,11 +195,11 @@ export class DesiredStateFeed {
       const before = this.#current.get(group)
       // Most group changes affect only counters, which agents do not need.
       if (before !== undefined && this.#renew(group).key === before.key) continue
-      const rekeyed = rekeyedOf(this.#leader.view, group)
+      const keying = keyingOf(this.#leader.view, group)
       for (const receiver of this.#members.get(group) ?? []) {
         const onLink = receiver.groups.get(group)
-        if (onLink !== undefined && onLink.rekeyed < rekeyed) {
-          onLink.rekeyed = rekeyed
+        if (onLink !== undefined && onLink.keying !== keying) {
+          onLink.keying = keying
           const stays = joinedVia(this.#leader.view, group, receiver.node) !== undefined
           if (stays && !this.#regroup(receiver, regrouped)) continue
         }
@@ -229,13 +233,18 @@ export class DesiredStateFeed {
     const current = this.#current.get(group) ?? this.#renew(group)
     const record = view.get(subscriptionAddress(group, receiver.node))
     const onLink = receiver.groups.get(group)
-    const share = shareOf(current.groupState, record, onLink?.sentCandidate ?? null)
+    const share = shareOf(
+      current.groupState,
+      record,
+      onLink?.sentCandidate ?? null,
+      boundTo(view, receiver.node),
+    )
     if (onLink === undefined && share.removed) return
     const known = onLink ?? this.#join(receiver, group)
     // A held rollout withholds its candidate from nodes that have not started. Only a report shows whether this one
     // has.
     if (current.groupState.isHeld && !known.reported && !share.removed) return
-    const offer = this.#offerOf(current, share)
+    const offer = this.#offerOf(current, share, receiver)
     if (known.sent?.key === offer.key) return
     if (!this.#send(receiver, group, this.#bytesAfter(known.sent, offer, receiver))) return
     known.sent = offer
@@ -281,24 +290,30 @@ export class DesiredStateFeed {
     const { view, position } = this.#leader
     const groupState = groupDesiredStateOf(view, group)
     const { timeline, epoch } = position
-    const rekeyed = rekeyedOf(view, group)
-    const { isGone, isHeld } = groupState
-    const key = `${timeline} ${isGone} ${isHeld} ${rekeyed} ${reachOf(groupState)} ${keyOf(groupState)}`
+    const key = `${timeline} ${groupStateKey(view, groupState)}`
     const before = this.#current.get(group)
     if (before?.key === key && before.epoch === epoch) return before
     const renewed: Current = { groupState, key, timeline, epoch, offers: new Map() }
-    if (isGone || !this.#members.has(group)) this.#current.delete(group)
+    if (groupState.isGone || !this.#members.has(group)) this.#current.delete(group)
     else this.#current.set(group, renewed)
     return renewed
   }
 
-  #offerOf({ groupState, offers, timeline, epoch }: Current, share: NodeShare): Offer {
-    const key = `${timeline} ${share.removed} ${keyOf({ ...share, retry: groupState.retry })}`
+  #offerOf(
+    { groupState, offers, timeline, epoch }: Current,
+    share: NodeShare,
+    { accepts }: DesiredStateReceiver,
+  ): Offer {
+    const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
+    // An older agent cannot verify the signature of a variant.
+    const isUnsigned = isVariant && accepts.variants !== true
+    const content = desiredStateKey({ ...share, retry: groupState.retry })
+    const key = `${timeline} ${share.removed} ${content}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
     if (known !== undefined) return known
     const desiredState = desiredStateFrom(groupState, share, { ...this.#leader.position, timeline, epoch })
     const traced = groupState.trace === null ? {} : { traceparent: traceparentOf(groupState.trace, key) }
-    const proven = this.#provenBy(groupState, share, { timeline, epoch })
+    const proven = isUnsigned ? {} : this.#provenBy(groupState, share, { timeline, epoch, isVariant })
     const message = {
       t: 'desire',
       desire: desiredState,
@@ -332,16 +347,16 @@ export class DesiredStateFeed {
   #provenBy(
     groupState: GroupDesiredState,
     share: NodeShare,
-    order: { readonly timeline: number; readonly epoch: number },
+    order: { readonly timeline: number; readonly epoch: number; readonly isVariant: boolean },
   ) {
     const { group, committed } = groupState
     if (committed === null || share.committed?.revision !== committed.revision) return {}
-    return { proof: this.#proofs.of(group, order, committed) }
+    return { proof: this.#proofs.of(group, order, share.committed) }
   }
 
   #join(receiver: DesiredStateReceiver, group: string): GroupOnLink {
-    const rekeyed = rekeyedOf(this.#leader.view, group)
-    const onLink: GroupOnLink = { sent: undefined, sentCandidate: null, reported: false, rekeyed }
+    const keying = keyingOf(this.#leader.view, group)
+    const onLink: GroupOnLink = { sent: undefined, sentCandidate: null, reported: false, keying }
     receiver.groups.set(group, onLink)
     const members = this.#members.get(group) ?? new Set()
     this.#members.set(group, members.add(receiver))
@@ -361,24 +376,6 @@ export class DesiredStateFeed {
 
 function isNamed({ share }: Offer, digest: Digest): boolean {
   return share.committed?.digest === digest || share.candidate?.digest === digest
-}
-
-/** A cohort only grows, so its size identifies its members. */
-function reachOf({ cohort }: GroupDesiredState): string {
-  return String(cohort?.members?.length ?? 'all')
-}
-
-function keyOf({
-  committed,
-  candidate,
-  retry,
-  processes = [],
-}: Pick<GroupDesiredState, 'committed' | 'candidate' | 'retry' | 'processes'>): string {
-  const base = `${retry} ${committed?.revision}:${committed?.digest} ${processes.join()}`
-  if (candidate === null) return base
-  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake } = candidate
-  const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts}`
-  return `${base} ${revision}:${digest} ${activate} ${limits}`
 }
 
 /** Returns the W3C trace context of a desired state: the job's trace, with a span that is the same on every replica. */

@@ -13,7 +13,7 @@ import {
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Cohort } from '../../../../actors/vocabulary/cohort.ts'
 import type { Candidate, DesiredState } from '../../../../actors/vocabulary/desired-state.ts'
-import type { Generation } from '../../../../actors/vocabulary/revision.ts'
+import type { Generation, Revision } from '../../../../actors/vocabulary/revision.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
@@ -22,6 +22,9 @@ import { candidateFor, type SentCandidate } from '../../../core/leader/candidate
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
+import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
+import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
 
 /** The timeouts for processes if a policy does not set them. */
 const PREPARE_TIMEOUT_DEFAULT = '30s'
@@ -44,6 +47,8 @@ export interface GroupDesiredState {
   readonly cohort?: Cohort | undefined
   /** True if paused or frozen. A node that has not staged the candidate then does not start. */
   readonly isHeld: boolean
+  /** The listed revisions with overrides, by number. `shareOf` replaces their digest by that of the node's bundle. */
+  readonly varying: ReadonlyMap<Revision, GroupRevision>
   /** The group's revisions. A draining node may still run an older one. */
   readonly revisions: readonly GroupRevision[]
   /** The W3C trace ID of the job. */
@@ -76,7 +81,7 @@ export function desiredStateOf(
   sent: SentCandidate | null = null,
 ): DesiredState {
   const groupState = groupDesiredStateOf(view, group)
-  const share = shareOf(groupState, view.get(subscriptionAddress(group, node)), sent)
+  const share = shareOf(groupState, view.get(subscriptionAddress(group, node)), sent, boundTo(view, node))
   return desiredStateFrom(groupState, share, position)
 }
 
@@ -117,13 +122,33 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     processes: context.processes,
     cohort: rollout?.cohort,
     isHeld: rollout !== undefined && (rollout.paused || freezeOf(view) !== null),
+    varying: new Map(
+      [context.committed, ...context.revisions].flatMap(one =>
+        one?.variants === undefined ? [] : [[one.revision, one]],
+      ),
+    ),
     revisions: context.revisions,
     trace: traceOf(view, (context.candidate ?? context.committed)?.job),
   }
 }
 
-/** Narrows a group's desired state to one node, using its subscription. */
+/** Narrows a group's desired state to one node, using its subscription and its token labels. */
 export function shareOf(
+  groupState: GroupDesiredState,
+  record: ActorRecord<'sub'> | undefined,
+  sent: SentCandidate | null,
+  bound?: NodeLabels,
+): NodeShare {
+  const share = revisionsFor(groupState, record, sent)
+  if (groupState.varying.size === 0) return share
+  const own = <One extends Generation>(one: One | null): One | null => {
+    const content = one === null ? undefined : groupState.varying.get(one.revision)
+    return one === null || content === undefined ? one : { ...one, ...bundleFor(content, bound) }
+  }
+  return { ...share, committed: own(share.committed), candidate: own(share.candidate) }
+}
+
+function revisionsFor(
   groupState: GroupDesiredState,
   record: ActorRecord<'sub'> | undefined,
   sent: SentCandidate | null,
@@ -227,6 +252,7 @@ function deletedGroupState(group: string): GroupDesiredState {
     candidate: null,
     applyTimeoutMs: durationMs(APPLY_TIMEOUT_DEFAULT),
     isHeld: false,
+    varying: new Map(),
     revisions: [],
     trace: null,
   }

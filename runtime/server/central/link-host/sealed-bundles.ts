@@ -7,9 +7,13 @@ import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import type { Withhold } from '../../../network/links/blob-transfer.ts'
 import { holdsSealed, maySeal } from '../../../lib/sealing/sealed-value.ts'
 import { groupsOf } from './desired-state.ts'
+import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
+import { pathsFor, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
 
 /**
- * Returns the requested value keys that the node may have: those of ConfigSets that its group layers or used to layer.
+ * Returns the requested value keys that the node may have: those of ConfigSets that its group layers, or used to layer,
+ * on this node.
  */
 export function valueKeysFor(
   view: StateView,
@@ -20,16 +24,17 @@ export function valueKeysFor(
   const context = groupsOf(view, node).includes(group) ? groupNamed(view, group) : undefined
   if (context === undefined) return []
   const wanted = new Set(ids)
-  return [...layeredBy(context)]
+  return [...layeredBy(context, boundTo(view, node))]
     .flatMap(path => seals.keysOf(path))
     .filter(({ id }) => wanted.has(id))
     .map(({ id, key }) => ({ id, key }))
 }
 
 /** Includes all retained revisions, because an agent can fall back to any of them. */
-function layeredBy({ sets, committed, previous, candidate, revisions }: GroupContext): ReadonlySet<string> {
-  const contents = [committed, previous, candidate, ...revisions].filter(one => one !== null)
-  return new Set([...sets, ...contents.flatMap(one => one.sets)])
+function layeredBy(group: GroupContext, bound: NodeLabels | undefined): ReadonlySet<string> {
+  const { committed, previous, candidate, revisions } = group
+  const contents = [group, committed, previous, candidate, ...revisions].filter(one => one !== null)
+  return new Set(contents.flatMap(one => pathsFor(one, trustedLabels(one.layering, bound))))
 }
 
 const REFUSAL = {

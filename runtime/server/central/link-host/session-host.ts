@@ -6,7 +6,7 @@ import type { Leader } from '../../../core/leader/leader.ts'
 import { historyField } from '../../../core/leader/own-history.ts'
 import { rekeyedOf } from '../../../core/leader/selection.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
-import type { Position } from '../../../core/kernel/kernel-state.ts'
+import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import {
   type AgentHello,
@@ -34,6 +34,9 @@ import type { ObservedTime } from './observed-time.ts'
 import type { ReconnectBatcher } from './reconnect-batcher.ts'
 import type { RedeemLimiter } from './redeem-limiter.ts'
 import type { HistoryGuard } from './survey.ts'
+import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { peerScopeOf } from '../../../core/leader/peer-scope.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 
 /** State shared by all sessions of a link host. */
 export interface SessionHost<Session> {
@@ -117,10 +120,7 @@ export function welcomeOf(
     // The node needs these to join gossip and to decrypt the bundles that its groups share.
     ...(membership && {
       gossip: { ...membership.invitation(), ...membership.postFor(node) },
-      bundleKeys: groups.map(group => ({
-        group,
-        key: membership.bundleKey(group, rekeyedOf(leader.view, group)),
-      })),
+      bundleKeys: bundleKeysOf(leader.view, membership, node, groups),
     }),
   }
 }
@@ -136,15 +136,25 @@ export function sendGroups(
   const { timeline, epoch } = leader.position
   const groups = groupsOf(leader.view, node)
   const keys = membership && {
-    bundleKeys: groups.map(group => ({
-      group,
-      key: membership.bundleKey(group, rekeyedOf(leader.view, group)),
-    })),
+    bundleKeys: bundleKeysOf(leader.view, membership, node, groups),
   }
   if (regroups === true && link.send(encodeCentralMessage({ t: 'groups', timeline, epoch, groups, ...keys })))
     return true
   link.close()
   return false
+}
+
+function bundleKeysOf(
+  view: StateView,
+  membership: LinkMembership,
+  node: string,
+  groups: readonly string[],
+): NonNullable<Welcome['bundleKeys']> {
+  const bound = boundTo(view, node)
+  return groups.map(group => ({
+    group,
+    key: membership.bundleKey(group, rekeyedOf(view, group), peerScopeOf(groupNamed(view, group), bound)),
+  }))
 }
 
 /** Passes the statistics of a ping on, and builds the response. */

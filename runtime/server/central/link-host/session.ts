@@ -267,7 +267,12 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has already seen a newer leader')
     if (this.#identity() !== node) return this.#refuseUnknown()
     if (!this.#host.admit(this, node)) return
-    this.accepts = { opens: hello.opens, regroups: hello.regroups, deltas: hello.deltas }
+    this.accepts = {
+      opens: hello.opens,
+      regroups: hello.regroups,
+      deltas: hello.deltas,
+      variants: hello.variants,
+    }
     const welcome = welcomeOf(this.#host, node, keeps)
     this.#sendOrClose(welcome)
     if (this.#host.membership !== undefined) this.send({ t: 'ping', n: this.#host.membership.keyStage })

@@ -95,8 +95,8 @@ export class ClusterGossip implements LinkMembership {
     this.#envelopes = this.#envelopesFor(node => !isLinked(node))
   }
 
-  bundleKey(group: string, rekeyed: number): Uint8Array {
-    return deriveBundleKey(this.#options.secret, group, rekeyed)
+  bundleKey(group: string, rekeyed: number, scope?: string): Uint8Array {
+    return deriveBundleKey(this.#options.secret, group, rekeyed, scope)
   }
 
   watch(listener: Listener): () => void {

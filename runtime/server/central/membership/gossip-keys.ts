@@ -7,6 +7,7 @@ import type { MemberId } from '../../../network/gossip/core/messages.ts'
 import { type IssuedKeys, sealKeyEnvelope } from '../../../network/links/key-envelope.ts'
 import { LINK_ENVELOPES_MAX } from '../../../network/links/message-bounds.ts'
 import type { KeyEnvelope, EnvelopeDelivery } from '../../../network/links/protocol.ts'
+import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 
 /** The journaled stage of key rotation, which determines the keys that all members should hold. */
 export interface KeyStage {
@@ -53,7 +54,8 @@ export function groupKeys(
 }
 
 /** Derives the key that encrypts a group's bundles between agents. Only the group's members receive it. */
-export function deriveBundleKey(secret: Uint8Array, group: string, rekeyed = 0): Uint8Array {
+export function deriveBundleKey(secret: Uint8Array, group: string, rekeyed = 0, scope = ''): Uint8Array {
+  if (scope !== '') return derive(secret, `konorkestra/variant/v1/${digestOf([group, rekeyed, scope])}`)
   return derive(secret, `konorkestra/bundle/v1/${group}${rekeyed === 0 ? '' : `/${rekeyed}`}`)
 }
 

@@ -20,7 +20,7 @@ export interface LinkMembership {
   packEnvelopes(isLinked: (node: string) => boolean): void
   /** Stage number of the keys in the invitation. It increases as they rotate. */
   readonly keyStage: number
-  bundleKey(group: string, rekeyed: number): Uint8Array
+  bundleKey(group: string, rekeyed: number, scope?: string): Uint8Array
   /**
    * Reports gossip's view of each node, now and on every change. Undefined means that gossip no longer knows the node.
    * Returns an unsubscribe function.

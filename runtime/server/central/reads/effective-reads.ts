@@ -1,3 +1,4 @@
+import { joinedVia } from '../../../core/leader/selection.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Content } from '../../../../actors/vocabulary/group-plan.ts'
@@ -13,6 +14,11 @@ import {
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './lookup.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { bundleFor, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
+import { layersFor, diffVariants } from '../../../core/planner/resolve-variants.ts'
 
 export type EffectiveReads = Pick<Control, 'effective' | 'groupDiff'>
 
@@ -20,26 +26,39 @@ export type EffectiveReads = Pick<Control, 'effective' | 'groupDiff'>
 export function createEffectiveReads(
   blobs: DecodedBlobs,
   groupOf: (name: string) => GroupContext,
+  state: { readonly view: StateView },
 ): EffectiveReads {
   return {
-    async effective(name, revision) {
+    async effective(name, revision, node) {
       const group = groupOf(name)
+      if (node !== undefined && joinedVia(state.view, name, node) === undefined)
+        throw notFound('node', `${node} in group ${name}`)
+      const bound = node === undefined ? undefined : contextAt(state.view, nodeAddress(node))?.bound
       const content = revision === undefined ? group.committed : revisionAt(group, revision)
       if (content === null) return { group: name, revision: null, digest: null, entries: {}, from: {} }
-      const [entries, layers] = await Promise.all([blobs.get(content.digest), layersOf(blobs, content)])
+      const { layering } = content
+      const { digest } = bundleFor(content, bound)
+      const [entries, all] = await Promise.all([blobs.get(digest), layersOf(blobs, content)])
+      const layers = layersFor({ layers: all, layering }, trustedLabels(layering, bound))
       const from = Object.fromEntries([...layerEntries(layers)].map(([key, { path }]) => [key, path]))
-      return { group: name, revision: content.revision, digest: content.digest, entries, from }
+      return { group: name, revision: content.revision, digest, entries, from }
     },
     async groupDiff(name, from, to) {
       const group = groupOf(name)
       // Revision 0 is the empty group, so a diff from it shows everything.
       const [before, after] = [from, to].map(one => (one === 0 ? undefined : revisionAt(group, one)))
       const [old, newer] = await Promise.all([layersOf(blobs, before), layersOf(blobs, after)])
-      const changes = diffEntries(layerEntries(old), layerEntries(newer))
+      const diffs = diffVariants(
+        { layers: old, layering: before?.layering },
+        { layers: newer, layering: after?.layering },
+      )
+      const groups = diffs.some(({ changes }) => changes.length > 0)
+        ? diffs.map(one => ({ group: name, ...one }))
+        : []
       const sets = before?.adopted || after?.adopted ? [] : diffSets(old, newer)
       return {
-        changed: changes.length > 0 || sets.length > 0,
-        groups: changes.length === 0 ? [] : [{ group: name, changes }],
+        changed: groups.length > 0 || sets.length > 0,
+        groups,
         sets,
       }
     },

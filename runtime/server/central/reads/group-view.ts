@@ -16,6 +16,7 @@ import { programsAt } from './node-view.ts'
 import { rolloutView, type TimeReference } from './rollout-view.ts'
 import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
+import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
 
 export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
   const group = contextOf(record)
@@ -30,7 +31,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
   return {
     name: group.name,
     ...ownerField(group),
-    sets: group.sets,
+    ...specOfLayers(group),
     policy: group.policy,
     labels: group.labels,
     state,

@@ -50,7 +50,7 @@ export function createStateReads(sources: StateSources): StateReads {
     jobSummary: (id, keep) => summaries.of(positioned.view, id, keep),
     ...createConfigReads(positioned, blobs, wallMs, evaluator),
     ...createGroupReads(positioned, now),
-    ...createEffectiveReads(blobs, name => contextOf(groupRecord(positioned, name))),
+    ...createEffectiveReads(blobs, name => contextOf(groupRecord(positioned, name)), positioned),
     ...nodeReads(positioned, version),
     ...policyReads(positioned),
     ...createDocumentReads(positioned),

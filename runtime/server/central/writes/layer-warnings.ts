@@ -7,6 +7,8 @@ import type { GroupExplanation } from '../../../core/planner/planning.ts'
 import { type Layer, sameValue, changedInLayers } from '../../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { named } from './warnings.ts'
+import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
+import { layersFor } from '../../../core/planner/resolve-variants.ts'
 
 const WARNINGS_MAX = 20
 const KEYS_NAMED_MAX = 10
@@ -46,7 +48,9 @@ export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 
     }
     for (const entry of entries) {
       const last = effective.get(entry.key) ?? entry
-      if (last !== entry) report(entry, last, () => hiddenKeysText(entry, last, stack.group))
+      const isMerged = stack.after[0]?.isDeep === true && isMap(last.value)
+      if (last !== entry)
+        report(entry, last, () => (isMerged ? undefined : hiddenKeysText(entry, last, stack.group)))
       else
         for (const map of mapsAbove(entry.key, effective)) report(entry, map, () => dottedKeyText(entry, map))
     }
@@ -62,7 +66,14 @@ function stacksOf({ declared, compiled }: NonNullable<PreparedApply['from']>): r
   const sets = declared
     .filter(document => document.kind === 'ConfigSet')
     .filter(({ path }) => unlayered.has(path))
-  return [...compiled.explanations, ...sets.map(set => ({ before: [], after: [set] }))]
+  const variants = compiled.explanations.flatMap(({ group, before, after, layering }) =>
+    [...variantsOf(layering).values()].map(labels => ({
+      group,
+      before: layersFor({ layers: before, layering }, labels),
+      after: layersFor({ layers: after, layering }, labels),
+    })),
+  )
+  return [...variants, ...sets.map(set => ({ before: [], after: [set] }))]
 }
 
 /** Returns the keys that can conflict with the changed ones: the same keys, their prefixes, and keys below a map. */
@@ -106,7 +117,7 @@ function hiddenKeysText(earlier: Entry, later: Entry, group: string | undefined)
   if (lost.length === 0) return undefined
   return (
     `${later.key} in ${later.path} replaces the whole map from ${earlier.path}, so group ${group} does not receive ` +
-    `${named(lost, KEYS_NAMED_MAX)}. Layers do not merge maps: repeat these keys in ${later.path}, or use dotted ` +
+    `${named(lost, KEYS_NAMED_MAX)}. Set merge: deep in the group, repeat these keys in ${later.path}, or use dotted ` +
     'keys in both layers (konor config import --nested dots)'
   )
 }

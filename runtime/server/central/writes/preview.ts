@@ -40,6 +40,7 @@ import { ownerField } from '../../../core/governance/access.ts'
 import { Evaluations } from '../../../core/leader/evaluations.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
@@ -87,7 +88,10 @@ function diffOf(
     }
   })
   const documents = [...plain, ...declared.flatMap(document => specChanges(preparation, document))]
-  const groups = compiled.explanations.map(({ group, diff }) => ({ group, changes: diff }))
+  const groups = compiled.explanations.flatMap(({ group, diff, variants }) => [
+    { group, changes: diff },
+    ...variants.map(one => ({ group, ...one })),
+  ])
   const changed =
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
     compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
@@ -146,11 +150,11 @@ function specChanges({ view }: Preparation, document: ManifestDocument): NonNull
 function groupSpec(
   group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
 ): Entries {
-  const { namespace, sets, policy, labels, absentAfter, processes, nodes, nodesOf } = group
+  const { namespace, sets = [], layering, policy, labels, absentAfter, processes, nodes, nodesOf } = group
   const customAbsentAfter = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
   return nonEmptyFields({
     namespace,
-    sets,
+    ...specOfLayers({ sets, layering }),
     policy,
     labels,
     absentAfter: customAbsentAfter,

@@ -9,6 +9,7 @@ import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entri
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
 
 /**
  * Returns the undo target if the previous revision differs only by re-encryption, which users do not want to undo.
@@ -32,9 +33,8 @@ export function undoTarget(preparation: Preparation, group: string): Revision | 
 function hasSameValues(preparation: Preparation, one: GroupRevision, other: GroupRevision): boolean {
   // An adopted bundle's pins do not reflect its values.
   if (one.adopted !== undefined || other.adopted !== undefined) return one.digest === other.digest
-  const isSameList = one.sets.join('\n') === other.sets.join('\n')
   return (
-    isSameList &&
+    isSameLayering(one, other) &&
     Object.entries(one.pins).every(([path, { digest }]) => {
       const before = other.pins[path]?.digest
       if (before === undefined || before === digest) return before === digest
