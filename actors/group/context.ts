@@ -3,6 +3,7 @@ import type { CountedNode } from '../vocabulary/counts.ts'
 import type { Content, GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 import type { Layering } from '../vocabulary/layering.ts'
+import type { After } from '../vocabulary/group-order.ts'
 
 /**
  * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
@@ -70,6 +71,10 @@ export interface GroupContext {
   readonly processes?: readonly string[] | undefined
   /** Selects nodes by token label, in addition to the nodes that joined with a token for this group. */
   readonly selector?: NodeLabels | undefined
+  /** The groups that must run a change before this group receives it. */
+  readonly after?: After | undefined
+  /** The groups whose waits receive this group's status. */
+  readonly watchers?: readonly string[] | undefined
   /**
    * How often a selector has removed nodes from the group. Each removal changes the group's peer key. Absent means 0.
    */
@@ -126,7 +131,7 @@ export interface GroupContext {
 
 export type GroupSpec = Pick<
   GroupContext,
-  'namespace' | 'sets' | 'layering' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector'
+  'namespace' | 'sets' | 'layering' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector' | 'after'
 >
 
 /** Lists every field, so that a field that a new manifest omits is cleared. */
@@ -139,8 +144,9 @@ export function specOf({
   absentAfter,
   processes,
   selector,
+  after,
 }: GroupSpec): GroupSpec {
-  return { namespace, sets, layering, policy, labels, absentAfter, processes, selector }
+  return { namespace, sets, layering, policy, labels, absentAfter, processes, selector, after }
 }
 
 export type GroupEvent =
@@ -149,6 +155,8 @@ export type GroupEvent =
   /** A node's variant changed. An agent never accepts two bundles under one revision number. */
   | { readonly type: 'REISSUE' }
   | { readonly type: 'CLAIM' }
+  | { readonly type: 'WATCH'; readonly watcher: string }
+  | { readonly type: 'UNWATCH'; readonly watcher: string }
   | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }
   | {
       readonly type: 'ROLLBACK'

@@ -23,6 +23,7 @@ import {
 } from './revisions.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
 import { bundleDigests } from '../vocabulary/layering.ts'
+import { watcherInstructions, watcherUpdates } from './watchers.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -74,12 +75,15 @@ export const groupStatechart = defineStatechart<GroupContext>({
       REKEY: { actions: 'countRekey' },
       RETRY: { actions: 'countRetry' },
       SHOWN: { actions: 'noteShown' },
-      DELETE: { target: '.deleted', actions: 'endEverything' },
+      WATCH: { actions: ['addWatcher', 'answerWatcher'] },
+      UNWATCH: { actions: 'removeWatcher' },
+      DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'endEverything'] },
       SUB_CHANGED: { actions: ['countNodes', 'tellRollouts'] },
     },
     states: {
       steady: {
         description: 'Every node that responded has applied the committed revision.',
+        entry: 'notifyWatchers',
         on: {
           ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
           ROLLBACK: [
@@ -136,7 +140,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
       },
       restoring: {
         description: 'A rollback committed earlier content as a new revision. Live nodes are applying it.',
-        entry: ['supersede', 'spawnRestore', 'announceCommitted'],
+        entry: ['supersede', 'spawnRestore', 'announceCommitted', 'notifyWatchers'],
         exit: ['endWaiting', 'clearWaiting'],
         on: {
           ROLLOUT_SETTLED: [
@@ -162,6 +166,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
       },
       degraded: {
         description: 'A node rejected the committed revision, or no earlier revision exists to roll back to.',
+        entry: 'notifyWatchers',
         exit: 'clearReason',
         on: {
           ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
@@ -217,6 +222,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
     isAheadOfCommitted: (context, event: SubEvent) => context.committed !== null && isAhead(context, event),
   },
   updates: {
+    ...watcherUpdates,
     respec: (_, event: On<GroupEvent, 'RESPEC'>) => specOf(event),
     noteClaim: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
@@ -253,6 +259,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
     clearWaiting: () => ({ waiting: [] }),
   },
   instructions: {
+    ...watcherInstructions,
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
     spawnRollout: ({ name, candidate, nodes, offline, programs }, { plan, job, kind }: RollEvent) => ({
       do: 'spawn',

@@ -3,6 +3,7 @@ import type { Digest } from '../vocabulary/canonical/digest.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
+import type { GroupOrder } from '../vocabulary/group-order.ts'
 
 /**
  * A plan with at least this many groups is wide. Its record stores it packed, and the finished job retains only the
@@ -19,6 +20,8 @@ export interface JobPlan {
   /** The blob that stores the whole plan. */
   readonly blob: Digest
   readonly groups: readonly GroupPlan[]
+  /** The groups that wait for others. Absent if there are none. */
+  readonly order?: readonly GroupOrder[]
 }
 
 export interface JobOutcome {
@@ -115,6 +118,8 @@ export interface JobContext {
   readonly logs?: readonly LogPart[]
   readonly edits?: readonly KeyEdit[]
   readonly broughtBack?: readonly RestoredVersion[]
+  /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
+  readonly skipsWait?: true
   /** Names of all affected groups. */
   readonly groups: readonly string[]
   /** If set, the job fails when its plan has a different digest. */
@@ -132,6 +137,8 @@ export interface JobContext {
   readonly outcomes: readonly JobOutcome[]
   /** Under `rollback-all`, a group failed and the others were sent a rollback. Since fold version 7. */
   readonly isGoingBack?: true | undefined
+  /** Groups whose wait is over, and that start as soon as the cluster is not frozen. */
+  readonly due?: readonly string[] | undefined
   /** Number of recompiles because a group changed before the plan reached it. */
   readonly staleCount: number
   /** The job that replaced this one, or whose attempt at the same content this one shares. */
@@ -162,6 +169,8 @@ export type JobEvent =
   | { readonly type: 'COMPILE_FAILED'; readonly code: string; readonly message: string }
   | { readonly type: 'GROUP_STARTED'; readonly group: string; readonly revision: Revision }
   | { readonly type: 'GROUP_STALE'; readonly group: string }
+  | { readonly type: 'GROUP_WAITING'; readonly group: string }
+  | { readonly type: 'GROUP_DUE'; readonly group: string }
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }
   | { readonly type: 'GROUP_RESUMED'; readonly group: string }
   | ({ readonly type: 'GROUP_ENDED' } & JobOutcome)
@@ -185,6 +194,7 @@ export interface JobInput extends Pick<
   | 'stacks'
   | 'edits'
   | 'broughtBack'
+  | 'skipsWait'
   | 'groups'
   | 'planDigest'
   | 'onFailure'
@@ -198,7 +208,7 @@ export interface JobInput extends Pick<
 /** Counts of a job's groups by outcome. */
 export interface OutcomeTally {
   readonly pending: number
-  /** Pending, and without a revision yet. */
+  /** Pending, and neither given a revision nor waiting for upstream groups. */
   readonly unstarted: number
   readonly failed: number
 }
@@ -260,7 +270,7 @@ function adjustTally(
   return {
     places,
     pending: pending + (isPending ? by : 0),
-    unstarted: unstarted + (isPending && one.revision === null ? by : 0),
+    unstarted: unstarted + (isPending && one.revision === null && one.reason === null ? by : 0),
     failed: failed + (!isPending && isFailure(one.outcome) ? by : 0),
   }
 }

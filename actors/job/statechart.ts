@@ -3,21 +3,21 @@ import { CLUSTER, groupAddress, lockAddress, stackAddress } from '../vocabulary/
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
+import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
+import { isFailure, type JobContext, type JobEvent, type JobInput, tallyOf, withOutcome } from './context.ts'
+import { orderInstructions, orderOf, orderUpdates, toWaits } from './order.ts'
 import {
-  isFailure,
-  type JobContext,
-  type JobEvent,
-  type JobInput,
-  type JobOutcome,
-  type JobPlan,
-  plannedGroups,
-  tallyOf,
-  WIDE_PLAN_GROUPS,
-  withOutcome,
-} from './context.ts'
+  allStacks,
+  compactWidePlan,
+  failureOf,
+  openStacks,
+  pending,
+  rollBackPending,
+  unchangedGroups,
+  withoutGroups,
+} from './outcomes.ts'
 import { mayRelease, release } from './early-release.ts'
-import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
 export const JOBS_KEPT_MAX = 2_000
@@ -109,26 +109,36 @@ export const jobStatechart = defineStatechart<Context>({
       },
       rolling: {
         initial: 'running',
+        exit: ['withdrawIfDue', 'clearDue'],
         always: [
           { guard: 'areStacksLeft', target: 'deploying', actions: 'releaseLocks' },
           { guard: 'allCommitted', target: 'succeeded' },
           { guard: 'allEnded', target: 'failed', actions: 'noteFailure' },
         ],
         on: {
-          GROUP_STARTED: { actions: ['noteOutcome', 'releaseEnded'] },
+          GROUP_STARTED: [
+            { guard: 'hasWaited', actions: 'noteOutcome' },
+            { actions: ['noteOutcome', 'releaseEnded'] },
+          ],
+          GROUP_WAITING: { actions: ['noteWaiting', 'tellFinishedUpstream', 'releaseEnded'] },
+          GROUP_DUE: { actions: ['noteDue', 'enterOnce'] },
+          ADMITTED: { actions: ['startDue', 'clearDue'] },
           GROUP_ENDED: [
-            { guard: 'takesSiblingsDown', actions: ['noteEnd', 'undoSiblings', 'reopenSiblings'] },
+            {
+              guard: 'takesSiblingsDown',
+              actions: ['noteEnd', 'tellDownstream', 'undoSiblings', 'reopenSiblings'],
+            },
             // The group settled in the same record in which a sibling failed, before it received the rollback.
             { guard: 'comesTooLate', actions: 'rollBackToo' },
-            { actions: ['noteEnd', 'releaseGroup'] },
+            { actions: ['noteEnd', 'tellDownstream', 'releaseGroup'] },
           ],
           GROUP_STALE: [
-            { guard: 'isStaleTooOften', target: 'failed', actions: 'noteStaleFailure' },
-            { target: 'compiling', actions: 'noteStale' },
+            { guard: 'isStaleTooOften', target: 'failed', actions: ['dismissWaits', 'noteStaleFailure'] },
+            { target: 'compiling', actions: ['dismissWaits', 'noteStale'] },
           ],
           CANCEL: [
-            { guard: 'isAbort', actions: ['undoAll', 'abortStacks', 'acknowledge'] },
-            { actions: 'acknowledge' },
+            { guard: 'isAbort', actions: ['cancelWaits', 'undoAll', 'abortStacks', 'acknowledge'] },
+            { actions: ['cancelWaits', 'acknowledge'] },
           ],
         },
         states: {
@@ -175,10 +185,12 @@ export const jobStatechart = defineStatechart<Context>({
       outcome === 'committed' &&
       reason === null &&
       tallyOf(outcomes).failed > 0,
+    hasWaited: (context, { group }: On<JobEvent, 'GROUP_STARTED'>) => orderOf(context, group) !== undefined,
     isStaleTooOften: ({ staleCount }) => staleCount >= STALE_MAX,
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
   updates: {
+    ...orderUpdates,
     noteFrozen: () => ({ reason: 'the cluster is frozen' }),
     noteLock: ({ held }) => ({ held: held + 1 }),
     clearReason: () => ({ reason: null }),
@@ -250,6 +262,7 @@ export const jobStatechart = defineStatechart<Context>({
     }),
   },
   instructions: {
+    ...orderInstructions,
     announceAccepted: ({ id, kind, by }) => emit('job.accepted', { job: id, kind, by }),
     acknowledge: () => ({ do: 'reply', body: null }),
     enter: ({ id }) => send(CLUSTER, { type: 'ENTER', job: id }),
@@ -279,16 +292,13 @@ export const jobStatechart = defineStatechart<Context>({
       redeclared.map(({ path, declare }) =>
         send(configSetAddress(path), { type: 'DECLARE', ...declare, by, job: id }),
       ),
-    tellRoll: ({ id, kind, plan }) =>
-      (plan?.groups ?? []).map(group =>
-        send(groupAddress(group.group), { type: 'ROLL', job: id, kind, plan: group as unknown as CborValue }),
-      ),
     tellRollback: ({ id, groups, restore }) =>
       groups.map(group =>
         send(groupAddress(group), { type: 'ROLLBACK', job: id, to: restore ?? null, outcome: 'committed' }),
       ),
     undoAll: ({ outcomes }) => rollBackPending(outcomes, 'cancelled'),
-    undoSiblings: ({ id, outcomes }, { group }: On<JobEvent, 'GROUP_ENDED'>) => [
+    undoSiblings: ({ id, outcomes, plan }, { group }: On<JobEvent, 'GROUP_ENDED'>) => [
+      ...toWaits({ id, outcomes, plan }, { type: 'STOP', reason: 'sibling-failed' }),
       ...rollBackPending(
         outcomes.filter(one => one.group !== group),
         'sibling-failed',
@@ -328,64 +338,6 @@ export const jobStatechart = defineStatechart<Context>({
   },
 })
 
-function openStacks({ stacks = [], stackOutcomes = [] }: Context): readonly string[] {
-  const closed = new Set(stackOutcomes.map(({ path }) => path))
-  return stacks.filter(path => !closed.has(path))
-}
-
-function allStacks({ stacks = [], stackOutcomes = [] }: Context, outcome: string): boolean {
-  return stackOutcomes.filter(one => one.outcome === outcome).length === stacks.length
-}
-
 function finalActions(state: string) {
   return ['noteFinished', 'releaseLocks', { type: 'announceEnded', params: { state } }]
-}
-
-/**
- * Shrinks a finished job with a wide plan to its group names, because the state retains thousands of jobs. The plan's
- * blob keeps the details.
- */
-function compactWidePlan(context: Context, { fold = 0 }: Stamp): Partial<Context> {
-  const { plan } = context
-  if (fold < SINCE.wideJobsKeepNames || plan === null || plan.groups.length < WIDE_PLAN_GROUPS) return {}
-  return { plan: { ...plan, groups: [] }, planned: plannedGroups(context) }
-}
-
-function withoutGroups(plan: JobPlan, shared: readonly JobOutcome[]): JobPlan {
-  const names = new Set(shared.map(({ group }) => group))
-  return { ...plan, groups: plan.groups.filter(({ group }) => !names.has(group)) }
-}
-
-function pending(group: string): JobOutcome {
-  return { group, revision: null, outcome: 'pending', reason: null }
-}
-
-function unchangedGroups(
-  groups: readonly string[],
-  plan: JobContext['plan'],
-  outcomes: readonly JobOutcome[],
-): readonly JobOutcome[] {
-  const known = new Set([
-    ...(plan?.groups ?? []).map(({ group }) => group),
-    ...outcomes.map(({ group }) => group),
-  ])
-  return groups
-    .filter(group => !known.has(group))
-    .map(group => ({ group, revision: null, outcome: 'unchanged', reason: null }))
-}
-
-function failureOf(outcomes: readonly JobOutcome[], text: StoredText): string {
-  return outcomes
-    .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
-    .map(
-      ({ group, outcome, reason }) =>
-        `${group} ${reason === null ? outcome : text.outcomeWithReason(outcome, reason)}`,
-    )
-    .join(', ')
-}
-
-function rollBackPending(outcomes: readonly JobOutcome[], reason: string): Instruction[] {
-  return outcomes
-    .filter(({ outcome }) => outcome === 'pending')
-    .map(({ group }) => send(groupAddress(group), { type: 'UNDO', reason }))
 }

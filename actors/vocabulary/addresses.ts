@@ -12,6 +12,7 @@ export const rolloutAddress = (group: string, revision: Revision): Address<'roll
   addressOf('rollout', group, revision)
 export const policyRunAddress = (group: string, revision: Revision): Address<'policy-run'> =>
   addressOf('policy-run', group, revision)
+export const waitAddress = (group: string): Address<'wait'> => addressOf('wait', group)
 export const policyAddress = (name: string): Address<'policy'> => addressOf('policy', name)
 export const subscriptionAddress = (group: string, node: string): Address<'sub'> =>
   addressOf('sub', group, node)

@@ -42,3 +42,16 @@ export function parseDuration(text: string): number | undefined {
   const ms = isDuration(text) ? durationMs(text) : undefined
   return ms !== undefined && ms <= CENTURY_MS ? ms : undefined
 }
+
+/** Formats whole milliseconds exactly, such as `1h30m`. */
+export function durationText(ms: number): string {
+  let rest = ms
+  const parts = Object.entries(UNITS_MS)
+    .toReversed()
+    .flatMap(([unit, unitMs]) => {
+      const count = Math.floor(rest / unitMs)
+      rest -= count * unitMs
+      return count === 0 ? [] : `${count}${unit}`
+    })
+  return parts.join('') || '0s'
+}

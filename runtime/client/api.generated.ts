@@ -525,6 +525,18 @@ export interface Group {
   /** how long a node can be offline before rollouts stop waiting for it */
   readonly absentAfter?: string
   readonly processes?: ReadonlyArray<string>
+  readonly after?: {
+    readonly groups: ReadonlyArray<string>
+    readonly soak?: string
+  }
+  /** the change that is waiting for the groups in `after` */
+  readonly waiting?: {
+    readonly job: string
+    /** a sentence that describes what the change is waiting for */
+    readonly reason: string
+    /** when the soak ends, omitted until it starts */
+    readonly until?: string
+  }
   readonly selector?: {
     readonly labels: { readonly [key: string]: string }
     /** the Namespace whose nodes are selected, omitted for nodes that belong to no Namespace */
@@ -665,6 +677,11 @@ export interface Job {
       readonly error?: {
         readonly code: string
         readonly message: string
+      }
+      /** the groups that must run the change before this step starts, and for how long */
+      readonly after?: {
+        readonly groups: ReadonlyArray<string>
+        readonly soakMs: number
       }
     }>
   }
@@ -1994,6 +2011,11 @@ export interface GroupNodePage {
 export interface PostGroupsNameRolloutPromoteBody {
   /** the wave to promote. The response is 409 if the rollout is at another wave */
   readonly wave?: number
+}
+
+export interface PostGroupsNameRolloutSkipWaitBody {
+  /** roll out the held paths, whatever the upstream groups run */
+  readonly retry?: boolean
 }
 
 export interface GetGroupsNameUndoAnswer {
@@ -3633,6 +3655,15 @@ export interface PostGroupsNameRolloutRetryParameters {
   readonly name: string
 }
 
+export interface PostGroupsNameRolloutSkipWaitParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+  readonly body?: PostGroupsNameRolloutSkipWaitBody
+}
+
 export interface PostGroupsNameRolloutKeepParameters {
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -4863,6 +4894,8 @@ export interface Operations {
   postGroupsNameRolloutAbort(parameters: PostGroupsNameRolloutAbortParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/groups/{name}/rollout/retry`: Retry a rejected, quarantined or held change */
   postGroupsNameRolloutRetry(parameters: PostGroupsNameRolloutRetryParameters, options?: WriteOptions): Promise<Job>
+  /** `POST /api/v1/groups/{name}/rollout/skip-wait`: Start a change that is waiting for the groups in `after` */
+  postGroupsNameRolloutSkipWait(parameters: PostGroupsNameRolloutSkipWaitParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/groups/{name}/rollout/keep`: Accept a rollback: make the running version the head of each held path */
   postGroupsNameRolloutKeep(parameters: PostGroupsNameRolloutKeepParameters, options?: WriteOptions): Promise<Job>
   /** `GET /api/v1/groups/{name}/undo`: Get the revision that a rollback would restore by default */
@@ -5204,6 +5237,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postGroupsNameRolloutPromote: {"method":"POST","path":"/api/v1/groups/{name}/rollout/promote"},
   postGroupsNameRolloutAbort: {"method":"POST","path":"/api/v1/groups/{name}/rollout/abort"},
   postGroupsNameRolloutRetry: {"method":"POST","path":"/api/v1/groups/{name}/rollout/retry"},
+  postGroupsNameRolloutSkipWait: {"method":"POST","path":"/api/v1/groups/{name}/rollout/skip-wait"},
   postGroupsNameRolloutKeep: {"method":"POST","path":"/api/v1/groups/{name}/rollout/keep"},
   getGroupsNameUndo: {"method":"GET","path":"/api/v1/groups/{name}/undo","takesIndex":true},
   postGroupsNameRollback: {"method":"POST","path":"/api/v1/groups/{name}/rollback"},

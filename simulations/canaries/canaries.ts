@@ -300,6 +300,15 @@ export const CANARIES: readonly Canary[] = [
     after: 'if (isOver || epoch <= this.position.epoch)',
     noticedBy: 'runtime/core/leader/follower',
   },
+  {
+    name: 'a degraded upstream group stops nothing',
+    harm: 'production gets a change that failed in staging',
+    promise: 16,
+    file: 'actors/wait/statechart',
+    before: "status.state === 'degraded'",
+    after: 'false',
+    noticedBy: 'runtime/core/leader/group-order',
+  },
   // access
   {
     name: 'references are not authorized',

@@ -12,6 +12,7 @@ import { liveNodes } from './live-nodes.ts'
 import { oneWriter } from './one-writer.ts'
 import { sameFold } from './same-fold.ts'
 import { wholeBakes } from './whole-bakes.ts'
+import { upstreamFirst } from './upstream-first.ts'
 
 type Checker = (evidence: Evidence) => Violation[]
 
@@ -35,6 +36,7 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   liveNodes,
   freshReads,
   wholeBakes,
+  upstreamFirst,
 ]
 
 /**

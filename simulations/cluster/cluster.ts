@@ -227,8 +227,8 @@ export class Cluster {
       ...[...sets].map(path =>
         document('ConfigSet', { path }, { entries: { [`at${path.replaceAll('/', '-')}`]: 0 } }),
       ),
-      ...this.topology.groups.map(({ name, sets: paths }) =>
-        document('Group', { name }, { sets: paths, policy: `p-${name}` }),
+      ...this.topology.groups.map(({ name, sets: paths, after }) =>
+        document('Group', { name }, { sets: paths, policy: `p-${name}`, after }),
       ),
     ]
     return documents.join('')

@@ -1,11 +1,13 @@
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
+import type { After } from '../../actors/vocabulary/group-order.ts'
 
 /** A simulated group and its policy. */
 export interface GroupPlan {
   readonly name: string
   /** Ordered paths of the group's ConfigSets. Groups may share them. */
   readonly sets: readonly string[]
+  readonly after?: After
   readonly policy: {
     readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
     readonly with: Readonly<Record<string, unknown>>

@@ -231,11 +231,9 @@ export function placeholderDocuments(
       entries: { [`at${path.replaceAll('/', '-')}`]: value },
       origin: ORIGIN,
     })),
-    ...groups.map(({ name, sets, policy }): ManifestDocument => ({
+    ...groups.map((group): ManifestDocument => ({
       kind: 'Group',
-      name,
-      sets,
-      policy,
+      ...group,
       labels: {},
       origin: ORIGIN,
     })),

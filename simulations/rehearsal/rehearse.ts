@@ -21,6 +21,7 @@ import {
 } from './rehearsal-faults.ts'
 import { ModelledNode } from './modelled-node.ts'
 import { laggards, RolloutWatch } from './rollout-watch.ts'
+import { durationMs } from '../../actors/vocabulary/duration.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
@@ -110,7 +111,7 @@ class Rehearsal {
     const refusal = await this.#apply()
     if (refusal !== undefined) return this.#outcome('failed', refusal, null, 0)
     for (const fault of planned) this.#world.after(fault.atMs, () => this.#inject(fault, disk))
-    await this.#world.run(this.#spec.horizonMs, () => this.#watch.verdict !== undefined)
+    await this.#world.run(this.#spec.horizonMs + soaksMs(this.#spec), () => this.#watch.verdict !== undefined)
     const endMs = this.#world.nowMs - this.#appliedAtMs
     await this.#rest()
     const { verdict } = this.#watch
@@ -340,6 +341,14 @@ class Rehearsal {
   }
 }
 
+/** A soak is idle time, so it does not count against the time limit of a run. */
+function soaksMs({ topology, change }: RehearsalSpec): number {
+  return [...topology.groups, ...change.groups].reduce(
+    (sum, { after }) => sum + durationMs(after?.soak ?? '0s'),
+    0,
+  )
+}
+
 function isRolling(value: unknown): boolean {
   return value === 'rolling' || (typeof value === 'object' && value !== null && 'rolling' in value)
 }
@@ -355,6 +364,8 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
     `starts to roll out revision ${text(revision)} of ${text(group)} with policy ${text(policy)}`,
   'rollout.wave': ({ group, wave, of }) =>
     `starts ${waveText({ index: Number(wave), of: Number(of) })} in ${text(group)}`,
+  'rollout.soaking': ({ group }) => `starts the soak before ${text(group)}`,
+  'rollout.stopped': ({ group, reason }) => `stops the change before ${text(group)}: ${text(reason)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
   'rollout.undone': ({ group, revision, reason }) =>
     `rolls back revision ${text(revision)} of ${text(group)}: ${text(reason)}`,

@@ -7,20 +7,28 @@ const GROUP_NAMES = ['web', 'ledger', 'mail', 'search'] as const
 const COPIES_ONE_IN = 4
 /** On average, one in this many groups rolls out in waves. */
 const WAVES_ONE_IN = 3
+/** On average, one in this many groups comes after an earlier group. */
+const ORDERED_ONE_IN = 3
 /** A path that several groups may share. */
 const SHARED = '/shared'
 
 /** Draws a run's cluster: groups with varied policies and short timeouts, their nodes, and the nodes' processes. */
 export function drawTopology(random: SeededRandom, options: SimulationOptions): Topology {
-  const groups = GROUP_NAMES.slice(0, options.groups).map((name, index) =>
-    drawGroup(random.fork(name), name, index, options),
-  )
+  const groups = GROUP_NAMES.slice(0, options.groups).map((name, index) => ({
+    ...drawGroup(random.fork(name), name, index, options),
+    ...drawOrder(random.fork(`order ${name}`), index),
+  }))
   const nodes = Array.from({ length: options.nodes }, (_, index) =>
     drawNode(random.fork(`node ${index}`), `n${index + 1}`, groups, options.processes),
   )
   const { gossip, checkpointRecords, centrals, log, receivers } = options
   const drawn = { groups, nodes, centrals, log, checkpointRecords }
   return { ...drawn, ...(centrals === 1 ? { receivers } : {}), ...(gossip === 'off' ? {} : { gossip }) }
+}
+
+function drawOrder(random: SeededRandom, index: number): Pick<GroupPlan, 'after'> {
+  if (index === 0 || random.integer(ORDERED_ONE_IN) !== 0) return {}
+  return { after: { groups: [pick(random, GROUP_NAMES.slice(0, index))], soak: `${random.integer(6)}s` } }
 }
 
 function drawGroup(

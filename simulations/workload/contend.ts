@@ -45,7 +45,7 @@ async function relayer({ cluster, ask, wait }: AdminContext, operation: Of<'cont
   )
   if (one === undefined || other === undefined) return
   const declares = (sets: readonly string[], part: string): Promise<unknown> => {
-    const text = documentOf('Group', { name: one.name }, { sets, policy: `p-${one.name}` })
+    const text = documentOf('Group', { name: one.name }, { sets, policy: `p-${one.name}`, after: one.after })
     return ask(
       operation,
       (control, caller) => control.apply([{ file: operation.id, text }], {}, caller),

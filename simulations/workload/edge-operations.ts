@@ -72,12 +72,12 @@ export async function redeclare(
     'delete',
   )
   await wait(operation.forMs)
-  const { name, sets } = plan
+  const { name, sets, after } = plan
   const manifest = JSON.stringify({
     apiVersion: 'konorkestra/v1',
     kind: 'Group',
     metadata: { name },
-    spec: { sets, policy: `p-${name}` },
+    spec: { sets, policy: `p-${name}`, after },
   })
   await ask(
     operation,

@@ -45,6 +45,7 @@ export function declareRollout(program: Command): void {
     declareAction(rollout, action as RolloutAction, summary)
   declareUndo(rollout)
   declareKeep(rollout)
+  declareSkipWait(rollout)
   addExamples(rollout, {
     examples: [['konor rollout status payments-prod', 'Follow a rollout until it finishes']],
     next: 'konor describe group GROUP shows each node.',
@@ -213,6 +214,32 @@ function declareKeep(rollout: Command): void {
   addExamples(keep, {
     examples: [['konor rollout keep payments-prod --wait', 'Discard the change that was rolled back']],
     next: 'konor config history PATH shows the versions.',
+  })
+}
+
+function declareSkipWait(rollout: Command): void {
+  const skip = rollout
+    .command('skip-wait')
+    .summary('start a change that is waiting for upstream groups')
+    .description(
+      "Start a change that is waiting for the groups in spec.after, or for their soak time. The group's policy and a freeze still apply. The audit log records the skip.",
+    )
+    .argument('<group>', 'group name')
+    .option('--retry', 'roll out a change that an upstream group stopped')
+    .option('--wait', 'wait for the job to finish')
+    .action(async (group: string, options: ControlOptions & { readonly retry?: true }, command: Command) => {
+      const session = await openSession(command)
+      const client = session.client()
+      const route = `/api/v1/groups/${encodeURIComponent(group)}/rollout/skip-wait`
+      const job = await client.write<JobView>('POST', route, { body: jsonBody({ retry: options.retry }) })
+      await finishWrite(session, client, job, options)
+    })
+  addExamples(skip, {
+    examples: [
+      ['konor rollout skip-wait shop-prod --wait', 'Skip the rest of the soak in staging'],
+      ['konor rollout skip-wait shop-prod --retry', 'Deliver an urgent fix although staging is degraded'],
+    ],
+    next: 'konor rollout status GROUP.',
   })
 }
 

@@ -1,19 +1,20 @@
 import { nodeMoveLines } from './render-diff.ts'
 import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import type { EntryDiff, GroupNodeView, Page } from '../../core/contract/views.ts'
-import type { Plan, PlannedGroup } from '../../core/planner/plan.ts'
+import type { Plan, PlannedGroup, PlannedStep } from '../../core/planner/plan.ts'
 import type { Client } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import type { Session } from '../session.ts'
 import { linesOf, formatChanges } from './change-text.ts'
 import { previewText } from './deployment-text.ts'
+import { durationText } from '../../../actors/vocabulary/duration.ts'
 
 /**
  * Renders a plan: the versions that it declares, and each group's new revision and policy. Changes to policies and
  * group fields are not part of a plan, so they come from `diff`.
  */
 export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string {
-  const { heads, documents: planned = [], groups, unchanged } = plan as unknown as Plan
+  const { heads, documents: planned = [], groups, unchanged, steps } = plan as unknown as Plan
   // The plan has only the digest of a changed selector.
   const documents = planned.filter(({ address }) => !address.startsWith('group/'))
   const newGroups = groups.filter(({ base }) => base === null).map(({ group }) => `group/${group}`)
@@ -36,6 +37,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
         : [`${address} changes:`, ...linesOf(formatChanges(changes)).map(line => `  ${line}`)],
     ),
     ...groups.map(groupText),
+    ...steps.flatMap(orderText),
     ...(diff === undefined ? [] : nodeMoveLines(diff)),
     ...staying.map(group => `group/${group} is unchanged`),
   ]
@@ -65,6 +67,12 @@ function groupText({ group, base, generation, policy, changes, held }: PlannedGr
     keys === '' ? 'no key changes' : `keys: ${keys}`,
     ...heldPaths,
   ].join('; ')
+}
+
+function orderText({ target, after }: PlannedStep): readonly string[] {
+  if (after === undefined) return []
+  const soak = after.soakMs === 0 ? '' : `, and then for a soak of ${durationText(after.soakMs)}`
+  return [`${target} waits for ${after.groups.join(', ')}${soak}`]
 }
 
 /** Maximum number of nodes listed per group. */

@@ -106,6 +106,13 @@ const rolledBack = object(
 /** A change that a group does not run, with its outcome and reason if known. */
 export interface RolledBackView extends Infer<typeof rolledBack> {}
 
+export const waitSchema = object(
+  { job: text(), reason: text('a sentence that describes what the change is waiting for') },
+  { until: { ...time, description: 'when the soak ends, omitted until it starts' } },
+)
+/** A change that waits for the groups in `spec.after`. */
+export interface WaitView extends Infer<typeof waitSchema> {}
+
 export const groupSchema = object(
   {
     name: text(),
@@ -142,6 +149,8 @@ export const groupSchema = object(
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
     processes: array(text('a process that every node must run')),
+    after: object({ groups: array(text()) }, { soak: text() }),
+    waiting: { ...waitSchema, description: 'the change that is waiting for the groups in `after`' },
     /** `spec.nodes` and `spec.nodesOf`. */
     selector: nodeLabels,
     reason: text(),

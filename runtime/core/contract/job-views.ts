@@ -27,7 +27,14 @@ const step = object(
     state: oneOf('pending', 'running', 'paused', 'succeeded', 'failed', 'cancelled'),
     attempts: integer,
   },
-  { nextAt: time, error: codedError },
+  {
+    nextAt: time,
+    error: codedError,
+    after: {
+      ...object({ groups: array(text()), soakMs: integer }),
+      description: 'the groups that must run the change before this step starts, and for how long',
+    },
+  },
 )
 export interface StepView extends Infer<typeof step> {}
 

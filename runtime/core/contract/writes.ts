@@ -81,6 +81,11 @@ export interface RolloutWrites {
     seen?: number,
     wave?: number,
   ): Promise<JobView>
+  /**
+   * Starts the change that waits for a group's upstream groups. With `isRetry`, rolls out the group's held paths
+   * instead, whatever the upstream groups run.
+   */
+  skipWait(group: string, caller: Caller, isRetry: boolean): Promise<JobView>
   /** Declares the versions that a group runs as the heads of its held paths. `seen` is as in `rollout`. */
   keepRunning(group: string, caller: Caller, seen?: number): Promise<JobView>
   /** Returns the revision whose content an undo would restore now, or null. */

@@ -18,7 +18,7 @@ export interface ResourcePaths {
 }
 
 /** Kinds whose addresses continue with the name of a group. */
-export const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'policy-run', 'sub'])
+export const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'policy-run', 'sub', 'wait'])
 /** Kinds that are cluster-wide unless they have an owning Namespace. */
 export const OWNABLE_KINDS: ReadonlySet<string> = new Set(['policy', 'check', 'source'])
 

@@ -22,6 +22,7 @@ import type { TokenContext } from '../../../actors/token/statechart.ts'
 import type { TurnContext } from '../../../actors/turn/statechart.ts'
 import type { UpgradeContext } from '../../../actors/upgrade/context.ts'
 import type { PolicyContext as PolicyRunContext } from '../../../policies/vocabulary/context.ts'
+import type { WaitContext } from '../../../actors/wait/statechart.ts'
 
 /**
  * Maps each actor kind to its context type. `contextOf` and `contextAt` use this table, so `contextAt(view,
@@ -52,6 +53,7 @@ export interface Contexts {
   readonly token: TokenContext
   readonly turn: TurnContext
   readonly upgrade: UpgradeContext
+  readonly wait: WaitContext
   // Plain documents of every kind share one statechart.
   readonly document: DocumentContext
   readonly deployment: DocumentContext

@@ -1,14 +1,13 @@
 // Returns the references that a job adds. Existing references were authorized when they were added.
 
 import { addressNamed, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
-import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import { policyAddress, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
 import { hiddenAt, viewDenied } from '../governance/reader.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import {
   addressOfDocument,
-  type GroupDocument,
   type ManifestDocument,
   type PolicyDocument,
 } from '../manifest/manifest-document.ts'
@@ -16,6 +15,7 @@ import { type Reference, referencesOf } from '../manifest/references.ts'
 import { declaredDocument } from './documents-to-changes.ts'
 import { declaredPolicy, groupNamed } from './state-queries.ts'
 import type { AddedReference } from './commands/declare-body.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
 
 export function addedReferences(view: StateView, documents: readonly ManifestDocument[]): AddedReference[] {
   return documents.flatMap(document => {
@@ -55,10 +55,14 @@ function beforeAndAfter(
   }
 }
 
-function ofGroup(group: Pick<GroupDocument, 'sets' | 'policy'> | undefined): readonly Reference[] {
+function ofGroup(group: Pick<GroupContext, 'sets' | 'policy' | 'after'> | undefined): readonly Reference[] {
   if (group === undefined) return []
   const layers = group.sets.map<Reference>(path => ({ to: configSetAddress(path), needs: 'publisher' }))
-  return [...layers, { to: policyAddress(group.policy), needs: 'viewer' }]
+  const upstream = (group.after?.groups ?? []).map<Reference>(name => ({
+    to: groupAddress(name),
+    needs: 'viewer',
+  }))
+  return [...layers, ...upstream, { to: policyAddress(group.policy), needs: 'viewer' }]
 }
 
 function ofPolicy(policy: Pick<PolicyDocument, 'with'> | undefined): readonly Reference[] {

@@ -15,6 +15,8 @@ import type { GroupContext } from '../../../actors/group/context.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { Preparation } from './preparation.ts'
 import { withEdit } from '../manifest/edit-entries.ts'
+import type { EntryChange } from '../contract/writes.ts'
+import { waitOf } from './commands/waits.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
@@ -49,18 +51,23 @@ export function runningGroups(view: StateView, path: string, among?: readonly st
   return found.sort((a, b) => b.pin.version - a.pin.version)
 }
 
+interface BaselineOptions {
+  /** Restricts the groups. */
+  readonly among?: readonly string[]
+  /** Excludes the edits of `rolling` jobs, or of all `open` jobs. */
+  readonly without?: 'rolling' | 'open' | undefined
+  /** The edit that will be applied. The groups may disagree about the keys that it overwrites. */
+  readonly edit?: Pick<EntryChange, 'set' | 'remove'>
+}
+
 /**
  * Returns a path's baseline, or undefined if it is the head. Throws `KONOR_ENGINE_VERSIONS_DIFFER` if its groups have
  * different baselines.
- *
- * @param among Restricts the groups.
- * @param without Excludes the edits of `rolling` jobs, or of all `open` jobs.
  */
 export function baselineOf(
   preparation: Preparation,
   path: string,
-  among?: readonly string[],
-  without?: 'rolling' | 'open',
+  { among, without, edit }: BaselineOptions,
 ): Entries | undefined {
   const { view } = preparation
   const set = setAt(view, path)
@@ -70,7 +77,8 @@ export function baselineOf(
   // Groups with the same version and the same pending changes share one result.
   const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
-    const undone = without === 'rolling' ? groupNamed(view, group)?.holder : undefined
+    const undone =
+      without === 'rolling' ? (groupNamed(view, group)?.holder ?? waitOf(view, group)?.job) : undefined
     const pending = set.versions.filter(
       ({ version, job }) =>
         without !== 'open' && job !== undone && version > pin.version && mayStillDeliver(view, job, group),
@@ -79,7 +87,9 @@ export function baselineOf(
     if (!entriesByKey.has(key)) entriesByKey.set(key, entriesAfter(preparation, path, pin, pending))
   }
   const found = [...entriesByKey.values()]
-  if (new Set(found.map(entries => canonicalForm(entries).digest)).size > 1)
+  const edited = (entries: Entries): Entries =>
+    edit === undefined ? entries : withEdit(entries, edit.set, edit.remove)
+  if (found.length > 1 && new Set(found.map(entries => canonicalForm(edited(entries)).digest)).size > 1)
     throw versionsDiffer(path, running)
   return found[0]
 }

@@ -26,6 +26,7 @@ import type { DeclareBody } from './commands/declare-body.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Preparation } from './preparation.ts'
 import { bundleFor } from '../../../actors/vocabulary/layering.ts'
+import { ordered } from './group-order.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
 export interface CompiledJob {
@@ -52,6 +53,8 @@ export interface CompileRequest {
   readonly redeclared?: readonly string[]
   /** If no group's bundle changes, the groups commit under `eventual` instead of their own policies. */
   readonly skipsPolicyIfSame?: boolean
+  /** The plan ignores `spec.after`. */
+  readonly skipsWait?: boolean | undefined
   /** The group to retry. */
   readonly retry?: string
   /**
@@ -85,10 +88,12 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
     retry === undefined
       ? compilePlan(desired, observed, entriesOf)
       : planRetry(retry, observed, entriesOf, touched)
-  const compiled =
+  const unordered =
     request.skipsPolicyIfSame === true && keepsEveryBundle(regular)
       ? compilePlan(desired, underEventual(observed), entriesOf)
       : regular
+  const { order, ...compiled } =
+    request.skipsWait === true ? { ...unordered, order: [] } : ordered(view, declared, unordered)
   refuseTooFar(view, compiled.groupPlans)
   refuseTooWide(view, declared, compiled.groupPlans)
   const planBytes = encodePlan(compiled.plan)
@@ -100,6 +105,7 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
       digest: compiled.plan.digest,
       blob: planBlob.digest,
       groups: compiled.groupPlans,
+      ...(order.length > 0 && { order }),
     },
     blobs: [
       ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...deltaHint(before.get(digest)) })),

@@ -1,4 +1,5 @@
-import type { RestoredVersion, KeyEdit } from '../../../actors/job/context.ts'
+import { ROLLBACK_ACTION } from './commands/declare-body.ts'
+import type { RestoredVersion, KeyEdit, JobInput } from '../../../actors/job/context.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, Entries, Labels } from '../manifest/manifest-document.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
@@ -6,8 +7,10 @@ import type { Seals } from '../../lib/sealing/seals.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { entriesAt, baselineOf } from './baseline.ts'
-import type { Preparation } from './preparation.ts'
+import type { Preparation, JobRequest } from './preparation.ts'
 import { withEdit } from '../manifest/edit-entries.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { isRollback } from './group-order.ts'
 
 /** A path that a caller changes by keys or by version instead of with a document. */
 export interface PathRequest {
@@ -24,7 +27,7 @@ export function editedSet(preparation: Preparation, change: EntryChange): Config
   const without = change.supersede === true ? 'rolling' : undefined
   const before =
     from === undefined
-      ? (baselineOf(preparation, path, undefined, without) ?? head.entries)
+      ? (baselineOf(preparation, path, { without, edit: change }) ?? head.entries)
       : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
   refuseUnknown(path, entries, seal, 'set a value for it')
@@ -60,4 +63,19 @@ function refuseUnknown(path: string, entries: Entries, keys: readonly string[], 
   throw new KonorError('KONOR_ENGINE_INVALID', `${path} has no key ${unknown}: ${hint}`, {
     details: { path, key: unknown },
   })
+}
+
+/** Returns the job fields that record the keys and versions that the caller named, and whether they are a rollback. */
+export function namedIn(
+  view: StateView,
+  { action }: JobRequest,
+  pathRequests: readonly PathRequest[],
+): Pick<JobInput, 'edits' | 'broughtBack' | 'skipsWait'> {
+  const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
+  const broughtBack = pathRequests.flatMap(one => one.broughtBack ?? [])
+  return {
+    ...(edits.length === 0 ? {} : { edits }),
+    ...(broughtBack.length === 0 ? {} : { broughtBack }),
+    ...(action === ROLLBACK_ACTION && isRollback(view, broughtBack) && { skipsWait: true as const }),
+  }
 }

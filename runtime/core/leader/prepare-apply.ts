@@ -27,7 +27,7 @@ import {
   sealedDocuments,
   versionOfKey,
 } from './documents-to-changes.ts'
-import { documentAt, editedSet, type PathRequest, pathRequestOf } from './edited-set.ts'
+import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
 import { idempotencyOf, inputOf } from './input-of.ts'
 import { groupNamed } from './state-queries.ts'
 import { adoptedGroups } from './own-history.ts'
@@ -47,6 +47,7 @@ import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
+import { refuseBadOrder } from './group-order.ts'
 
 /** How each job action treats sealed values. */
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
@@ -79,6 +80,7 @@ export function prepareApply(
   const references = authorizedReferences(preparation, request, given)
   if ('input' in references) return references
   refuseFailedChecks(preparation.evaluate, given)
+  refuseBadOrder(preparation.view, given)
   const hooks = preparation.registry.applyHooks
   const mutated = hooks.reduce(
     (all, hook) => hook.mutate?.(preparation, request, all, pathRequests) ?? all,
@@ -100,6 +102,7 @@ export function prepareApply(
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(preparation.view, plain, declared)
+  const named = namedIn(preparation.view, request, pathRequests)
   const compiled = compileJob(preparation, {
     documents,
     touched: [],
@@ -109,6 +112,7 @@ export function prepareApply(
     adopted,
     redeclared,
     skipsPolicyIfSame: request.skipsPolicyIfSame === true,
+    skipsWait: named.skipsWait,
   })
   refuseMovedPlan(compiled, request.options)
   const touched = documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
@@ -119,7 +123,7 @@ export function prepareApply(
       ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
       relayered: relayeredBy(preparation, documents),
       ...(planned.length === 0 ? {} : { documents: planned }),
-      ...namedIn(pathRequests),
+      ...named,
     }),
     sets: withOrigin(preparation, request, changes),
     groups: declaredGroups(documents),
@@ -212,16 +216,6 @@ function withOrigin(
   }))
 }
 
-/** Returns the job fields that record the keys and versions that the caller named. */
-function namedIn(pathRequests: readonly PathRequest[]): Pick<JobInput, 'edits' | 'broughtBack'> {
-  const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
-  const broughtBack = pathRequests.flatMap(one => one.broughtBack ?? [])
-  return {
-    ...(edits.length === 0 ? {} : { edits }),
-    ...(broughtBack.length === 0 ? {} : { broughtBack }),
-  }
-}
-
 /** Builds a change that the fold denies and audits. It reads no state, so it cannot leak any. */
 function prepareDenied(
   request: JobRequest,
@@ -254,7 +248,7 @@ export function prepareEntries(
   refuseMovedVersion(change, declaredSet(preparation, path))
   // Throws if the groups would end up with different baselines, before their rollouts are rolled back.
   if (request.options.supersede === true && from === undefined)
-    baselineOf(preparation, path, undefined, 'open')
+    baselineOf(preparation, path, { without: 'open', edit: change })
   // A rollback to a named version restores that whole version.
   const whole = isRollback === true && from !== undefined ? { broughtBack: { path, version: from } } : {}
   return prepareApply(
@@ -338,7 +332,10 @@ export function jobOf(
   { id, caller, options }: JobRequest,
   kind: JobKind,
   compiled: CompiledJob | undefined,
-  moved: Pick<JobInput, 'touched' | 'relayered' | 'documents' | 'edits' | 'broughtBack' | 'stacks'>,
+  moved: Pick<
+    JobInput,
+    'touched' | 'relayered' | 'documents' | 'edits' | 'broughtBack' | 'stacks' | 'skipsWait'
+  >,
 ): JobInput {
   const plan = compiled?.compiled.plan
   const groups = [...(plan?.groups ?? []).map(({ group }) => group), ...(plan?.unchanged ?? [])].sort()

@@ -19,16 +19,22 @@ import type { Preparation, Prepared, JobRequest } from './preparation.ts'
  * Advances a group's held pins to their heads and clears agents' quarantines. If the held content is already rolling
  * out, it only clears quarantines. A second rollout would wait for the first and then repeat it after a rollback.
  */
-export function prepareRetry(preparation: Preparation, request: JobRequest, group: string): Prepared {
+export function prepareRetry(
+  preparation: Preparation,
+  request: JobRequest,
+  group: string,
+  skipsWait?: true,
+): Prepared {
   const found = existingGroup(preparation.view, group)
   const held = pathsHeld(preparation.view, found).map(({ path }) => path)
   const isUnderWay = found.holder !== null && held.length === 0
-  const compiled = isUnderWay ? undefined : compiledRetry(preparation, group)
+  const compiled = isUnderWay ? undefined : compiledRetry(preparation, group, skipsWait)
   const job: JobInput = {
     // During a rollout, retry only the held paths. The candidate may still be rejected and must not be retried.
     ...jobOf(request, 'retry', compiled, {
       touched: found.holder === null ? found.sets : held,
       relayered: [],
+      ...(skipsWait && { skipsWait }),
     }),
     groups: [group],
     locks: compiled === undefined ? [] : [`group/${group}`],
@@ -45,9 +51,16 @@ export function prepareRetry(preparation: Preparation, request: JobRequest, grou
   return { input: inputOf(request.caller, 'declare', body), blobs: compiled?.blobs ?? [] }
 }
 
-function compiledRetry(preparation: Preparation, group: string): CompiledJob | undefined {
+function compiledRetry(preparation: Preparation, group: string, skipsWait?: true): CompiledJob | undefined {
   try {
-    return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [], retry: group })
+    return compileJob(preparation, {
+      documents: [],
+      touched: [],
+      removed: [],
+      relayered: [],
+      retry: group,
+      skipsWait,
+    })
   } catch (thrown) {
     // No path is held, so the retry only clears quarantines.
     if (isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) return undefined

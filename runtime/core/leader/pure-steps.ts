@@ -96,6 +96,7 @@ const compileStep: StepExecutor = {
         relayered: job.relayered,
         planned: job.documents,
         only: job.groups,
+        skipsWait: job.skipsWait,
       }
       const [group] = job.groups
       const { plan, blobs } =
@@ -135,7 +136,7 @@ function compileRetry(preparation: Preparation, request: CompileRequest, group: 
 /** Rebases queued edits on the current baseline, if the change that they were declared on has been rolled back. */
 function rebaseEdits(preparation: Preparation, { edits = [], groups }: JobContext) {
   return edits.flatMap(({ path }) => {
-    const entries = baselineOf(preparation, path, groups)
+    const entries = baselineOf(preparation, path, { among: groups })
     const head = declaredSet(preparation, path)
     if (entries === undefined) return []
     const changed = changeOf(path, head, entries, head.labels)

@@ -25,6 +25,7 @@ import { builtInPolicies } from '../../../policies/built-in.ts'
 import { earlierPolicies } from '../../../policies/earlier-versions.ts'
 import { customStatechartNamed, policyStatechartOf } from '../../../policies/kit/policy-statechart.ts'
 import { type StatechartRegistry, createStatechartRegistry } from '../kernel/machine.ts'
+import { waitStatechart } from '../../../actors/wait/statechart.ts'
 
 const POLICY_STATECHARTS = [...builtInPolicies.values(), ...earlierPolicies].map(policyStatechartOf)
 
@@ -53,6 +54,7 @@ export const CORE_STATECHARTS: readonly AnyStatechart[] = [
   subscriptionStatechart,
   tokenStatechart,
   turnStatechart,
+  waitStatechart,
   ...POLICY_STATECHARTS,
 ]
 

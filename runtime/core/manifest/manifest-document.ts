@@ -6,6 +6,7 @@ import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresse
 import type { YamlWarning } from './read-document.ts'
 import type { ReferenceRule } from './references.ts'
 import type { Layering } from '../../../actors/vocabulary/layering.ts'
+import type { After } from '../../../actors/vocabulary/group-order.ts'
 
 /** The entries of one ConfigSet. Values are JSON, and `{ $secret: "…" }` anywhere in a value is an opaque reference. */
 export type Entries = Readonly<Record<string, CborValue>>
@@ -51,6 +52,8 @@ export interface GroupDocument {
   readonly nodes?: Labels
   /** The Namespace whose nodes are selected. Defaults to the cluster's own nodes. */
   readonly nodesOf?: string
+  /** The groups that must run a change before this group receives it. */
+  readonly after?: After
   readonly origin: DocumentOrigin
 }
 

@@ -92,6 +92,8 @@ export interface StepBody {
   readonly class: StepClass
   /** IDs of the steps that must succeed first. */
   readonly needs: readonly string[]
+  /** The groups that must run the change first, and for how long. Absent if the step waits for none. */
+  readonly after?: { readonly groups: readonly string[]; readonly soakMs: number }
 }
 
 export interface PlannedStep extends StepBody {

@@ -143,7 +143,7 @@ function groupPlanOf(
   }
 }
 
-/** Each group rolls out independently, so the steps have no dependencies. */
+/** `withOrder` adds the dependencies between steps. */
 function rolloutStep({ group }: PlannedGroup): StepBody {
   return {
     id: `rollout-${group}`,

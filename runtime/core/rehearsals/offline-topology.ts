@@ -10,6 +10,7 @@ import {
   type RehearsalChange,
   type RehearsalTopology,
   shapesOf,
+  orderedAmong,
 } from './rehearsal-spec.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
 
@@ -48,7 +49,12 @@ export function offlineTopology(
   const groups = declared.groups.length === 0 && declared.paths.length > 0 ? [nameless] : declared.groups
   if (groups.length === 0)
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests contain no ConfigSet or Group')
-  const chosen = groups.map(group => ({ ...group, policy: policy ?? group.policy }))
+  const byName = new Map(groups.map(group => [group.name, group]))
+  const before = (name: string): readonly string[] => byName.get(name)?.after?.groups ?? []
+  const chosen = orderedAmong(groups, new Set(byName.keys()), before).map(group => ({
+    ...group,
+    policy: policy ?? group.policy,
+  }))
   for (const group of chosen)
     if (!builtInPolicies.has(group.policy) && !policies.some(({ name }) => name === group.policy))
       throw new KonorError(

@@ -2,6 +2,8 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
+import type { After } from '../../../actors/vocabulary/group-order.ts'
+import { type GroupsBefore, upstreamOf } from '../kinds/group/order.ts'
 
 /** Maximum nodes and seeds per rehearsal, so that one machine can finish it while a user waits. */
 export const REHEARSAL_NODES_MAX = 10_000
@@ -63,6 +65,7 @@ export interface GroupShape {
   readonly sets: readonly string[]
   /** Name of a declared or built-in policy. */
   readonly policy: string
+  readonly after?: After
 }
 
 export interface NodeShape {
@@ -114,11 +117,35 @@ export function shapesOf(documents: readonly ManifestDocument[]): RehearsalChang
     policies: documents.flatMap(document => (document.kind === 'Policy' ? [policyShape(document)] : [])),
     groups: documents.flatMap(document =>
       document.kind === 'Group'
-        ? [{ name: document.name, sets: document.sets, policy: document.policy }]
+        ? [
+            {
+              name: document.name,
+              sets: document.sets,
+              policy: document.policy,
+              ...(document.after && { after: document.after }),
+            },
+          ]
         : [],
     ),
     paths: documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : [])),
   }
+}
+
+/**
+ * Restricts the order of groups to those in a rehearsal. A group then comes directly after the included groups that
+ * came before it indirectly.
+ */
+export function orderedAmong(
+  groups: readonly GroupShape[],
+  included: ReadonlySet<string>,
+  before: GroupsBefore,
+): readonly GroupShape[] {
+  return groups.map(({ after, ...group }) => {
+    const upstream = upstreamOf(group.name, before).filter(name => included.has(name))
+    return after === undefined || upstream.length === 0
+      ? group
+      : { ...group, after: { ...after, groups: upstream } }
+  })
 }
 
 /** Returns the parts of a declared policy that a rehearsal needs to redeclare it. */

@@ -200,6 +200,10 @@ export function createMemoryControl() {
       group(name)
       return accept('rollout-keep', caller)
     },
+    skipWait: async (name, caller) => {
+      group(name)
+      return accept('rollout-skip-wait', caller)
+    },
     undoTarget: async () => null,
     // Behaves like a job that is already rolling out.
     cancelJob: async (id, mode) =>

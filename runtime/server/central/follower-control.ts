@@ -79,6 +79,7 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     remove: refuse,
     rollout: refuse,
     keepRunning: refuse,
+    skipWait: refuse,
     undoTarget: refuse,
     rollback: refuse,
     cancelJob: refuse,

@@ -24,10 +24,11 @@ import {
   variantsOf,
   VARIANTS_MAX,
 } from '../../../../actors/vocabulary/layering.ts'
+import { AFTER_GROUPS_MAX } from './order.ts'
 
 type GroupSpec = Pick<
   GroupDocument,
-  'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf'
+  'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf' | 'after'
 > & {
   readonly merge?: 'replace' | 'deep'
   readonly overrides?: readonly Override[]
@@ -68,6 +69,26 @@ export const group = defineKind<GroupView>({
       nodesOf: {
         ...pathSchema,
         description: 'the Namespace whose nodes `nodes` selects (default: nodes that belong to no Namespace)',
+      },
+      after: {
+        ...closed(
+          {
+            groups: {
+              type: 'array',
+              minItems: 1,
+              maxItems: AFTER_GROUPS_MAX,
+              uniqueItems: true,
+              items: nameSchema,
+            },
+          },
+          {
+            soak: {
+              ...duration,
+              description: 'how long those groups must run the change, such as `30m` (default: 0s)',
+            },
+          },
+        ),
+        description: 'the groups that must commit and run a change before this group receives it',
       },
       processes: {
         type: 'array',
@@ -149,7 +170,7 @@ function nodesOfWithoutNodes({ nodes, nodesOf }: GroupDocument): readonly Proble
   return [{ pointer: '/spec/nodesOf', message: 'requires spec.nodes with the labels to select' }]
 }
 
-function reasonsOf({ reason, rollout, frozen }: GroupView): readonly { readonly reason: string }[] {
-  const reasons = new Set([reason, rollout?.reason, rollout?.waitsFor, frozen])
+function reasonsOf({ reason, rollout, waiting, frozen }: GroupView): readonly { readonly reason: string }[] {
+  const reasons = new Set([reason, rollout?.reason, rollout?.waitsFor, waiting?.reason, frozen])
   return [...reasons].flatMap(one => (one === undefined || one === '' ? [] : [{ reason: one }]))
 }

@@ -49,6 +49,7 @@ import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
 import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
 import { declareCommand } from './declare.ts'
 import type { FoldHooks, Command } from './command.ts'
+import { skipWaitCommand } from './waits.ts'
 
 const COMMANDS = {
   announce: { scope: 'admin', authorize: operatorsOnly, apply: announceCommand },
@@ -76,6 +77,7 @@ const COMMANDS = {
   'rotate-first-key': { scope: 'admin', authorize: checkedByHandler, apply: rotateRootKeyCommand },
   'rotate-keyring': { scope: 'admin', authorize: operatorsOnly, apply: rotateKeyringCommand },
   'seal-key': { scope: 'admin', authorize: operatorsOnly, apply: sealKeyCommand },
+  'skip-wait': { scope: 'admin', authorize: checkNamedGroup, apply: skipWaitCommand, isControl: true },
   'steer-app': { scope: 'admin', authorize: checkNode, apply: controlAppCommand },
   'test-alerts': { scope: 'admin', authorize: operatorsOnly, apply: testAlertsCommand },
   thaw: { scope: 'admin', authorize: checkEveryGroup, apply: thawCommand, isControl: true },

@@ -22,6 +22,7 @@ import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 import type { Origin } from '../../../../actors/configset/statechart.ts'
 import { type Layering, variantFields } from '../../../../actors/vocabulary/layering.ts'
+import type { After } from '../../../../actors/vocabulary/group-order.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
@@ -76,6 +77,7 @@ export type GroupChange = {
   readonly absentAfter?: string
   readonly processes?: readonly string[]
   readonly selector?: NodeLabels
+  readonly after?: After
 }
 
 export type PolicyChange = {

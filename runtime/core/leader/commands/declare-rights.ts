@@ -1,13 +1,13 @@
 // Access rules for commands that change the declared state.
 
-import { groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { isSameSelector } from '../../../../actors/vocabulary/node-labels.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
 import { type Person, personOf } from '../../governance/person.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
+import { contextOf, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import {
   type DeclareBody,
@@ -15,7 +15,6 @@ import {
   type GroupChange,
   replacedJobs,
   ROLLBACK_ACTION,
-  rollingGroups,
   SEAL_ACTION,
 } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
@@ -27,6 +26,7 @@ import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
 import { checkReferences } from './reference-rights.ts'
 import type { FoldHooks } from './command.ts'
+import { waitOf } from './waits.ts'
 
 export function checkDeclared(
   hooks: readonly FoldHooks[],
@@ -122,13 +122,13 @@ function checkGroupChange(
   )
 }
 
-/** Returns the groups that are rolling out another user's change. */
+/** Returns the groups that are rolling out another user's change, or in which such a change is waiting. */
 function othersRollouts(view: StateView, person: Person, groups: readonly string[]): readonly string[] {
-  return rollingGroups(view, groups).filter(name => {
-    const record = view.get(groupAddress(name))
-    const holder = record === undefined ? null : contextOf(record).holder
-    const job = holder === null ? undefined : view.get(jobAddress(holder))
-    return job === undefined || personOf(view, contextOf(job).by).identity !== person.identity
+  return groups.filter(name => {
+    const holder = groupNamed(view, name)?.holder ?? waitOf(view, name)?.job
+    if (holder === undefined) return false
+    const job = contextAt(view, jobAddress(holder))
+    return job === undefined || personOf(view, job.by).identity !== person.identity
   })
 }
 

@@ -7,12 +7,12 @@ import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { groupsUsing } from '../state-queries.ts'
 import { acceptJob, checkOpenJobLimit } from './declare.ts'
 import { storeReceipt, replayedResult } from './idempotency.ts'
-import { refuseGroupWithNodes } from './in-use.ts'
+import { refuseGroupWithNodes, refuseUpstreamGroup } from './in-use.ts'
 import { notFound, refuse } from './refusals.ts'
 
 interface Deletion {
   readonly job: JobInput
-  /** Rejects the deletion of a group that has nodes. Omitted in a forced deletion and in older journals. */
+  /** Rejects the deletion of a group that is in use. Omitted in a forced deletion and in older journals. */
   readonly onlyUnused?: true
 }
 
@@ -27,7 +27,9 @@ export const deleteGroupCommand: CommandHandler = (view, input, _, position) => 
   if (settled !== undefined) return settled
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return notFound('group', group, audit)
-  const refused = (onlyUnused && refuseGroupWithNodes(view, group, audit)) ?? checkOpenJobLimit(view, audit)
+  const refused =
+    (onlyUnused && (refuseGroupWithNodes(view, group, audit) ?? refuseUpstreamGroup(view, group, audit))) ??
+    checkOpenJobLimit(view, audit)
   if (refused !== undefined) return refused
   return { audit, reply: { job: job.id }, instructions: accepted(view, input, position) }
 }

@@ -7,6 +7,7 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { GroupChange } from './declare-body.ts'
 import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
+import type { After } from '../../../../actors/vocabulary/group-order.ts'
 
 /** Every field except the labels affects what a group's nodes run or how a change reaches them. */
 export function changesWhatRuns(before: GroupContext | undefined, after: GroupChange): boolean {
@@ -15,9 +16,14 @@ export function changesWhatRuns(before: GroupContext | undefined, after: GroupCh
     !hasSameLayers(before, after) ||
     !isSameSelector(before.selector, after.selector) ||
     before.namespace !== after.namespace ||
+    !isSameAfter(before.after, after.after) ||
     absentAfterMs(before) !== absentAfterMs(after) ||
     digestOf(before.processes ?? []) !== digestOf(after.processes ?? [])
   )
+}
+
+export function isSameAfter(one: After | undefined, other: After | undefined): boolean {
+  return digestOf(one ?? null) === digestOf(other ?? null)
 }
 
 export function hasSameLayers(before: GroupContext, after: GroupChange): boolean {

@@ -61,6 +61,19 @@ export function refuseGroupWithNodes(
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
 
+/** Rejects the deletion of a group that others come after, because changes would then reach those untested. */
+export function refuseUpstreamGroup(view: StateView, group: string, audit: Audit): CommandResult | undefined {
+  const groups = view
+    .list('group')
+    .flatMap(one =>
+      !isDone(one) && contextOf(one).after?.groups.includes(group) === true ? contextOf(one).name : [],
+    )
+  if (groups.length === 0) return undefined
+  const message = `group ${group} is in spec.after of ${formatNames(groups, 'group')}, which would receive changes without waiting`
+  const details = { groups: groups.slice(0, USERS_NAMED_MAX), count: groups.length }
+  return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
+}
+
 /**
  * Rejects the deletion of the only Namespace above a ConfigSet, because every API key could then read and change the
  * set. Deleted ConfigSets count too, since their history stays readable.

@@ -17,6 +17,7 @@ import { rollbackTarget } from './group-rights.ts'
 import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { variantFields } from '../../../../actors/vocabulary/layering.ts'
+import { waitOf, stopWaits } from './waits.ts'
 
 /**
  * Forwards pause, resume, promote and abort to the running policy, which rejects actions that its state does not
@@ -39,6 +40,17 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
   const revision = candidate?.revision ?? committed?.revision
   const moved = checkSeenRevision(record, seen, audit)
   if (moved !== undefined) return moved
+  const wait = waitOf(view, group)
+  if (wait !== undefined) {
+    const reply = { job: wait.job }
+    const instructions = [
+      ...storeReceipt(view, input, position, reply),
+      ...stopWaits(view, [group], 'aborted'),
+    ]
+    if (action === 'abort') return { audit, reply, instructions }
+    const message = `group ${group} is waiting for its upstream groups: it has no rollout to ${action}. To start the rollout now, run konor rollout skip-wait ${group}`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state: 'waiting' }, audit)
+  }
   if (!isIn(record, 'rolling') || revision === undefined) {
     const state = valueOf(record)
     const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: it has no rollout to ${action}`

@@ -20,6 +20,7 @@ const KINDS = [
   'configset',
   'policy',
   'lock',
+  'wait',
   'token',
   'key',
   'alert',

@@ -20,6 +20,7 @@ import { RolloutCard } from '../groups/rollout-card.tsx'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { changeText, JobChange, targetsOf } from './job-change.tsx'
+import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
@@ -123,6 +124,7 @@ export function JobPage({ id }: { readonly id: string }) {
                 <Reason text={found.reason} />
               </p>
             )}
+            <JobStages job={found} />
             {!ENDED.has(found.state) && <Rollouts job={found} />}
             <JobActions job={found} path={path} />
             <JobTimeline job={found} />

@@ -300,6 +300,7 @@ function relayered(view: StateView, { path, outputs }: StackContext, wanted: rea
       ...(layering && { layering }),
       policy,
       ...traits,
+      ...(group.after && { after: group.after }),
       ...specOfSelector(group.selector),
       origin: ORIGIN,
     })

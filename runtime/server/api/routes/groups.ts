@@ -156,6 +156,8 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
       },
     )
 
+  skipWaitRoute(app, context)
+
   const summary = 'Accept a rollback: make the running version the head of each held path'
   app.post<ByName>(
     '/api/v1/groups/:name/rollout/keep',
@@ -196,6 +198,30 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     async (request, reply) => {
       const seen = requiredVersion(request.headers)
       const job = await control.rollback(request.params.name, request.body?.to, callerOf(request), seen)
+      return respondWithJob(context, request, reply, job)
+    },
+  )
+}
+
+function skipWaitRoute(app: FastifyInstance, context: ApiContext): void {
+  const retry = { ...boolean, description: 'roll out the held paths, whatever the upstream groups run' }
+  const schema = routeSchema({
+    access: 'command',
+    tag: 'rollouts',
+    summary: 'Start a change that is waiting for the groups in `after`',
+    params,
+    body: nullable(closed({}, { retry })),
+    answers: jobResponses,
+  })
+  app.post<ByName & { Body: { readonly retry?: boolean } | null | undefined }>(
+    '/api/v1/groups/:name/rollout/skip-wait',
+    { schema },
+    async (request, reply) => {
+      const job = await context.control.skipWait(
+        request.params.name,
+        callerOf(request),
+        request.body?.retry === true,
+      )
       return respondWithJob(context, request, reply, job)
     },
   )

@@ -17,6 +17,7 @@ import { rolloutView, type TimeReference } from './rollout-view.ts'
 import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
+import { waitView } from './wait-view.ts'
 
 export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
   const group = contextOf(record)
@@ -28,6 +29,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
   const held = heldSets(view, group)
   const undone = rolledBackChange(view, group, held.length > 0)
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
+  const waiting = waitView(view, group.name, now)
   return {
     name: group.name,
     ...ownerField(group),
@@ -47,6 +49,8 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
     absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
     ...(group.processes === undefined ? {} : { processes: group.processes }),
     ...(group.selector && { selector: group.selector }),
+    ...(group.after && { after: group.after }),
+    ...(waiting && { waiting }),
   }
 }
 

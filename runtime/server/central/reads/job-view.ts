@@ -1,9 +1,11 @@
+import { orderOf } from '../../../../actors/job/order.ts'
 import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../../actors/job/context.ts'
 import {
   groupAddress,
   jobAddress,
   policyRunAddress,
   rolloutAddress,
+  waitAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
@@ -17,6 +19,7 @@ import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
+import { waitReason } from './wait-view.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
@@ -92,7 +95,17 @@ export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): Job
 
 function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): string | undefined {
   if (isIn(record, 'deploying')) return ordersText(at, job)
-  return isIn(record, 'rolling') ? haltText(job, haltedGroups(at.view, job)) : (job.reason ?? undefined)
+  if (!isIn(record, 'rolling')) return job.reason ?? undefined
+  return haltText(job, haltedGroups(at.view, job)) ?? soakText(at.view, job)
+}
+
+/** Describes the first soak in progress. A group that waits for an upstream rollout needs no explanation. */
+function soakText(view: StateView, { id, plan }: JobContext): string | undefined {
+  const first = plan?.order?.find(({ group }) => {
+    const wait = view.get(waitAddress(group))
+    return wait !== undefined && isIn(wait, 'soaking') && contextOf(wait).job === id
+  })
+  return first && `${first.group} is next: the change is ${waitReason(view, id, first.group)}`
 }
 
 /** Whether a job needs manual action to progress, because all its rollouts are halted or the job ahead of it is. */
@@ -103,7 +116,11 @@ function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
   if (isIn(record, 'deploying')) return areOrdersHeld(at, job)
   if (frozenJob(view, job) !== undefined) return true
   if (isIn(record, 'rolling')) {
-    const open = job.outcomes.filter(({ outcome }) => outcome === 'pending')
+    // A group that waits for an upstream rollout cannot progress on its own either.
+    const open = job.outcomes.filter(({ group, outcome }) => {
+      const wait = view.get(waitAddress(group))
+      return outcome === 'pending' && (wait === undefined || !isIn(wait, 'waiting'))
+    })
     return open.length > 0 && haltedGroups(view, job).length === open.length
   }
   const ahead = isIn(record, 'locking') ? holderOf(view, job) : undefined
@@ -138,7 +155,8 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   if (job.outcomes.length > 0) {
     return job.outcomes.map(({ group, revision, outcome, reason: reported }) => {
       const undone = undoneRevision(view, job.id, group, outcome)
-      const reason = reported ?? rejectionsOf(view, group, undone ?? revision)
+      const reason =
+        waitReason(view, job.id, group) ?? reported ?? rejectionsOf(view, group, undone ?? revision)
       return {
         group,
         revision,
@@ -166,6 +184,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
     const outcome = outcomeIn(job.outcomes, group)
     const stepState = stateOf(job, state, paused.has(group), outcome)
     const error = errorOf(job, stepState, outcome)
+    const order = orderOf(job, group)
     return {
       id: `rollout-${group}`,
       kind: 'rollout',
@@ -173,6 +192,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
       state: stepState,
       attempts: hasStarted(job, outcome) ? 1 : 0,
       ...(error === undefined ? {} : { error }),
+      ...(order && { after: { groups: order.upstream.map(one => one.group), soakMs: order.soakMs } }),
     }
   })
 }

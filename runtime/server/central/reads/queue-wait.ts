@@ -11,6 +11,7 @@ import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kern
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
 import { frozenJob } from './waits-for.ts'
+import { waitReason } from './wait-view.ts'
 
 /** Maximum queued jobs followed to find the job at the front. */
 const CHAIN_MAX = 16
@@ -77,6 +78,8 @@ function activityOf(
   const { id } = contextOf(holder)
   if (isIn(holder, 'locking')) return { activity: 'is queued', command: `konor job cancel ${id}` }
   if (!isIn(holder, 'rolling')) return { activity: 'is starting' }
+  const wait = waitReason(view, id, name)
+  if (wait !== undefined) return { activity: `is ${wait}`, command: `konor rollout abort ${name}` }
   const group = view.get(groupAddress(name))
   if (group !== undefined && isIn(group, 'restoring')) return { activity: 'is rolling back' }
   if (group === undefined || !isIn(group, 'rolling'))

@@ -2,7 +2,7 @@ import type { GroupContext } from '../../../../actors/group/context.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
-import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { freezeOf, groupNamed } from '../../../core/leader/state-queries.ts'
 import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
@@ -11,6 +11,7 @@ import {
   type PolicyShape,
   policyShape,
   shapesOf,
+  orderedAmong,
 } from '../../../core/rehearsals/rehearsal-spec.ts'
 import type { RehearsalScene } from '../../../core/rehearsals/rehearsals.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
@@ -32,14 +33,26 @@ export function rehearsalScene(
     .filter(record => !isDone(record))
     .map(record => ({ context: contextOf(record), isRolling: isIn(record, 'rolling') }))
     .filter(({ context }) => moved.has(context.name))
-  const groups = contexts.map(({ context: { name, sets, policy } }) => ({ name, sets, policy }))
+  const before = (name: string): readonly string[] => groupNamed(view, name)?.after?.groups ?? []
+  const shapes = contexts.map(({ context: { name, sets, policy, after } }) => ({
+    name,
+    sets,
+    policy,
+    ...(after && { after }),
+  }))
+  const groups = orderedAmong(shapes, new Set(shapes.map(({ name }) => name)), before)
   const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
   if (nodes.length === 0)
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests do not change any group that has nodes')
   const declared = shapesOf(documents)
   const layered = new Set(groups.flatMap(({ sets }) => sets))
   const changed = diff.sets.flatMap(({ path, changes }) => (changes.length > 0 ? [path] : []))
-  const regrouped = declared.groups.filter(({ name }) => moved.has(name))
+  const redeclared = new Map(declared.groups.map(group => [group.name, group.after?.groups ?? []]))
+  const regrouped = orderedAmong(
+    declared.groups.filter(({ name }) => moved.has(name)),
+    moved,
+    name => redeclared.get(name) ?? before(name),
+  )
   // A newly layered path counts as changed, even if it was already declared.
   const added = regrouped.flatMap(({ sets }) => sets).filter(path => !layered.has(path))
   const paths = changed.filter(path => layered.has(path))

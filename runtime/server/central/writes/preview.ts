@@ -161,6 +161,7 @@ function groupSpec(
     processes,
     nodes,
     nodesOf,
+    after: group.after,
   })
 }
 

@@ -13,6 +13,8 @@ import { withBlobs } from './preview.ts'
 import { refuseFirstRevisionUndo, refuseUndecryptable, undoTarget } from './undo-target.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import type { JobView } from '../../../core/contract/job-views.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
@@ -41,6 +43,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       if (job === undefined || job === null) throw notFound('rollout of group', group)
       return reads.job(job)
     },
+    skipWait: (group, caller, isRetry) => skipWait(context, group, caller, isRetry),
     async keepRunning(group, caller, seen) {
       const submission = jobRequest(context, caller, ROLLBACK_ACTION)
       return submitJob(context, submission, preparation => prepareKeep(preparation, submission, group, seen))
@@ -72,8 +75,11 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       await submitPlain(context, caller, 'cancel', body)
       const job = reads.job(id)
       if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
-      // Its groups roll out in parallel, so there is no later step to prevent.
-      const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and was not cancelled. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
+      // Only groups that waited for others were stopped.
+      const fate = job.groups.some(({ reason }) => reason === 'cancelled')
+        ? 'was cancelled only where it had not started'
+        : 'was not cancelled'
+      const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and ${fate}. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
       return { ...job, warnings: [warning] }
     },
     async retryJob(id, caller) {
@@ -85,6 +91,23 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return submitJob(context, submission, preparation => prepareRetryOf(preparation, submission, id))
     },
   }
+}
+
+async function skipWait(
+  context: WritesContext,
+  group: string,
+  caller: Caller,
+  isRetry: boolean,
+): Promise<JobView> {
+  if (isRetry) {
+    const submission = jobRequest(context, caller, 'rollout.skip-wait')
+    return submitJob(context, submission, preparation => prepareRetry(preparation, submission, group, true))
+  }
+  const { body } = await submitPlain(context, caller, 'skip-wait', {
+    group,
+    idempotency: idempotencyOf(caller),
+  })
+  return context.reads.job((body as { readonly job: string }).job)
 }
 
 function isPaused({ leader }: WritesContext, group: string): boolean {

@@ -1,0 +1,49 @@
+// A wait watches its upstream groups and its own group. The group reports its status to it after every relevant change.
+
+import { waitAddress } from '../vocabulary/addresses.ts'
+import type { GroupStatus } from '../vocabulary/group-order.ts'
+import { type ActorEvent, type Instruction, send } from '../vocabulary/instruction.ts'
+import type { On } from '../vocabulary/statechart.ts'
+import type { GroupContext, GroupEvent } from './context.ts'
+
+type Watch = On<GroupEvent, 'WATCH'>
+
+export const watcherUpdates = {
+  addWatcher: ({ watchers = [] }: GroupContext, { watcher }: Watch): Partial<GroupContext> =>
+    watchers.includes(watcher) ? {} : { watchers: [...watchers, watcher] },
+  removeWatcher({ watchers = [] }: GroupContext, { watcher }: Watch): Partial<GroupContext> {
+    const others = watchers.filter(name => name !== watcher)
+    return { watchers: others.length === 0 ? undefined : others }
+  },
+}
+
+export const watcherInstructions = {
+  answerWatcher: (context: GroupContext, { watcher }: Watch): readonly Instruction[] =>
+    notify(context, [watcher]),
+  notifyWatchers: (context: GroupContext): readonly Instruction[] => notify(context, context.watchers),
+  notifyOfDeletion: (context: GroupContext): readonly Instruction[] =>
+    notify(context, context.watchers, 'deleted'),
+}
+
+function notify(
+  context: GroupContext,
+  watchers: readonly string[] = [],
+  state = stateOf(context),
+): readonly Instruction[] {
+  const { name, committed } = context
+  const status: GroupStatus = {
+    group: name,
+    state,
+    revision: committed?.revision ?? null,
+    restores: committed?.restores ?? null,
+    pins: committed?.pins ?? {},
+  }
+  const event = { type: 'GROUP_STATUS', ...status } as unknown as ActorEvent
+  return watchers.map(watcher => send(waitAddress(watcher), event))
+}
+
+/** Derives the state from the invariants of `GroupContext`. */
+function stateOf({ holder, reason }: GroupContext): GroupStatus['state'] {
+  if (holder !== null) return 'rolling'
+  return reason === null ? 'settled' : 'degraded'
+}

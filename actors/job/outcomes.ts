@@ -1,0 +1,64 @@
+// Derives a job's outcomes, plan and failure text.
+import { type JobContext, WIDE_PLAN_GROUPS, plannedGroups, type JobPlan, type JobOutcome } from './context.ts'
+import { type Stamp, type Instruction, send } from '../vocabulary/instruction.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import type { StoredText } from '../vocabulary/stored-text.ts'
+import { groupAddress } from '../vocabulary/addresses.ts'
+
+export function openStacks({ stacks = [], stackOutcomes = [] }: JobContext): readonly string[] {
+  const closed = new Set(stackOutcomes.map(({ path }) => path))
+  return stacks.filter(path => !closed.has(path))
+}
+
+export function allStacks({ stacks = [], stackOutcomes = [] }: JobContext, outcome: string): boolean {
+  return stackOutcomes.filter(one => one.outcome === outcome).length === stacks.length
+}
+
+/**
+ * Shrinks a finished job with a wide plan to its group names, because the state retains thousands of jobs. The plan's
+ * blob keeps the details.
+ */
+export function compactWidePlan(context: JobContext, { fold = 0 }: Stamp): Partial<JobContext> {
+  const { plan } = context
+  if (fold < SINCE.wideJobsKeepNames || plan === null || plan.groups.length < WIDE_PLAN_GROUPS) return {}
+  return { plan: { ...plan, groups: [], ...(plan.order && { order: [] }) }, planned: plannedGroups(context) }
+}
+
+export function withoutGroups(plan: JobPlan, shared: readonly JobOutcome[]): JobPlan {
+  const names = new Set(shared.map(({ group }) => group))
+  return { ...plan, groups: plan.groups.filter(({ group }) => !names.has(group)) }
+}
+
+export function pending(group: string): JobOutcome {
+  return { group, revision: null, outcome: 'pending', reason: null }
+}
+
+export function unchangedGroups(
+  groups: readonly string[],
+  plan: JobContext['plan'],
+  outcomes: readonly JobOutcome[],
+): readonly JobOutcome[] {
+  const known = new Set([
+    ...(plan?.groups ?? []).map(({ group }) => group),
+    ...outcomes.map(({ group }) => group),
+  ])
+  return groups
+    .filter(group => !known.has(group))
+    .map(group => ({ group, revision: null, outcome: 'unchanged', reason: null }))
+}
+
+export function failureOf(outcomes: readonly JobOutcome[], text: StoredText): string {
+  return outcomes
+    .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
+    .map(
+      ({ group, outcome, reason }) =>
+        `${group} ${reason === null ? outcome : text.outcomeWithReason(outcome, reason)}`,
+    )
+    .join(', ')
+}
+
+export function rollBackPending(outcomes: readonly JobOutcome[], reason: string): Instruction[] {
+  return outcomes
+    .filter(({ outcome }) => outcome === 'pending')
+    .map(({ group }) => send(groupAddress(group), { type: 'UNDO', reason }))
+}

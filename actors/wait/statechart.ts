@@ -1,0 +1,190 @@
+import { groupAddress, jobAddress } from '../vocabulary/addresses.ts'
+import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import type { GroupOutcome, GroupPlan } from '../vocabulary/group-plan.ts'
+import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-order.ts'
+import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
+import type { Revision } from '../vocabulary/revision.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+
+export interface WaitInput extends GroupOrder {
+  readonly job: string
+  readonly kind: string
+  readonly plan: GroupPlan
+}
+
+export interface WaitContext extends WaitInput {
+  /** The revision that the job committed in each upstream group that has finished. Null if it changed nothing there. */
+  readonly finished: readonly (readonly [group: string, revision: Revision | null])[]
+  /** The upstream groups that are known to run the change. */
+  readonly ready: readonly string[]
+  /** The total time of the finished slices of the soak. */
+  readonly soakedMs: number
+}
+
+/**
+ * Journal time resumes at the last record after a restart, so an idle central would lose the progress of a soak. A soak
+ * therefore runs in slices that each end with a record.
+ */
+const SLICES = 20
+const SLICE_MS_MIN = 1_000
+
+/** Returns the length of the soak's current slice. */
+export function sliceMs({ soakMs, soakedMs }: WaitContext): number {
+  return Math.min(soakMs - soakedMs, Math.max(SLICE_MS_MIN, Math.ceil(soakMs / SLICES)))
+}
+
+type WaitEvent =
+  | ({ readonly type: 'GROUP_STATUS' } & GroupStatus)
+  | {
+      readonly type: 'UPSTREAM_ENDED'
+      readonly job: string
+      readonly group: string
+      readonly revision: Revision | null
+      readonly outcome: GroupOutcome
+    }
+  | { readonly type: 'STOP'; readonly job: string; readonly reason: string }
+  | { readonly type: 'START' | 'DISMISS'; readonly job: string }
+
+type Status = On<WaitEvent, 'GROUP_STATUS'>
+type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
+
+const STOP_ON_STATUS = { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' }
+
+/**
+ * Holds back one group of a job until its upstream groups have run the change for the soak time. The job keeps the
+ * group's lock meanwhile, so a group has at most one wait.
+ */
+export const waitStatechart = defineStatechart<WaitContext>({
+  kind: 'wait',
+  name: 'wait@1',
+  sinceFold: 15,
+  initialContext: input => ({ finished: [], ready: [], soakedMs: 0, ...(input as unknown as WaitInput) }),
+  config: {
+    initial: 'checking',
+    on: {
+      STOP: { guard: 'isOwnJob', target: '.ended', actions: 'reportStop' },
+      DISMISS: { guard: 'isOwnJob', target: '.ended' },
+    },
+    states: {
+      checking: {
+        description: "Verifying that the plan starts from the group's committed revision.",
+        entry: 'watchOwnGroup',
+        on: {
+          GROUP_STATUS: [
+            { guard: 'isBadStatus', target: 'ended', actions: 'reportStale' },
+            { target: 'waiting', actions: 'reportWaiting' },
+          ],
+        },
+      },
+      waiting: {
+        description: 'At least one upstream group does not run the change yet.',
+        always: [
+          { guard: 'isReadyWithoutSoak', target: 'due' },
+          { guard: 'isReady', target: 'soaking', actions: 'announceSoak' },
+        ],
+        on: {
+          UPSTREAM_ENDED: [
+            { guard: 'hasFailed', target: 'ended', actions: 'reportFailure' },
+            { guard: 'isOwnJob', actions: ['noteFinished', 'watchUpstream'] },
+          ],
+          GROUP_STATUS: [STOP_ON_STATUS, { actions: 'noteStatus' }],
+          SKIP: { target: 'due' },
+        },
+      },
+      soaking: {
+        after: {
+          slice: [
+            { guard: 'isLastSlice', target: 'due' },
+            { target: 'soaking', reenter: true, actions: 'noteSlice' },
+          ],
+        },
+        on: { GROUP_STATUS: STOP_ON_STATUS, SKIP: { target: 'due' } },
+      },
+      due: {
+        description: 'Waiting for the freeze check.',
+        entry: 'reportDue',
+        on: {
+          UPSTREAM_ENDED: { guard: 'hasFailed', target: 'ended', actions: 'reportFailure' },
+          GROUP_STATUS: STOP_ON_STATUS,
+          START: { guard: 'isOwnJob', target: 'ended', actions: 'startRollout' },
+        },
+      },
+      ended: { type: 'final', entry: 'unwatch' },
+    },
+  },
+  delays: { slice: sliceMs },
+  guards: {
+    isOwnJob: ({ job }, event: On<WaitEvent, 'STOP'>) => event.job === job,
+    isBadStatus: (context, status: Status) => problemOf(context, status) !== undefined,
+    hasFailed: ({ job }, event: Ended) =>
+      event.job === job && event.outcome !== 'committed' && event.outcome !== 'unchanged',
+    isLastSlice: context => context.soakedMs + sliceMs(context) >= context.soakMs,
+    isReady: ({ upstream, ready }) => ready.length === upstream.length,
+    isReadyWithoutSoak: ({ upstream, ready, soakMs }) => ready.length === upstream.length && soakMs === 0,
+  },
+  updates: {
+    noteSlice: context => ({ soakedMs: context.soakedMs + sliceMs(context) }),
+    noteFinished: ({ finished }, { group, revision, outcome }: Ended) => ({
+      finished: [
+        ...finished.filter(([name]) => name !== group),
+        [group, outcome === 'committed' ? revision : null],
+      ],
+    }),
+    noteStatus: ({ group, ready }, status: Status) =>
+      status.group === group || status.state !== 'settled' || ready.includes(status.group)
+        ? {}
+        : { ready: [...ready, status.group] },
+  },
+  instructions: {
+    watchOwnGroup: ({ group }) => send(groupAddress(group), { type: 'WATCH', watcher: group }),
+    watchUpstream: ({ group }, event: Ended) =>
+      send(groupAddress(event.group), { type: 'WATCH', watcher: group }),
+    unwatch: ({ group, finished }) =>
+      [group, ...finished.map(([name]) => name)].map(name =>
+        send(groupAddress(name), { type: 'UNWATCH', watcher: group }),
+      ),
+    reportStale: ({ job, group }) => send(jobAddress(job), { type: 'GROUP_STALE', group }),
+    reportWaiting: ({ job, group, upstream }) => [
+      send(jobAddress(job), { type: 'GROUP_WAITING', group }),
+      emit('rollout.waiting', { group, job, after: upstream.map(one => one.group) }),
+    ],
+    announceSoak: ({ job, group, soakMs }) => emit('rollout.soaking', { group, job, soakMs }),
+    reportDue: ({ job, group }) => send(jobAddress(job), { type: 'GROUP_DUE', group }),
+    startRollout: ({ job, group, kind, plan }) =>
+      send(groupAddress(group), { type: 'ROLL', job, kind, plan: plan as unknown as CborValue }),
+    reportStop: (context, { reason }: On<WaitEvent, 'STOP'>) => stopped(context, reason),
+    reportBadStatus: (context, status: Status) => stopped(context, problemOf(context, status) ?? ''),
+    reportFailure: (context, { group, outcome }: Ended) =>
+      stopped(
+        context,
+        `upstream group ${group} ${outcome === 'rolled-back' ? 'rolled back' : 'did not commit'} the change`,
+      ),
+  },
+})
+
+/** Returns why a watched group's status ends the wait, or undefined if the wait continues. */
+function problemOf(
+  { group, plan, upstream, finished }: WaitContext,
+  status: GroupStatus,
+): string | undefined {
+  if (status.group === group)
+    return status.revision === plan.base ? undefined : 'the group was rolled back while the change waited'
+  const subject = `upstream group ${status.group}`
+  if (status.state === 'deleted') return `${subject} was deleted`
+  const committed = finished.find(([name]) => name === status.group)?.[1] ?? 0
+  if (status.restores !== null && status.restores < committed) return `${subject} rolled back the change`
+  if (status.state === 'degraded') return `${subject} is degraded`
+  const missing = upstream.find(one => one.group === status.group)?.needs.find(need => !isMet(need, status))
+  return missing && `${subject} does not run version ${missing.version} of ${missing.path}`
+}
+
+function isMet({ path, version, digest }: Upstream['needs'][number], { pins }: GroupStatus): boolean {
+  return pins[path]?.version === version || pins[path]?.digest === digest
+}
+
+function stopped({ job, group }: WaitContext, reason: string): readonly Instruction[] {
+  return [
+    emit('rollout.stopped', { group, job, reason }),
+    send(jobAddress(job), { type: 'GROUP_ENDED', group, revision: null, outcome: 'aborted', reason }),
+  ]
+}

@@ -1,0 +1,82 @@
+// Applies `spec.after` while a job is prepared: validates new declarations, and orders the plan.
+
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { cycleThrough, UPSTREAM_GROUPS_MAX, upstreamOf } from '../kinds/group/order.ts'
+import { type OrderedGroup, orderOf, withOrder } from '../planner/order.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import type { GroupDocument, ManifestDocument } from '../manifest/manifest-document.ts'
+import { groupNamed, groupsLayering } from './state-queries.ts'
+import type { Compiled } from '../planner/planning.ts'
+import type { GroupOrder } from '../../../actors/vocabulary/group-order.ts'
+import { isSameAfter } from './commands/group-changes.ts'
+import { contextOf } from '../kernel/actor-record.ts'
+import type { RestoredVersion } from '../../../actors/job/context.ts'
+
+/** Looks up groups as they will be declared after these documents are applied. */
+function groupsAfter(
+  view: StateView,
+  declared: readonly GroupDocument[],
+): (name: string) => OrderedGroup | undefined {
+  const documents = new Map(declared.map(one => [one.name, one]))
+  return name => {
+    const current = groupNamed(view, name)
+    const spec = documents.get(name) ?? current
+    return spec && { after: spec.after, sets: spec.sets, pins: current?.committed?.pins }
+  }
+}
+
+/** Adds the order of the groups to a compiled plan. */
+export function ordered(
+  view: StateView,
+  declared: readonly GroupDocument[],
+  compiled: Compiled,
+): Compiled & { readonly order: readonly GroupOrder[] } {
+  const order = orderOf(compiled.groupPlans, groupsAfter(view, declared))
+  return { ...compiled, plan: withOrder(compiled.plan, order), order }
+}
+
+/** Throws if a declared group comes after an unknown group, after itself, or after too many groups. */
+export function refuseBadOrder(view: StateView, documents: readonly ManifestDocument[]): void {
+  const declared = documents.filter(document => document.kind === 'Group')
+  const changed = declared.filter(
+    ({ name, after }) => after !== undefined && !isSameAfter(groupNamed(view, name)?.after, after),
+  )
+  const [first] = changed
+  if (first === undefined) return
+  const lookUp = groupsAfter(view, declared)
+  const before = (name: string): readonly string[] => lookUp(name)?.after?.groups ?? []
+  for (const document of changed) {
+    const unknown = before(document.name).find(name => lookUp(name) === undefined)
+    if (unknown !== undefined)
+      throw invalid(
+        document,
+        `group ${unknown} does not exist: declare it in the same apply, or correct the name`,
+      )
+    const cycle = cycleThrough(document.name, before)
+    if (cycle !== undefined) throw invalid(document, `the order has a cycle: ${cycle}`)
+  }
+  const names = [...declared.map(({ name }) => name), ...view.list('group').map(one => contextOf(one).name)]
+  const tooLate = names.find(name => upstreamOf(name, before).length > UPSTREAM_GROUPS_MAX)
+  if (tooLate !== undefined)
+    throw invalid(first, `more than ${UPSTREAM_GROUPS_MAX} groups would come before group ${tooLate}`)
+}
+
+function invalid({ name, origin }: GroupDocument, problem: string): KonorError {
+  const message = `${origin.file}:${origin.line}: spec.after of group ${name}: ${problem}`
+  return new KonorError('KONOR_ENGINE_INVALID', message, { details: { group: name, ...origin } })
+}
+
+/**
+ * Returns whether restoring these versions is a rollback. A version that was stopped before an ordered group is
+ * new to that group, so restoring it must pass the upstream groups like any other change.
+ */
+export function isRollback(view: StateView, restored: readonly RestoredVersion[]): boolean {
+  return restored.every(({ path, version }) =>
+    groupsLayering(view, path).every(({ after, revisions }) => {
+      const ran = revisions.flatMap(({ outcome, pins }) =>
+        outcome === 'committed' ? (pins[path]?.version ?? []) : [],
+      )
+      return after === undefined || ran.includes(version) || ran.every(one => one > version)
+    }),
+  )
+}

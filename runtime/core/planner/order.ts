@@ -1,0 +1,62 @@
+import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import type { After, GroupOrder, Upstream } from '../../../actors/vocabulary/group-order.ts'
+import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
+import type { Pins } from '../../../actors/vocabulary/revision.ts'
+import { upstreamOf } from '../kinds/group/order.ts'
+import { type Plan, sealPlan } from './plan.ts'
+
+/** A group as it will be declared after the job, with what it runs now. */
+export interface OrderedGroup {
+  readonly after: After | undefined
+  readonly sets: readonly string[]
+  /** Undefined before the first commit. */
+  readonly pins: Pins | undefined
+}
+
+/**
+ * Returns what each planned group waits for. A group waits for a group before it if the job changes both, or if it
+ * receives a version of a path that the other group also uses. The second rule covers a retry and a new layer, which
+ * could otherwise carry a stopped version downstream.
+ *
+ * A group's first revision has no soak, because the group has nothing to run meanwhile.
+ */
+export function orderOf(
+  plans: readonly GroupPlan[],
+  groupNamed: (name: string) => OrderedGroup | undefined,
+): readonly GroupOrder[] {
+  const ordered = plans.filter(({ group }) => groupNamed(group)?.after !== undefined)
+  if (ordered.length === 0) return []
+  const planned = new Map(plans.map(one => [one.group, one]))
+  return ordered.flatMap(({ group, pins }) => {
+    const { after, pins: running } = groupNamed(group) ?? {}
+    const received = Object.entries(pins)
+      .filter(([path, { digest }]) => running?.[path]?.digest !== digest)
+      .map(([path, pin]) => ({ path, ...pin }))
+      .sort((a, b) => (a.path < b.path ? -1 : 1))
+    const upstream = upstreamOf(group, name => groupNamed(name)?.after?.groups ?? []).flatMap(
+      (name): Upstream[] => {
+        const { sets = [] } = groupNamed(name) ?? {}
+        const needs = received.filter(({ path }) => sets.includes(path))
+        return planned.has(name) || needs.length > 0 ? [{ group: name, needs }] : []
+      },
+    )
+    const soakMs = running === undefined ? 0 : durationMs(after?.soak ?? '0s')
+    return upstream.length === 0 ? [] : [{ group, upstream, soakMs }]
+  })
+}
+
+/** Returns the plan with the order in its steps, so that its digest covers the order. */
+export function withOrder(plan: Plan, order: readonly GroupOrder[]): Plan {
+  if (order.length === 0) return plan
+  const { digest: _, steps, ...body } = plan
+  const stepIds = new Map(steps.map(({ target, id }) => [target, id]))
+  const byTarget = new Map(order.map(one => [`group/${one.group}`, one]))
+  const orderedSteps = steps.map(({ effectKey: __, ...step }) => {
+    const found = byTarget.get(step.target)
+    if (found === undefined) return step
+    const groups = found.upstream.map(({ group }) => group)
+    const needs = groups.flatMap(group => stepIds.get(`group/${group}`) ?? [])
+    return { ...step, needs, after: { groups, soakMs: found.soakMs } }
+  })
+  return sealPlan({ ...body, steps: orderedSteps })
+}

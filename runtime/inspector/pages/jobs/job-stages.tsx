@@ -1,0 +1,86 @@
+/** Shows an ordered job's way through its groups. Each stage holds the groups that can roll out together. */
+export function JobStages({ job }: { readonly job: JobView }) {
+  const stages = stagesOf(job.plan.steps)
+  if (stages.length < 2) return null
+  return (
+    <Panel title="Environments">
+      <ol class="stages" aria-label="Rollout order">
+        {stages.map(steps => (
+          <li key={steps[0]?.id}>
+            {steps.slice(0, STAGE_GROUPS_MAX).map(step => (
+              <StageGroup key={step.id} job={job} step={step} />
+            ))}
+            {steps.length > STAGE_GROUPS_MAX && (
+              <p class="quiet">and {plural(steps.length - STAGE_GROUPS_MAX, 'more group')}</p>
+            )}
+          </li>
+        ))}
+      </ol>
+    </Panel>
+  )
+}
+
+/** Maximum number of groups shown per stage. The table of groups lists all of them. */
+const STAGE_GROUPS_MAX = 8
+
+/** Groups the rollout steps by the length of the longest chain before them. */
+function stagesOf(all: readonly StepView[]): readonly (readonly StepView[])[] {
+  const steps = new Map(all.filter(({ kind }) => kind === 'rollout').map(step => [groupOf(step), step]))
+  const depths = new Map<StepView, number>()
+  const depthOf = (step: StepView): number => {
+    const before = (step.after?.groups ?? []).flatMap(group => steps.get(group) ?? [])
+    const depth = depths.get(step) ?? Math.max(0, ...before.map(one => depthOf(one) + 1))
+    depths.set(step, depth)
+    return depth
+  }
+  const stages: StepView[][] = []
+  for (const step of steps.values()) (stages[depthOf(step)] ??= []).push(step)
+  return stages
+}
+
+function groupOf({ target }: StepView): string {
+  return target.slice('group/'.length)
+}
+
+function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepView }) {
+  const name = groupOf(step)
+  const { outcome = 'pending', reason } = job.groups.find(({ group }) => group === name) ?? {}
+  const isWaiting = step.state === 'pending' && step.after !== undefined
+  return (
+    <article class="card" aria-label={name}>
+      <header>
+        <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>{' '}
+        <Status is={outcome === 'pending' ? step.state : outcome} />
+      </header>
+      {reason !== outcome && <Reason text={reason} />}
+      {isWaiting && <Wait job={job.id} name={name} />}
+    </article>
+  )
+}
+
+function Wait({ job, name }: { readonly job: string; readonly name: string }) {
+  const path = `/groups/${encodeURIComponent(name)}`
+  const waiting = useResource<GroupView>(path).data?.waiting
+  const blocker = useBlockerAt(`group/${name}`)
+  if (waiting?.job !== job) return null
+  return (
+    <>
+      {waiting.until !== undefined && (
+        <p>
+          Starts at <Time at={waiting.until} />
+        </p>
+      )}
+      <div class="actions">
+        <Action
+          verb="skip"
+          object={`the wait of ${name}`}
+          label="Skip the wait"
+          unless={blocker}
+          command={`konor rollout skip-wait ${name}`}
+          effect={`The change is ${waiting.reason}. It rolls out to ${name} now. The audit log records the skip.`}
+          act={() => send('POST', `${path}/rollout/skip-wait`)}
+        />
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,40 @@
+import { sliceMs } from '../../../../actors/wait/statechart.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { TimeReference } from './rollout-view.ts'
+import type { WaitView } from '../../../core/contract/group-views.ts'
+import { waitAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { contextOf, type ActorRecord, isIn } from '../../../core/kernel/actor-record.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
+
+/** Returns the change that waits for a group's upstream groups, if there is one. */
+export function waitView(view: StateView, group: string, now: TimeReference): WaitView | undefined {
+  const record = view.get(waitAddress(group))
+  if (record === undefined) return undefined
+  const [deadline] = Object.values(record.deadlines)
+  const wait = contextOf(record)
+  const laterSlicesMs = wait.soakMs - wait.soakedMs - sliceMs(wait)
+  const until = deadline && isoTime(now.wallMs + deadline.dueMs - now.timeMs + laterSlicesMs)
+  return { job: wait.job, reason: waitText(view, record), ...(until !== undefined && { until }) }
+}
+
+/** Describes what a job's change to a group waits for. Returns undefined if it does not wait for upstream groups. */
+export function waitReason(view: StateView, job: string, group: string): string | undefined {
+  const record = view.get(waitAddress(group))
+  return record !== undefined && contextOf(record).job === job ? waitText(view, record) : undefined
+}
+
+function waitText(view: StateView, record: ActorRecord<'wait'>): string {
+  const { group, upstream, ready } = contextOf(record)
+  if (isIn(record, 'due')) return 'waiting for the freeze to end'
+  const all = upstream.map(one => one.group)
+  if (isIn(record, 'waiting'))
+    return `waiting for ${all.filter(name => !ready.includes(name)).join(', ')} to run the change`
+  const { groups = [], soak } = groupNamed(view, group)?.after ?? {}
+  const direct = all.filter(name => groups.includes(name))
+  const soaking = direct.length > 0 ? direct : all
+  // A soak without nodes proves nothing, so do not let it pass for a test.
+  const empty = soaking.filter(name => groupNamed(view, name)?.nodes === 0)
+  const caveat = empty.length === 0 ? '' : ` (no nodes in ${empty.join(', ')})`
+  return `soaking${soak === undefined ? '' : ` for ${soak}`} in ${soaking.join(', ')}${caveat}`
+}
